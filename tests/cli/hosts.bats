@@ -112,6 +112,7 @@ write_on() {
     else
       host=$((host % 3 + 1))
     fi
+    poll_pause
   done
 }
 

@@ -6,13 +6,18 @@ load cli.bash
 setup() { [[ $(id -u) == 0 ]] || skip "only root can take another account"; }
 teardown() { cluster_down; }
 
-# ask OPTION...: curl's code and body, as another user.
+# ask OPTION...: curl's code and body, as another user. A node that needs more than 800 ms answers 503, and is asked again.
 ask() {
-  setpriv --reuid=65534 --regid=65534 --clear-groups curl -s -w ' %{http_code}' "$@" "http://$(raftctl status leader -o http)/kv/owner"
+  local answer=' 503' url
+  url=http://$(raftctl status n1 -o http)/kv/owner
+  while [[ $answer == *' 503' ]]; do
+    answer=$(setpriv --reuid=65534 --regid=65534 --clear-groups curl -s -w ' %{http_code}' "$@" "$url") || return
+  done
+  echo "$answer"
 }
 
 @test "another user can neither read nor write, and the error names the ways to admit users" {
-  cluster_up 3
+  cluster_up 1
   raftctl put owner me
   run -0 ask -X PUT -d other
   assert_output --partial 'serves only root, not user 65534'

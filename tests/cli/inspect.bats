@@ -2,14 +2,15 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+# The long election timeout of wan keeps the leader also on a busy machine.
+setup() { cluster_up 3 --timing wan; }
 teardown() { cluster_down; }
 
 @test "inspect shows every field, and the leader's peers" {
   run -0 raftctl inspect leader --json
   assert_equal "$(json '["schema"]' <<< "$output")" raftctl.inspect/1
   assert_equal "$(json '["state"]' <<< "$output")" leader
-  assert_equal "$(json '["self"]["timers"]["election_timeout_ms"]' <<< "$output")" 500.0
+  assert_equal "$(json '["self"]["timers"]["election_timeout_ms"]' <<< "$output")" 2000.0
   assert_equal "$(json '["peers"].__len__() >= 2' <<< "$output")" True
   assert_equal "$(json '["self"]["errors"].__class__' <<< "$output")" "<class 'list'>"
   run -0 raftctl inspect n1
@@ -22,6 +23,7 @@ teardown() { cluster_down; }
 }
 
 @test "inspect says everything once" {
+  until [[ $(raftctl inspect leader | grep -cE '^peers\.n[1-3]\.state +replicate$') == 2 ]]; do poll_pause; done
   run -0 raftctl inspect leader --json
   assert_equal "$(json '["self"].keys() & value.keys() == {"log", "snapshot"}' <<< "$output")" True
   assert_equal "$(json '["self"]["log"].keys() & value["log"].keys()' <<< "$output")" "set()"

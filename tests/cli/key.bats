@@ -84,7 +84,7 @@ EOF
 @test "key: nobody can read a value in the datagrams, over udp and tcp, and copies of them change nothing" {
   unshare -rn true || skip "no rights to make a network namespace"
   run -0 unshare -rn python3 - "$RAFTCTL_BIN" << 'EOF'
-import re, socket, subprocess, sys, threading, urllib.request
+import re, socket, subprocess, sys, threading
 
 SECRET = b"a value that is secret"
 subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
@@ -116,9 +116,9 @@ for transport in "udp", "tcp":
     datagrams = [packet for packet in packets if b"RFT1" in packet]
     assert len(datagrams) > 20
     assert not any(SECRET in packet for packet in packets), transport
-    http = ask("status", "leader", "-o", "http").decode().strip()
+    http = re.search(r"^http +(\S+)", ask("inspect", "n1").decode(), re.M)[1]
     while not any(SECRET in packet for packet in packets):  # HTTP is not encrypted: the recorder works
-        urllib.request.urlopen(f"http://{http}/kv/key").read()
+        subprocess.run(["curl", "-sL", f"http://{http}/kv/key"], check=True, capture_output=True)  # 503 without a leader
     if transport == "udp":
         for reason in b"repeated", b"stale":  # the second time to nodes that do not know them
             ask("put", "key", "newer")

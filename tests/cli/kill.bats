@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "kill prints its line after the exit was seen" {
+  cluster_up 3 --timing wan # node_pid fails while there is no leader.
   pid=$(node_pid n2)
   run -0 raftctl kill n2
   assert_output --regexp '^killed n2  seq [0-9]+$'
@@ -14,6 +15,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill leader: another one is elected and acknowledged values are there" {
+  cluster_up 3
   must_put key value
   killed=$(kill_leader)
   refute [ "$(leader)" = "$killed" ]
@@ -21,6 +23,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill -q prints the bare seq, --json an object" {
+  cluster_up 3
   run -0 raftctl -q kill n1
   assert_output --regexp '^[0-9]+$'
   run -0 raftctl kill n2 --json
@@ -28,6 +31,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill of a dead node reports how it ended" {
+  cluster_up 3
   raftctl kill n2
   run -1 raftctl kill n2
   assert_output --regexp 'down already \([^;]*\)$'
@@ -37,6 +41,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill -s sends another signal" {
+  cluster_up 3
   run -0 raftctl kill n1 -s TERM
   run -0 raftctl wait down n1
   run -0 raftctl kill n2 -s sigstop
@@ -49,6 +54,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill -9 and kill -TERM are understood as kill(1) has them" {
+  cluster_up 3
   run -0 raftctl kill -9 n1
   assert_output --regexp '^killed n1  seq [0-9]+$'
   run -0 raftctl kill -SIGTERM n2
@@ -62,6 +68,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill is told in the events without the options before it" {
+  cluster_up 2
   raftctl -q -c default kill -9 n2
   run -0 raftctl events --type command
   assert_output --regexp '  kill -9 n2$'
@@ -69,6 +76,7 @@ teardown() { cluster_down; }
 }
 
 @test "an empty cluster name never reaches the default cluster" {
+  cluster_up 1
   run -2 raftctl -c '' kill n1
   assert_output --partial 'name is empty'
   run -2 raftctl down --wipe --yes --cluster=
@@ -76,11 +84,13 @@ teardown() { cluster_down; }
 }
 
 @test "kill follower picks one and says which" {
+  cluster_up 3 --timing wan # The followers of a slow leader must not campaign.
   run -0 raftctl kill follower
   assert_output --regexp 'picked n[1-3]'
 }
 
 @test "kill of an unknown node lists the nodes" {
+  cluster_up 3
   run -4 raftctl kill n9
   assert_output "raftctl: kill: no node n9 in cluster default (it has n1..n3)"
   run -2 raftctl kill

@@ -3,7 +3,11 @@
 # Faults and breakpoints are rules: they hold for nodes that are added later, too.
 load cli.bash
 
-setup() { cluster_up 3; }
+# The long election timeout of wan keeps the leader also on a busy machine.
+setup() {
+  cluster_up 3 --timing wan
+  wait_for converged
+}
 teardown() { cluster_down; }
 
 # links NODE: prints the cut or bad links of a node, each as from>to.
@@ -19,12 +23,20 @@ await_cut() {
   until [[ $(raftctl inspect "$1" | awk '$1 == "dropped.cut" { print $2 }') -gt 0 ]]; do poll_pause; done
 }
 
+# make_leader NODE: the leader has no voter to spare, so it steps down if one is slow or restarts. The node may then win by itself.
+make_leader() {
+  until raftctl assert "leader=$1"; do
+    wait_for leader
+    raftctl transfer "$1" --timeout 5 || [[ $? =~ ^(1|6|124)$ ]]
+  done
+}
+
 @test "later nodes: an isolated node gets no data from a new leader" {
   alone=$(followers | head -n 1)
   raftctl partition "$alone"
   run -0 raftctl member add
   assert_equal "$(links n4)" "$alone>n4 n4>$alone"
-  raftctl transfer n4
+  make_leader n4
   must_put colour red
   commit=$(raftctl status n4 -o commit)
   run -0 raftctl events
@@ -79,7 +91,7 @@ await_cut() {
   raftctl member add
   assert_equal "$(links n4)" "$alone>n4 n4>$alone"
   raftctl restart n4
-  raftctl transfer n4
+  make_leader n4
   await_cut n4
 }
 

@@ -4,13 +4,17 @@
 # Each kind of bad link, checked by the counters and the behaviour of the nodes.
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 # counter NODE NAME: prints a counter of a node, such as dropped.lost.
 counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 
+# total NAME: prints the sum of a counter over all nodes.
+total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1"))); }
+
 @test "link prints the new fault, faults and events list it, heal removes it" {
+  cluster_up 3
   run -0 raftctl link n1-n2 loss=20% delay=80ms jitter=20
   assert_output --regexp '^f1 link: n1-n2 loss=20% delay=80ms jitter=20ms  seq [0-9]+$'
   run -0 raftctl link 'n3>*' dup=0.5% --for 10m -v
@@ -33,6 +37,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "link: the printed options can be typed again" {
+  cluster_up 3
   local links
   run -0 raftctl link 1,2 'n3>n1' loss=1%
   assert_output --partial " link: n1,n2-* n3>n1 loss=1%  seq "
@@ -42,6 +47,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "link accepts each way to name links" {
+  cluster_up 3 --timing wan # Some names need a leader.
   links() { # COUNT LINK..
     local count=$1
     shift
@@ -67,6 +73,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "loss=100% loses all messages and counts them" {
+  cluster_up 3
   run -0 raftctl link n3 loss=100%
   run -0 raftctl wait "substate n3=leader_lost | state n3=candidate"
   must_put key value
@@ -77,6 +84,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "loss: a leader that receives nothing is replaced" {
+  cluster_up 3
   old=$(leader)
   run -0 raftctl link "*>$old" loss=100%
   run -0 raftctl wait "leader!=$old"
@@ -85,26 +93,29 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "dup: each message arrives twice, each write is applied once" {
+  cluster_up 3
   run -0 raftctl link '*' dup=100%
   must_put key 1
   run -0 raftctl cas key 1 2
   run -0 raftctl cas key 2 3
   assert_equal "$(raftctl get key)" 3
-  [[ $(counter leader shaped.duplicated) -gt 0 ]]
+  [[ $(total shaped.duplicated) -gt 0 ]]
   wait_for converged
 }
 
 @test "reorder: half of the messages are overtaken and none is lost" {
+  cluster_up 3
   run -0 raftctl link '*' reorder=50%
   for i in 1 2 3 4 5; do
     must_put "key$i" "$i"
   done
   run -0 raftctl wait converged
-  [[ $(counter leader shaped.reordered) -gt 0 ]]
-  assert_equal "$(counter leader dropped.lost)" 0
+  [[ $(total shaped.reordered) -gt 0 ]]
+  assert_equal "$(total dropped.lost)" 0
 }
 
 @test "delay: the leader gets the answers of its followers later" {
+  cluster_up 3 --timing wan # The leader must stay.
   run -0 raftctl link '*' delay=40ms jitter=5ms
   for ((i = 0; i < 30; i++)); do # What was timed last may have begun before.
     must_put key value
@@ -117,6 +128,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "corrupt: the receiver finds and counts damaged messages" {
+  cluster_up 3
   lead=$(leader)
   run -0 raftctl link "$lead>*" corrupt=50%
   for i in 1 2 3 4 5 6 7 8; do
@@ -136,6 +148,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "several bad links combine: losses multiply, delays add" {
+  cluster_up 3
   raftctl link n1-n2 loss=20% delay=30ms
   raftctl link '*' loss=20% delay=50ms dup=1%
   run -0 raftctl faults --json
@@ -144,6 +157,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "a bad network: values of 1 MiB are committed and read back" {
+  cluster_up 3
   raftctl link all loss=20% dup=5% reorder=10% delay=20ms jitter=50ms
   head -c 1048576 /dev/urandom > "$RAFTCTL_HOME/value"
   for key in a b c; do
@@ -156,6 +170,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "a partition replaces other cuts and keeps bad links" {
+  cluster_up 3
   raftctl link n1-n2 delay=1ms
   raftctl partition isolate n3
   raftctl partition cut n1-n3
@@ -166,6 +181,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "link --for ends by itself, and a restarted node still has its bad links" {
+  cluster_up 3
   seq=$(seq_of link n3 delay=1ms --for 300ms)
   run -0 raftctl wait "event fault .*ended by itself: link n3-\* delay=1ms" --after "$seq"
   run -0 raftctl assert healed
@@ -178,6 +194,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "link: heal sends delayed messages at once" {
+  cluster_up 3
   raftctl link n3 delay=60s
   must_put key value
   raftctl heal
@@ -185,6 +202,7 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 }
 
 @test "link refuses wrong arguments and changes nothing" {
+  cluster_up 3
   refuse() { # CODE MESSAGE ARGUMENT..
     local code=$1 message=$2
     shift 2

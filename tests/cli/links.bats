@@ -41,12 +41,12 @@ ask() {
 
 # put NODE KEY: repeats it until the value is committed.
 put() {
-  until [[ $(ask "$1" "kv/$2" -T value -o answer -w '%{http_code}') == 204 ]]; do :; done
+  until [[ $(ask "$1" "kv/$2" -T value -o answer -w '%{http_code}') == 204 ]]; do poll_pause; done
 }
 
 # get NODE KEY: repeats it until this node returns the value.
 get() {
-  until ask "$1" "kv/$2" | cmp -s - value; do :; done
+  until ask "$1" "kv/$2" | cmp -s - value; do poll_pause; done
 }
 
 lose_links() {
@@ -57,7 +57,7 @@ lose_links() {
     ip netns exec "n$i" "$1" --spec cluster.json --id "$i" --data "n$i" 2> "n$i.log" &
   done
   put 1 first
-  leader=$(ask 1 status | sed 's/.*"leader":"n\([0-9]\)".*/\1/')
+  until leader=$(ask 1 status | grep -oP '"leader":"n\K[0-9]'); do poll_pause; done
   other=$((leader % 3 + 1))
   ip link set "n$leader" down
   put "$other" second
@@ -68,7 +68,7 @@ lose_links() {
   put "$leader" third
   get "$other" third
 }
-export -f make_links write_cluster ask put get lose_links
+export -f poll_pause make_links write_cluster ask put get lose_links
 
 @test "links: values of 1 MiB pass real links, also after these went down and up" {
   command -v ip > /dev/null || skip "iproute2 is not installed"

@@ -58,9 +58,11 @@ leader = http.client.HTTPConnection(sys.argv[1])
 index = "0"
 def ask(method, path, body=None, headers={}):
     global index
-    leader.request(method, path, body and json.dumps(body), headers)
-    answer = leader.getresponse()
-    answer.read()
+    answer = None
+    while answer is None or answer.status == 503:  # no outcome within 800 ms
+        leader.request(method, path, body and json.dumps(body), headers)
+        answer = leader.getresponse()
+        answer.read()
     assert answer.status == 200, (method, path, answer.status)
     index = answer.getheader("X-Raft-Index", index)
 ask("PUT", "/topic", {"topic": "large"})

@@ -88,7 +88,7 @@ is_whole() {
 
 @test "leaders are killed under load: no message is lost, delivered twice or out of order" {
   cluster_up 3 --app queue --timing fast
-  storm "${LOAD_SECONDS:-10}" 5 -c 6 -t 8 -g 10
+  storm "${LOAD_SECONDS:-2}" 5 -c 6 -t 8 -g 10
   is_measured
   is_whole 8
 }

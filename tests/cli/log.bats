@@ -2,10 +2,21 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+# Clusters of three use --timing wan: its long election timeout keeps the leader also on a busy machine.
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
+# await_stored: all nodes have the whole log on disk. A node can know that an entry is committed before its own disk has it.
+await_stored() {
+  wait_for converged
+  local node
+  for node in n1 n2 n3; do
+    until raftctl inspect "$node" | awk '{ field[$1] = $2 } END { exit field["durable"] < field["log.last"] }'; do poll_pause; done
+  done
+}
+
 @test "log shows index, term, type, size and payload" {
+  cluster_up 1
   must_put colour blue
   run -0 raftctl log leader
   assert_line --index 0 --regexp '^INDEX +TERM +TYPE +SIZE +PAYLOAD$'
@@ -14,6 +25,7 @@ teardown() { cluster_down; }
 }
 
 @test "log shows text as it is and escapes what is none" {
+  cluster_up 1
   must_put schlüssel 'größe 漢字 🙂'
   must_put binary $'a\x01\xff\n\tb\\c\x1b[31m'
   raftctl cas schlüssel 'größe 漢字 🙂' klein > /dev/null
@@ -23,27 +35,28 @@ teardown() { cluster_down; }
   assert_line --partial " put binary \$'a\\x01\\xff\\n\\tb\\\\c\\x1b[31m'"
   assert_line --partial " cas schlüssel 'größe 漢字 🙂' klein"
   assert_line --regexp ' put long ä+\.\.\.$'
-  line=$(raftctl log leader --json | grep cas)
+  line=$(raftctl log leader --json | grep -m 1 cas)
   assert_equal "$(json '["payload"]' <<< "$line")" 'cas schlüssel größe 漢字 🙂 klein'
-  wait_for converged
   raftctl down
   run -0 raftctl log n1
   assert_line --partial " cas schlüssel 'größe 漢字 🙂' klein"
 }
 
 @test "log prints a command that can be typed again" {
+  cluster_up 1
   values=('a b' "it's" $'tab\there' $'\xff' '-x' '$HOME' '')
   for value in "${values[@]}"; do raftctl put -- "$value." "$value" > /dev/null; done
+  # A request whose answer is late is sent again, and may then be in the log twice.
+  last_commands() { raftctl log leader --json | sed 's/.*"command"://' | uniq | tail -n "${#values[@]}"; }
   commands=$(raftctl log leader | sed -n 's/.* command *[0-9]* *put/raftctl put/p')
-  raftctl log leader --json > "$RAFTCTL_HOME/first"
+  expected=$(last_commands)
   eval "$commands" > /dev/null
-  raftctl log leader --json | tail -n "${#values[@]}" > "$RAFTCTL_HOME/second"
-  tail -n "${#values[@]}" "$RAFTCTL_HOME/first" > "$RAFTCTL_HOME/expected"
-  assert_equal "$(sed 's/.*"command"://' "$RAFTCTL_HOME/second")" "$(sed 's/.*"command"://' "$RAFTCTL_HOME/expected")"
+  assert_equal "$(last_commands)" "$expected"
   for value in "${values[@]}"; do assert_equal "$(raftctl get -- "$value.")" "$value"; done
 }
 
 @test "log takes ranges, from the end too" {
+  cluster_up 1
   for i in 1 2 3 4; do must_put "key$i" x; done
   assert_equal "$(raftctl log leader 2..3 | tail -n +2 | awk '{ print $1 }' | tr '\n' ' ')" "2 3 "
   assert_equal "$(raftctl log leader 2 | tail -n +2 | awk '{ print $1 }')" 2
@@ -59,6 +72,7 @@ teardown() { cluster_down; }
 }
 
 @test "log refuses a range that runs backwards" {
+  cluster_up 1
   for bad in 3..1 -1..-3; do
     run -2 --separate-stderr raftctl log leader "$bad"
     assert_equal "$output" ""
@@ -67,6 +81,7 @@ teardown() { cluster_down; }
 }
 
 @test "log of a range that lies outside says what there is" {
+  cluster_up 1
   run -0 --separate-stderr raftctl log leader 1000..2000
   assert_equal "${#lines[@]}" 1
   [[ $stderr == *"has no entries in that range (it holds 1 to "* ]]
@@ -75,8 +90,9 @@ teardown() { cluster_down; }
 }
 
 @test "log of a dead node comes from its store" {
+  cluster_up 3 --timing wan
   must_put colour blue
-  wait_for converged
+  await_stored
   raftctl kill n2
   run -0 raftctl log n2
   assert_output --partial "put colour blue"
@@ -86,14 +102,16 @@ teardown() { cluster_down; }
 }
 
 @test "log of a paused node says so and does not hang" {
+  cluster_up 2
   raftctl pause n2
   run -1 raftctl log n2
   assert_output --partial "n2 is paused"
 }
 
 @test "log --diff: the same, and where two logs part" {
+  cluster_up 3 --timing wan
   must_put colour blue
-  wait_for converged
+  await_stored
   run -0 raftctl log n1 --diff n2
   assert_output --partial "same log"
   raftctl kill n3
@@ -104,7 +122,8 @@ teardown() { cluster_down; }
 }
 
 @test "log --diff: logs without a common index are not said to agree" {
-  wait_for converged
+  cluster_up 3 --timing wan
+  await_stored
   raftctl kill n3
   for value in 1 2 3 4; do must_put colour "$value"; done
   wait_for converged
@@ -122,6 +141,7 @@ teardown() { cluster_down; }
 }
 
 @test "log --diff compares long values to their end" {
+  cluster_up 2
   raftctl down
   data=$RAFTCTL_HOME/data
   for i in 1 2; do
@@ -144,11 +164,13 @@ teardown() { cluster_down; }
 }
 
 @test "log --json is one object an entry" {
+  cluster_up 1
   must_put colour blue
   raftctl log leader --json | is_json_lines
 }
 
 @test "log refuses an unknown node" {
+  cluster_up 2
   run -4 raftctl log n9
   run -2 raftctl log n1,n2
   run -2 raftctl log n1 1..2 --diff n2
@@ -156,6 +178,7 @@ teardown() { cluster_down; }
 }
 
 @test "log without a node shows the terms of all logs" {
+  cluster_up 3 --timing wan
   raftctl wait converged
   raftctl freeze
   raftctl poke n1 log=1,1,12

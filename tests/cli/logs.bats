@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "logs shows the lines of each process with its name in front" {
+  cluster_up 3
   echo "a line of n2" >> "$RAFTCTL_HOME/data/default/n2.log"
   echo "a line of n3" >> "$RAFTCTL_HOME/data/default/n3.log"
   run -0 raftctl logs
@@ -16,6 +17,7 @@ teardown() { cluster_down; }
 }
 
 @test "logs shows a last line without its end, and reports a file that it cannot open" {
+  cluster_up 1
   raftctl kill n1
   log=$RAFTCTL_HOME/data/default/n1.log
   printf 'last words' >> "$log"
@@ -29,15 +31,17 @@ teardown() { cluster_down; }
 }
 
 @test "a node writes down what becomes of it, and why" {
-  raftctl kill leader
-  raftctl wait leader
-  run -0 raftctl logs leader
+  cluster_up 3
+  killed=$(kill_leader)
+  must_put key value # The winner has then written its lines.
+  run -0 raftctl logs "!$killed"
   assert_output --regexp 'n[123]  \| [0-9-]+T[0-9:.]+Z n[123]: election won with [23] of 3 votes'
   assert_output --regexp 'candidate -> leader in term [0-9]+'
   refute_output --partial sent_heartbeat
 }
 
 @test "logs -n limits each process" {
+  cluster_up 1
   raftctl kill n1 # it shall write no line of its own now
   printf '%s\n' 1 2 3 >> "$RAFTCTL_HOME/data/default/n1.log"
   run -0 raftctl logs n1 -n 2
@@ -49,6 +53,7 @@ n1  | 3"
 }
 
 @test "logs -f goes on as lines are written" {
+  cluster_up 1
   mkfifo "$RAFTCTL_HOME/fifo"
   "$RAFTCTL_BIN" logs n1 -f > "$RAFTCTL_HOME/fifo" 3>&- &
   follower=$!
@@ -63,6 +68,7 @@ n1  | 3"
 }
 
 @test "logs prints a long line in pieces and loses no byte" {
+  cluster_up 1
   raftctl kill n1 # it shall write no line of its own now
   piece=$(printf '%08191d' 0)
   printf '%s\n' "$piece" "${piece}xy" end >> "$RAFTCTL_HOME/data/default/n1.log"
@@ -71,6 +77,7 @@ n1  | 3"
 }
 
 @test "logs works on a stopped cluster" {
+  cluster_up 2
   echo "last words" >> "$RAFTCTL_HOME/data/default/n2.log"
   raftctl down
   run -0 raftctl logs n2
@@ -79,18 +86,21 @@ n1  | 3"
 }
 
 @test "logs --json" {
+  cluster_up 1
   raftctl kill n1 # it shall write no line of its own now
   echo 'a "line"' >> "$RAFTCTL_HOME/data/default/n1.log"
   assert_equal "$(raftctl logs n1 -n 1 --json | json '["line"]')" 'a "line"'
 }
 
 @test "logs refuses an unknown node" {
+  cluster_up 1
   run -4 raftctl logs n9
   run -4 raftctl -c nosuch logs
   run -4 raftctl logs n1 n9
 }
 
 @test "logs reads on where a full file was renamed, and -f follows" {
+  cluster_up 1
   raftctl stop n1 # it writes no more
   log=$RAFTCTL_HOME/data/default/n1.log
   echo "the first" >> "$log"
@@ -112,6 +122,7 @@ n1  | the third"
 }
 
 @test "logs sup prints the file of the supervisor alone, also when the cluster is down" {
+  cluster_up 1
   echo "a line" >> "$RAFTCTL_HOME/data/default/supervisor.log"
   run -0 raftctl logs sup
   assert_output "sup | a line"

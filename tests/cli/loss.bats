@@ -28,17 +28,29 @@ fill_journal() {
   done
 }
 
+# field NODE NAME: prints a field of inspect.
+field() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
+
+# await_stored NODE: its disk has its whole log.
+await_stored() {
+  local last
+  last=$(field "$1" log.last)
+  until [[ $(field "$1" durable) -ge $last ]]; do poll_pause; done
+}
+
 @test "a voter starts without lost entries that no other node has" {
   cluster_home
   printf 'nodes: 2\ncheck_quorum: false\n' > "$CLUSTER_HOME/c.yaml"
   raftctl up -f "$CLUSTER_HOME/c.yaml" -d > /dev/null
   old=$(leader)
-  other=$(followers)
+  other=n$((3 - ${old#n}))
   fill_journal "$old"
   raftctl put key old
   raftctl kill "$other"
   for value in a b c; do
     run -7 raftctl put key $value --timeout 0.5 # on the leader's disk only
+    until raftctl log "$old" -1 | grep -q "put key $value"; do poll_pause; done
+    await_stored "$old" # Each value needs a frame of its own.
   done
   raftctl kill "$old"
   damage_journal "$old"
@@ -118,11 +130,13 @@ fill_journal() {
 }
 
 @test "a follower whose journal is all zeros gets its entries again" {
-  cluster_up 3 --timing fast
+  cluster_up 3 --timing wan # The leader must stay.
+  wait_for converged
   node=$(followers | head -n 1)
   fill_journal "$node"
   for value in a b c d; do must_put key $value; done
   wait_for converged
+  await_stored "$node"
   raftctl kill "$node"
   mkdir "$CLUSTER_HOME/wrong"
   accept=("${RAFTCTL_BIN%/*}/raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json"

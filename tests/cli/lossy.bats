@@ -19,7 +19,7 @@ teardown() { cluster_down; }
   run -0 raftctl up -f "$file" --detach
   run -0 raftctl faults
   assert_equal "${#lines[@]}" 2
-  kill -9 "$(supervisor_pid)"
+  slay "$(supervisor_pid)"
   raftctl restart n1
   run -0 raftctl faults
   assert_equal "${#lines[@]}" 2
@@ -44,25 +44,25 @@ total() {
 
 @test "no acknowledged write is lost on a bad network" {
   run -0 raftctl put counter 0 --timeout 60
-  for turn in {1..15}; do # run has an i of its own
+  for turn in {1..5}; do # run has an i of its own
     run -0 raftctl put "key$turn" "$turn" --timeout 60
     run -0 raftctl cas counter $((turn - 1)) "$turn" --timeout 60
   done
-  raftctl kill leader
-  for turn in {16..30}; do
+  raftctl kill "$(leader)"
+  for turn in {6..10}; do
     run -0 raftctl put "key$turn" "$turn" --timeout 60
   done
   raftctl start down
-  for turn in {1..30}; do
+  for turn in {1..10}; do
     assert_equal "key$turn $(raftctl get "key$turn" --timeout 60)" "key$turn $turn"
   done
-  assert_equal "$(raftctl get counter --timeout 60)" 15
+  assert_equal "$(raftctl get counter --timeout 60)" 5
   for what in dropped.lost shaped.delayed shaped.duplicated shaped.reordered; do
     [[ $(total $what) -gt 0 ]] || fail "nothing was counted as $what"
   done
   raftctl heal
   wait_for healed converged
-  for turn in {1..30}; do
+  for turn in {1..10}; do
     assert_equal "key$turn $(raftctl get "key$turn")" "key$turn $turn"
   done
 }

@@ -7,7 +7,7 @@ setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "a node that a breakpoint kills stays down, and the others go on" {
-  cluster_up 3
+  cluster_up 3 --timing wan # The followers of a slow leader must not campaign.
   node=$(followers | head -n 1)
   raftctl break add before-persist --node "$node" --then kill --count 1
   must_put colour blue

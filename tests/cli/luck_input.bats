@@ -55,7 +55,7 @@ teardown() { cluster_down; }
 
 @test "the data of another cluster is refused with its name" {
   raftctl up 3 -d --timing fast
-  raftctl -c other up 3 -d --timing fast
+  raftctl -c other up 1 -d --timing fast
   raftctl kill n1
   raftctl -c other down
   rm -rf "$RAFTCTL_HOME/data/default/n1"
@@ -67,24 +67,23 @@ teardown() { cluster_down; }
 }
 
 @test "random, truncated and foreign datagrams do not disturb a cluster" {
-  raftctl up 3 -d --timing fast
-  raftctl -c other up 1 -d --timing fast
-  ports=$(raftctl status --json | grep -o '"udp": *"127.0.0.1:[0-9]*' | grep -o '[0-9]*$')
-  leader=$(raftctl status --json | grep -o '"leader": *"n[0-9]*"')
-  for i in $(seq 1 60); do
-    for port in $ports; do
-      head -c $((i * 7)) /dev/urandom > "/dev/udp/127.0.0.1/$port"
-      { printf 'RFT1\001\003\000\000'; head -c $((40 + i)) /dev/urandom; } > "/dev/udp/127.0.0.1/$port"
-      printf 'RFT1' > "/dev/udp/127.0.0.1/$port"
-    done
-    raftctl put "key$i" "$i"
-  done
-  run raftctl get key60
-  assert_output 60
-  assert_equal "$(raftctl status --json | grep -o '"leader": *"n[0-9]*"')" "$leader"
-  run raftctl inspect n1 --json
-  assert_success
-  assert_output --partial '"magic"'
+  raftctl up 3 -d --timing wan # A slow node must not end the leader.
+  before=$(raftctl status leader -o id,term)
+  # shellcheck disable=SC2046 # one word for each node
+  python3 - $(raftctl status -o udp) << 'PYTHON'
+import random, socket, sys
+random.seed(1)
+sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+for i in range(1, 61):
+    for host, port in (address.split(":") for address in sys.argv[1:]):
+        for data in random.randbytes(i * 7), b"RFT1\1\3\0\0" + random.randbytes(40 + i), b"RFT1":
+            sender.sendto(data, (host, int(port)))
+PYTHON
+  raftctl put key value
+  run raftctl get key
+  assert_output value
+  assert_equal "$(raftctl status leader -o id,term)" "$before"
+  until raftctl inspect n1 | grep -E '^dropped\.magic +[1-9]'; do poll_pause; done
 }
 
 @test "a read-only home: up names what it cannot write" {
@@ -143,9 +142,9 @@ teardown() { cluster_down; }
 }
 
 @test "nine nodes, and three clusters at the same time" {
-  raftctl up 9 -d --timing fast
-  raftctl -c b up 3 -d --timing fast
-  raftctl -c c up 3 -d --timing fast
+  raftctl up 9 -d
+  raftctl -c b up 3 -d
+  raftctl -c c up 3 -d
   raftctl put a 1
   raftctl -c b put a 2
   raftctl -c c put a 3

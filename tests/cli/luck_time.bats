@@ -4,10 +4,11 @@
 
 load cli.bash
 
-setup() { cluster_up 3 --timing fast; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "the supervisor is killed while frozen: nothing moves, and thaw starts another one" {
+  cluster_up 3 --timing wan # The leader must stay.
   must_put key value
   before=$(raftctl status leader -o id,term)
   raftctl freeze
@@ -23,6 +24,7 @@ teardown() { cluster_down; }
 }
 
 @test "a node is killed while frozen: the others stay parked, and it can start again in the same freeze" {
+  cluster_up 3 --timing fast
   must_put key value
   raftctl freeze
   slay "$(node_pid n2)"
@@ -34,6 +36,7 @@ teardown() { cluster_down; }
 }
 
 @test "the supervisor and a node are killed while frozen: thaw lets the others go on" {
+  cluster_up 3 --timing fast
   must_put key value
   raftctl freeze
   slay "$(supervisor_pid)" "$(node_pid n1)"
@@ -44,6 +47,7 @@ teardown() { cluster_down; }
 }
 
 @test "everything is killed while frozen: up starts a cluster whose time runs" {
+  cluster_up 3 --timing fast
   must_put key value
   raftctl freeze
   # shellcheck disable=SC2046 # one word for each process
@@ -55,6 +59,7 @@ teardown() { cluster_down; }
 }
 
 @test "down while frozen, also without a supervisor, leaves nothing behind" {
+  cluster_up 3 --timing fast
   for victims in none supervisor; do
     raftctl freeze
     run -7 raftctl put key "$victims" --timeout 0.1
@@ -68,6 +73,7 @@ teardown() { cluster_down; }
 }
 
 @test "a command is killed while it freezes or thaws: the next one finds a defined state" {
+  cluster_up 3 --timing fast
   for i in {1..10}; do
     for command in freeze thaw; do
       "$RAFTCTL_BIN" "$command" 3>&- &
@@ -82,6 +88,7 @@ teardown() { cluster_down; }
 }
 
 @test "a request whose deadline passes while frozen is done once after thaw, or never" {
+  cluster_up 3 --timing fast
   must_put count 0
   raftctl freeze
   run -7 raftctl cas count 0 1 --timeout 0.1
@@ -94,6 +101,7 @@ teardown() { cluster_down; }
 }
 
 @test "HTTP: the time of a request stands still too, so it is answered after thaw" {
+  cluster_up 1 # No other node can take the lead.
   endpoint=$(raftctl status leader -o http)
   raftctl freeze
   seq=$(raftctl events --json | tail -n 1 | json '["seq"]')
@@ -109,6 +117,7 @@ teardown() { cluster_down; }
 }
 
 @test "members, snapshots and transfers are refused while frozen, and say what to do" {
+  cluster_up 3 --timing wan # The leader must stay.
   raftctl freeze
   for command in "member add" "member remove n3" "transfer" "snapshot n1"; do
     # shellcheck disable=SC2086 # words of a command
@@ -123,18 +132,20 @@ teardown() { cluster_down; }
 }
 
 @test "messages for a frozen node beyond its room are lost, counted and shown" {
-  raftctl rate 5 # The leader sends heartbeats at this rate.
+  printf '%s\n' 'election_timeout_ms: 2000' 'heartbeat_ms: 2' > "$RAFTCTL_HOME/busy.yaml"
+  cluster_up 3 -f "$RAFTCTL_HOME/busy.yaml"
   node=$(followers | head -n 1)
   raftctl freeze "$node"
-  until [[ $(raftctl status "$node" -o held) == *lost ]]; do raftctl put key value > /dev/null; done
+  must_put key value
+  until [[ $(raftctl status "$node" -o held) == *lost ]]; do poll_pause; done
   run -0 raftctl status "$node" -o held
   assert_output --regexp '^10[0-9][0-9], [1-9][0-9]* lost$'
-  raftctl rate 1
   raftctl thaw "$node"
   run -0 raftctl wait converged
 }
 
 @test "a paused node does not delay freeze and thaw" {
+  cluster_up 3 --timing fast
   raftctl pause n2
   run -0 raftctl freeze
   assert_output --partial "2 nodes parked"
