@@ -53,6 +53,7 @@ serve() {
 await_entry() {
   until [[ $("$RAFTNODE" --dump "$DIR/n1" 2> /dev/null) == *noop* ]]; do
     kill -0 "$PID"
+    poll_pause
   done
 }
 
@@ -128,6 +129,7 @@ end() {
     assert_equal "$READY" ok
     until [[ $("$RAFTNODE" --dump "$DIR/n1" 2> /dev/null) =~ ^\ *$start\ [^$'\n']*$ ]]; do
       kill -0 "$PID"
+      poll_pause
     done
   done
 }

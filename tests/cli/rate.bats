@@ -1,12 +1,13 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
 setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "rate changes the speed of time, and no election follows" {
-  cluster_up 3
+  calm_up 3
   before=$(raftctl status leader -o id,term)
   assert_equal "$(raftctl rate)" 1
   run -0 raftctl rate 0.1
@@ -27,7 +28,7 @@ teardown() { cluster_down; }
 }
 
 @test "rate refuses what is no rate, or out of bounds" {
-  cluster_up 3
+  cluster_up 1
   for word in fast 0,5 -1 "" 1/2 nan 5xx; do
     run -2 raftctl rate -- "$word"
     assert_output "raftctl: rate: \"$word\" is no rate: 0.1 is slow motion, 1 is real time"

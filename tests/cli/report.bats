@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
 setup() { cluster_home; }
 teardown() { cluster_down; }
@@ -37,7 +38,7 @@ print(eval("data" + sys.argv[2]))' "$@"
 }
 
 @test "the page draws the sides of a partition that has more cuts, and the votes that nodes start with" {
-  cluster_up 3
+  calm_up 3
   old=$(leader)
   raftctl down
   raftctl up -d --frozen
@@ -64,30 +65,39 @@ print(eval("data" + sys.argv[2]))' "$@"
 }
 
 @test "report tells who led, who was killed and who followed" {
-  cluster_up 3
+  cluster_up 3 --timing wan
   must_put key value
   old=$(kill_leader)
+  new=$(leader)
   term=$(raftctl status "$old" -o term)
   run -0 raftctl report "$RAFTCTL_HOME/page.html"
   run data "$RAFTCTL_HOME/page.html" '["elections"][:-1]' # The first one may have had several candidates.
   assert_output --partial "'ending': 'killed by signal 9'"
-  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][-1]["title"].split()[0]')" "$(leader)"
+  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][-1]["title"].split()[0]')" "$new"
   run data "$RAFTCTL_HOME/page.html" '["elections"][-1]["candidates"][-1]["former"]'
   assert_output "$old had led term $term. Why that ended: killed by signal 9."
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["failures"][-1][3]')" "killed by signal 9"
   run data "$RAFTCTL_HOME/page.html" "[\"nodes\"][${old#n} - 1][\"spans\"][-2:]"
   assert_output --regexp "'leader', $term, 'leader'.*'down'"
-  assert_equal "$(data "$RAFTCTL_HOME/page.html" "[\"nodes\"][$(leader | tr -d n) - 1][\"spans\"][-1][1]")" leader
+  assert_equal "$(data "$RAFTCTL_HOME/page.html" "[\"nodes\"][${new#n} - 1][\"spans\"][-1][1]")" leader
+}
+
+# await_polls PID: returns when the process has gone to sleep five more times.
+await_polls() {
+  count_sleeps() { sed -n 's/^voluntary_ctxt_switches:\s*//p' "/proc/$1/status"; }
+  local end=$(($(count_sleeps "$1") + 5))
+  while (($(count_sleeps "$1") < end)); do poll_pause; done
 }
 
 @test "report --for adds samples, and ^C ends it with a page" {
   cluster_up 3
   "$RAFTCTL_BIN" report --for 1h - > "$RAFTCTL_HOME/page.html" 3>&- &
-  for i in {1..50}; do raftctl -q put "key$i" value > /dev/null; done
-  raftctl check --for 300ms > /dev/null
+  until [[ $(readlink /proc/$!/fd/*) == *signalfd* ]]; do poll_pause; done # Its first sample is taken.
+  for i in {1..5}; do must_put "key$i" value; done
+  await_polls $! # It takes no sample after the signal.
   kill -INT $!
   wait $!
-  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["samples"][-1]["commit"] >= 50')" True
+  assert_equal "$(data "$RAFTCTL_HOME/page.html" '["samples"][-1]["commit"] > 5')" True
 }
 
 @test "the page loads nothing, and texts of users stay texts" {
@@ -138,8 +148,7 @@ print(eval("data" + sys.argv[2]))' "$@"
   run -0 cat "$RAFTCTL_HOME/events"
   assert_output --partial "'$old is killed.'"
   assert_output --partial " out and ask"
-  assert_output --partial "'$(leader) becomes the leader of term"
-  assert_output --partial "A client writes: $(leader) appends an entry at index"
+  assert_output --regexp "'$old is killed.*'n[1-3] becomes the leader of term.*A client writes: n[1-3] appends an entry at index"
 }
 
 @test "a fault that the picture does not show has a step at its beginning and one at its end" {

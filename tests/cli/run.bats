@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
 setup() {
   cluster_home
@@ -9,11 +10,13 @@ setup() {
 teardown() { cluster_down; }
 
 @test "run runs commands and checks their output" {
+  { calm_file && printf '%s\n' 'pre_vote: false' 'check_quorum: false'; } > calm.yaml
   cat > good.raft << 'EOF'
 # A leader dies, the next one serves.
-up 3 --timing fast
+up -f calm.yaml
 let old = status leader -o id
 kill $old
+campaign n2
 wait leader!=$old --after $seq
 put "two words" 'a  b'
 get "two words"
@@ -36,7 +39,7 @@ EOF
   run -0 --separate-stderr raftctl run good.raft
   assert_line "> wait leader!=\$old --after \$seq"
   assert_line "a  b"
-  assert_equal "${lines[-1]}" "good.raft: passed, 14 commands and 8 expectations"
+  assert_equal "${lines[-1]}" "good.raft: passed, 15 commands and 8 expectations"
   assert_equal "$stderr" ""
 }
 

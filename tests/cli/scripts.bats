@@ -4,13 +4,18 @@ load cli.bash
 
 # Plays each script of tests/scripts. By hand: raftctl -c try run tests/scripts/one_leader.raft
 
-# The scripts use paths from the top of the tree. Some cluster files there have fixed ports: the copies get free ones.
+# The scripts use paths from the top of the tree.
 setup() {
   cluster_home
   mkdir -p "$RAFTCTL_HOME/tree/clusters/course"
   cd "$RAFTCTL_HOME/tree" || return
   ln -s "$BATS_TEST_DIRNAME/.." tests
   ln -s "$BATS_TEST_DIRNAME"/../../clusters/figure*.yaml clusters/
+}
+teardown() { cluster_down; }
+
+# These cluster files have fixed ports.
+copy_with_free_ports() {
   python3 - tests/../clusters/course/*.json << 'EOF'
 import json, os, socket, sys
 held = []
@@ -28,9 +33,11 @@ for path in sys.argv[1:]:
         json.dump(config, file)
 EOF
 }
-teardown() { cluster_down; }
 
-play() { raftctl run --timeout 60 "tests/scripts/$1.raft"; }
+play() {
+  if grep -q clusters/course "tests/scripts/$1.raft"; then copy_with_free_ports; fi
+  raftctl run --timeout 60 "tests/scripts/$1.raft"
+}
 
 @test "five nodes never have two leaders" { play one_leader; }
 

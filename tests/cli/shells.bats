@@ -4,6 +4,7 @@
 # directory was removed.
 
 load cli.bash
+load calm.bash
 
 setup() {
   unset RAFTCTL_HOME RAFTCTL_CLUSTER XDG_STATE_HOME XDG_RUNTIME_DIR
@@ -13,6 +14,8 @@ setup() {
   export HOME RAFTCTL_CLUSTER=$name
   data=$HOME/.local/state/raftctl/$name
   mkdir -m 700 "$HOME/run"
+  calm=$BATS_TEST_TMPDIR/calm.yaml
+  calm_file > "$calm"
 }
 
 teardown() {
@@ -46,18 +49,18 @@ reaches_all() {
   assert_equal "$("$1" status -o pid)" "$pids"
   "$1" put "key" "$1"
   assert_equal "$("$1" get key)" "$1"
+  "$1" wait leader converged
   run -0 "$1" ls
   assert_output --partial healthy
   run -0 "$1" inspect n1
   assert_output --partial "n1"
-  "$1" wait leader converged
   run -0 "$1" up -d
   assert_output --partial "runs  seq"
   assert_equal "$("$1" status -o pid)" "$pids"
 }
 
 @test "a shell without XDG_RUNTIME_DIR reaches, serves and ends the cluster of one with it" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   reaches_all cron
   cron kill n2
@@ -68,7 +71,7 @@ reaches_all() {
 }
 
 @test "a shell with XDG_RUNTIME_DIR reaches the cluster of one without it" {
-  cron up 3 -d --timing fast
+  cron up -f "$calm" -d
   pids=$(cron status -o pid)
   reaches_all login
   login down
@@ -76,7 +79,7 @@ reaches_all() {
 }
 
 @test "after kill -9 of the supervisor, up in another shell takes over the nodes" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   slay "$(supervisor)"
   reaches_all cron
@@ -84,15 +87,15 @@ reaches_all() {
 }
 
 @test "two shells that start a cluster at the same time create one cluster" {
-  login up 3 -d --timing fast > "$BATS_TEST_TMPDIR/first" 2>&1 3>&- &
-  cron up 3 -d --timing fast
+  login up -f "$calm" -d > "$BATS_TEST_TMPDIR/first" 2>&1 3>&- &
+  cron up -f "$calm" -d
   wait $!
   assert_equal "$(login status -o pid)" "$(cron status -o pid)"
   assert_equal "$(processes | wc -l)" 4
 }
 
 @test "all commands work after the run directory was removed, as at a logout" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   rm -rf "$HOME/run"
   reaches_all cron
@@ -108,7 +111,7 @@ reaches_all() {
 }
 
 @test "all commands work after any file of the run directory was removed" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   for file in table lock ctl n1.sock; do
     rm "$HOME/run/raftctl/$name/$file"
@@ -119,7 +122,7 @@ reaches_all() {
 }
 
 @test "a cluster is found without data/running and data/lock" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   rm "$data/running" "$data/lock"
   reaches_all cron
@@ -128,7 +131,7 @@ reaches_all() {
 }
 
 @test "a copy of a running cluster's data is another cluster" {
-  login up 3 -d --timing fast
+  login up -f "$calm" -d
   pids=$(login status -o pid)
   cp -a "$data" "$HOME/.local/state/raftctl/copy"
   run -3 cron -c copy status
@@ -137,7 +140,7 @@ reaches_all() {
 }
 
 @test "two clusters with the same name and different data run at the same time" {
-  cron up 3 -d --timing fast
+  cron up -f "$calm" -d
   pids=$(cron status -o pid)
   first=$HOME
   HOME=$(mktemp -d "$BATS_TEST_TMPDIR/other.XXXXXX")

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # sim needs no cluster; what a seed brings is fixed, so these say numbers.
 load cli.bash
+load calm.bash
 
 setup() {
   cluster_home
@@ -419,14 +420,13 @@ teardown() { cluster_down; }
 }
 
 @test "sim --from knows the log of a paused node from the others" {
-  cluster_up 3 --timing wan
-  raftctl wait converged
+  calm_up 3
   paused=$(followers | head -n 1)
   raftctl pause "${paused%% *}"
   raftctl put a 1
   raftctl freeze
   run -0 raftctl sim --from default --time 5
-  assert_line --regexp "^state ${paused%% *} term=1 .* log=1x"
+  assert_line --regexp "^state ${paused%% *} term=2 .* log=2x"
   assert_line "pause ${paused%% *}"
 }
 
@@ -455,19 +455,21 @@ teardown() { cluster_down; }
 }
 
 @test "sim --from takes over faults and timers of a live cluster" {
-  cluster_up 3 --timing fast
+  cluster_up 3 --timing wan
   raftctl put a 1
+  raftctl wait converged
   raftctl freeze
   old=$(leader)
+  next=$(($(raftctl status "$old" -o term) + 1))
   raftctl partition isolate "$old"
   raftctl link "$old" loss=5%
   run -0 raftctl sim --from default --time 5
   assert_line --regexp "^timeout n[1-3]=[0-9]+us"
   assert_line --regexp "^cut $old>n[1-3],n[1-3]$"
   assert_line --regexp "^link $old>n[1-3],n[1-3] loss=5%$"
-  assert_output --regexp "n[1-3] election started for term 2" # Timeouts that are close split the vote.
-  raftctl sim --from default --svg live.svg
-  grep -q "term 2" live.svg
+  assert_output --regexp "n[1-3] election started for term $next" # Timeouts that are close split the vote.
+  raftctl sim --from default --time 5 --svg live.svg
+  grep -q "term $next" live.svg
   raftctl thaw
 }
 
@@ -480,7 +482,7 @@ teardown() { cluster_down; }
 }
 
 @test "sim --from wants a frozen cluster" {
-  raftctl up 3 -d --timing fast
+  raftctl up 1 -d
   run -5 raftctl sim --from default
   assert_output --partial "is not frozen: raftctl -c default freeze stops it"
 }

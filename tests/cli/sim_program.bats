@@ -219,7 +219,7 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
 @test "sim PROGRAM: entries that differ are shown in their messages, as check shows them" {
   # Each follower gets another command as entry 1, which long messages do not show.
   variant send 'if body.get("entries"): body = {"a": "a" * 300, **body, "z": "z" * 300, "entries": [{**e, "command": e["command"] or {"type": "read", "key": "for " + dest}} for e in body["entries"]]}'
-  run -10 raftctl sim -- "$python" my.py
+  run -10 raftctl sim --seed 1 --for 600 -- "$python" my.py
   assert_line --regexp '^UNSAFE .*entry 1 of term [0-9]+ differs on n'
   assert_equal "$(grep -o '^  message: {"src".* (entry 1: .*for n.' <<< "$output" | grep -o 'for n.' | sort -u | wc -l)" 2
   sed -i 's/ \* 300//g' my.py
@@ -251,7 +251,7 @@ for line in sys.stdin:
 END
   run -11 raftctl sim --seed 1 --faults all,-crash -- "$python" my.py n1
   assert_output --partial "no election was seen"
-  run -10 raftctl sim -- "$python" my.py n1 n2 n3
+  run -10 raftctl sim --seed 1 --for 600 -- "$python" my.py n1 n2 n3
   assert_line --regexp 'answered ok at [0-9]+ ms; then n1 got the read'
   refute_output --partial "hint:"
   echo 'open("config.json")' > my.py

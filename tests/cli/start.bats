@@ -21,7 +21,7 @@ teardown() { cluster_down; }
 @test "start adopts the nodes of a dead supervisor first" {
   pid=$(node_pid n1)
   raftctl kill n2
-  kill -9 "$(supervisor_pid)"
+  slay "$(supervisor_pid)"
   run -0 raftctl start n2
   assert_output --partial "adopts"
   assert_equal "$(node_pid n1)" "$pid"

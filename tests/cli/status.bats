@@ -1,11 +1,13 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "status shows one line per node, ps is the same" {
+  calm_up 3
   run -0 raftctl status
   assert_equal "${#lines[@]}" 5
   assert_line --regexp '^n[1-3] +up +LEADER '
@@ -14,6 +16,7 @@ teardown() { cluster_down; }
 }
 
 @test "status --json has the published shape" {
+  calm_up 3
   run -0 --separate-stderr raftctl status --json
   assert_equal "$(json '["schema"]' <<< "$output")" raftctl.status/1
   assert_equal "$(json '["cluster"]' <<< "$output")" default
@@ -27,6 +30,7 @@ teardown() { cluster_down; }
 }
 
 @test "status prints named fields bare" {
+  calm_up 3
   run -0 raftctl status -o id,process
   assert_line --index 0 "n1	up"
   assert_equal "$(raftctl status -o id,cause n1)" "n1	-"
@@ -38,17 +42,21 @@ teardown() { cluster_down; }
 }
 
 @test "status tells the truth about what others did to a process" {
-  kill -9 "$(node_pid n2)"
-  raftctl wait down n2
-  run raftctl status n2
-  assert_line --regexp '^n2 +down: signal 9'
-  kill -STOP "$(node_pid n3)"
+  calm_up 3
+  kill -9 "$(node_pid n1)"
+  raftctl wait down n1
+  run raftctl status n1
+  assert_line --regexp '^n1 +down: signal 9'
+  pid=$(node_pid n3)
+  kill -STOP "$pid"
+  until grep -q '^State:.T' "/proc/$pid/status"; do poll_pause; done # It stops when it next gets a processor.
   run raftctl status n3 -o process
   assert_output paused
-  kill -CONT "$(node_pid n3)"
+  kill -CONT "$pid"
 }
 
 @test "status of a cluster without a leader says so once" {
+  cluster_up 3
   raftctl partition isolate all
   raftctl wait no-leader
   run -1 raftctl status
@@ -56,6 +64,7 @@ teardown() { cluster_down; }
 }
 
 @test "status exits 1 without a leader, 3 when stopped, 4 when unknown" {
+  calm_up 3
   raftctl kill n1,n2
   raftctl wait no-leader
   run -1 raftctl status
@@ -67,6 +76,7 @@ teardown() { cluster_down; }
 }
 
 @test "status without a supervisor still reads the table" {
+  calm_up 3
   pid=$(supervisor_pid)
   kill -9 "$pid"
   await_exit "$pid" # until the kernel has taken it away, it lives
@@ -76,12 +86,14 @@ teardown() { cluster_down; }
 }
 
 @test "status refuses an unknown node" {
+  calm_up 3
   run -4 raftctl status n9
   assert_output --partial "no node n9 in cluster default (it has n1..n3)"
   run -2 raftctl status bogus
 }
 
 @test "status never colours a pipe, but does when told" {
+  cluster_up 1
   run -0 raftctl status
   refute_output --partial $'\033'
   run -0 raftctl status --color=always
@@ -94,13 +106,13 @@ teardown() { cluster_down; }
 }
 
 @test "status -w prints again at a change and ends with the cluster" {
+  calm_up 3
   raftctl status -w -o id,process > "$RAFTCTL_HOME/watch" 3>&- &
-  until [[ -s $RAFTCTL_HOME/watch ]]; do raftctl status > /dev/null; done
+  until [[ -s $RAFTCTL_HOME/watch ]]; do poll_pause; done
   raftctl kill n3
+  until grep -q "n3	down" "$RAFTCTL_HOME/watch"; do poll_pause; done
   raftctl down
   wait $! || [ $? -le 3 ]
-  run cat "$RAFTCTL_HOME/watch"
-  assert_line --partial "n3	down"
 }
 
 # on_terminal COLUMNS COMMAND..: what the command writes on a terminal of that width.
@@ -126,7 +138,7 @@ print(written.decode().replace("\r", ""), end="")' "$@" 3>&-
 }
 
 @test "on a terminal that is too narrow status leaves columns out, elsewhere none" {
-  cluster_up 3
+  calm_up 3
   run -0 on_terminal 200 "$RAFTCTL_BIN" --color never status
   assert_line --regexp '^ID +PROCESS .* VOTE +COMMIT +LAG +LOG +HEARTBEAT +PID +FAULTS$'
   run -0 on_terminal 80 "$RAFTCTL_BIN" --color never status
@@ -140,18 +152,17 @@ print(written.decode().replace("\r", ""), end="")' "$@" 3>&-
 }
 
 @test "status shows how time goes, what waits, and the checks" {
-  cluster_up 3
+  calm_up 3
   run -0 raftctl status
   refute_line --index 0 --regexp 'FROZEN|rate|breakpoint|edited'
   raftctl break add term=99
   raftctl rate 0.5
   raftctl freeze
   run -7 raftctl put key value -t 0.1
+  until [[ $(raftctl status leader -o held) == [1-9]* ]]; do poll_pause; done
   run -0 raftctl status
   assert_line --index 0 --partial ", FROZEN, rate 0.5, 1 breakpoint, leader"
   assert_line --index 1 --partial "HELD"
-  run -0 raftctl status leader -o held
-  assert_output --regexp '^[1-9]'
   run -0 raftctl status --json
   assert_equal "$(json '["rate"], value["breakpoints"][0]["text"], value["edited"]' <<< "$output")" "(0.5, 'term=99', False)"
   assert_equal "$(json '["nodes"][0]["parked"], value["nodes"][0]["held"]["lost"]' <<< "$output")" "(True, 0)"
@@ -163,7 +174,7 @@ print(written.decode().replace("\r", ""), end="")' "$@" 3>&-
 }
 
 @test "an edited cluster stays marked for ever, and its checks are unknown" {
-  cluster_up 3
+  cluster_up 3 --timing wan
   raftctl freeze
   raftctl poke "$(followers | head -n 1)" term=9
   run -0 raftctl status
