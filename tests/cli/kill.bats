@@ -6,7 +6,7 @@ setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "kill prints its line after the exit was seen" {
-  cluster_up 3 --timing wan # node_pid fails while there is no leader.
+  cluster_up 3 --timing wan
   pid=$(node_pid n2)
   run -0 raftctl kill n2
   assert_output --regexp '^killed n2  seq [0-9]+$'

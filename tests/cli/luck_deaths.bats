@@ -7,9 +7,6 @@ load cli.bash
 setup() { cluster_home; }
 teardown() { cluster_down; }
 
-# pid_of TARGET: status exits with 1 while there is no leader, which a slow node can cause at any time.
-pid_of() { node_pid "$1" || (($? == 1)); }
-
 @test "kill -9 of everything at once: up restores each acknowledged write" {
   raftctl up 3 -d --timing fast
   for i in 1 2 3 4 5 6 7 8; do raftctl put "key$i" "value$i"; done
@@ -28,14 +25,14 @@ pid_of() { node_pid "$1" || (($? == 1)); }
 
 @test "kill -9 of the supervisor: the nodes continue, and the next command starts a supervisor that finds them" {
   raftctl up 3 -d --timing fast
-  before=$(pid_of all)
+  before=$(node_pid all)
   slay "$(supervisor_pid)"
   raftctl put a 1
   run raftctl get a
   assert_output 1
   raftctl pause n1
   raftctl resume n1
-  assert_equal "$(pid_of all)" "$before"
+  assert_equal "$(node_pid all)" "$before"
   assert_not_equal "$(supervisor_pid)" ""
   raftctl kill n1
   run raftctl status n1 -o process
@@ -45,7 +42,7 @@ pid_of() { node_pid "$1" || (($? == 1)); }
 @test "kill -9 of supervisor and some nodes: up starts only the nodes that are down" {
   raftctl up 5 -d --timing fast
   raftctl put a 1
-  alive=$(pid_of n4)
+  alive=$(node_pid n4)
   slay "$(supervisor_pid)" "$(node_pid n1)" "$(node_pid n2)"
   raftctl up -d
   raftctl wait 'up all' converged
@@ -67,7 +64,7 @@ pid_of() { node_pid "$1" || (($? == 1)); }
 
 @test "up --restart crash brings a dead node back" {
   raftctl up 3 -d --timing fast --restart crash
-  pid=$(pid_of n2)
+  pid=$(node_pid n2)
   seq=$(raftctl -q kill -s CONT n2)
   kill -9 "$pid"
   raftctl wait --after "$seq" 'event starts again' 'up n2' converged
@@ -100,7 +97,7 @@ pid_of() { node_pid "$1" || (($? == 1)); }
   raftctl up 3 -d --timing fast
   raftctl put a 1
   for signal in TERM INT; do
-    pid=$(pid_of n3)
+    pid=$(node_pid n3)
     seq=$(raftctl -q kill -s CONT n3)
     kill -"$signal" "$pid"
     raftctl wait --after "$seq" 'down n3' 'event exit 0'

@@ -90,7 +90,8 @@ leader() {
 
 followers() { raftctl status followers -o id; }
 
-node_pid() { raftctl status "$1" -o pid; }
+# status prints the pid and exits with 1 while there is no leader.
+node_pid() { raftctl status "$1" -o pid || (($? == 1)); }
 
 supervisor_pid() {
   local pid
