@@ -29,7 +29,8 @@ static void test_values_are_read(void **state)
         {RAFT_LINK_DELAY, "60s", 60000000}, {RAFT_LINK_JITTER, "0.25", 250},
         {RAFT_LINK_LOSS, "99.9%", 999000},  {RAFT_LINK_LOSS, "007%", 70000},
         {RAFT_LINK_DELAY, "0.000001s", 1},  {RAFT_LINK_DELAY, "59999.999ms", 59999999},
-        {RAFT_LINK_LOSS, "0.00009%", 1},
+        {RAFT_LINK_LOSS, "0.00009%", 1},    {RAFT_LINK_DELAY, "0.5us", 1},
+        {RAFT_LINK_JITTER, "0.0001", 1},    {RAFT_LINK_JITTER, "0.0us", 0},
     };
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         struct raft_link shape = {.quality = {0}};
