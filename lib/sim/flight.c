@@ -133,8 +133,9 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
         (void)snprintf(text, bytes, "fault: %s",
                        raft_sim_fault_name((enum raft_sim_fault)event->number));
         break;
-    case RAFT_SIM_EVENT_FAULT_END:
-        (void)snprintf(text, bytes, "n%u: end of fault %s", event->number,
+    case RAFT_SIM_EVENT_FAULT_END: /* For LEADERS, this event is the crash itself. */
+        (void)snprintf(text, bytes, "n%u: %sfault %s", event->number,
+                       event->epoch == RAFT_SIM_FAULT_LEADERS ? "" : "end of ",
                        raft_sim_fault_name((enum raft_sim_fault)event->epoch));
         break;
     }

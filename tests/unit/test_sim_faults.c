@@ -203,6 +203,41 @@ static void events_come_in_the_order_of_time_and_then_of_scheduling(void **state
     raft_sim_queue_finish(&queue);
 }
 
+static void the_next_event_is_described(void **state)
+{
+    static const struct {
+        enum raft_sim_event_kind kind;
+        uint32_t number;
+        uint64_t epoch;
+        const char *text;
+    } rows[] = {
+        {RAFT_SIM_EVENT_DISK, 2, 1, "n2: its disk has finished"},
+        {RAFT_SIM_EVENT_CLIENT, 4, 7, "client 4 acts"},
+        {RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_CRASH, 0, "fault: crash"},
+        {RAFT_SIM_EVENT_FAULT_END, 3, RAFT_SIM_FAULT_PAUSE, "n3: end of fault pause"},
+        {RAFT_SIM_EVENT_FAULT_END, 3, RAFT_SIM_FAULT_LEADERS, "n3: fault leaders"},
+    };
+    struct raft_sim_options options;
+    struct raft_sim_event event;
+    char text[80];
+    (void)state;
+    raft_sim_options_init(&options, 3, 1);
+    struct raft_sim *sim = raft_sim_create(&options);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        raft_sim_schedule(sim, 1, rows[i].kind, rows[i].number, rows[i].epoch);
+        raft_sim_due_text(sim, text, sizeof text);
+        assert_string_equal(text, rows[i].text);
+        assert_true(raft_sim_queue_pop(&sim->queue, 1, &event));
+    }
+    raft_sim_due_text(sim, text, sizeof text);
+    assert_string_equal(text, "nothing");
+    raft_sim_start(sim, 2);
+    raft_sim_run(sim, options.election_timeout / 2);
+    raft_sim_due_text(sim, text, sizeof text);
+    assert_string_equal(text, "n2: its timer fires");
+    raft_sim_destroy(&sim);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +246,7 @@ int main(void)
         cmocka_unit_test(each_fault_happens_and_the_cluster_recovers),
         cmocka_unit_test(an_older_copy_has_the_older_log_and_no_vote),
         cmocka_unit_test(events_come_in_the_order_of_time_and_then_of_scheduling),
+        cmocka_unit_test(the_next_event_is_described),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
