@@ -339,9 +339,10 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
                        command);
         return false;
     }
+    story->warning[0] = '\0';
     bool good = raft_story_play_line(story, command, strlen(command));
+    raft_text_format(message, message_bytes, "%s", good ? story->warning : story->why);
     if (!good && raft_player_failure(player) == NULL) {
-        raft_text_format(message, message_bytes, "%s", story->why);
         begin_again(player); /* A part of it may have been done. */
         (void)raft_player_go(player, position);
         return false;

@@ -74,6 +74,18 @@ bool raft_story_fail(struct raft_story *story, const char *format, ...)
     return false;
 }
 
+void raft_story_warn(struct raft_story *story, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(story->warning, sizeof story->warning, format, arguments);
+    va_end(arguments);
+    /* A script of `raftctl run` would read the warning as output. */
+    if ((story->out != NULL || story->command != NULL) && getenv("RAFTCTL_IN_RUN") == NULL) {
+        (void)fprintf(stderr, "warning: line %u: %s\n", story->line, story->warning);
+    }
+}
+
 struct raft_sim *raft_story_world(struct raft_story *story)
 {
     if (story->sim != NULL) {

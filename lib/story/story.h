@@ -50,6 +50,7 @@ struct raft_story {
     struct raft_story_asks *asks; /* of `ask`; owned; NULL = none yet */
     bool is_unmet;                /* the error: a condition does not hold */
     char why[900];                /* the error, empty = none */
+    char warning[400];            /* the newest one, empty = none */
 
     bool is_paced;                                   /* only `run` runs events */
     void *player;                                    /* player/player.h */
@@ -61,6 +62,9 @@ typedef uint64_t raft_story_set;
 
 /* Notes an error, if it is the first one, and returns false. */
 bool raft_story_fail(struct raft_story *story, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Notes a warning. Prints it on stderr if the story is copied, or played first for a player. */
+void raft_story_warn(struct raft_story *story, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* story_commands.c: executes the words of one line. */

@@ -155,9 +155,8 @@ static bool demand(struct raft_story *story, unsigned first, unsigned end, const
         good = until != NULL ? advance(&expectation, *until) && evaluate(&expectation)
                              : fail_unmet(&expectation, "");
     }
-    if (good && story->out != NULL &&
-        raft_condition_lacks_node(expectation.condition, &view, message, sizeof message)) {
-        fprintf(stderr, "warning: line %u: %s\n", story->line, message);
+    if (good && raft_condition_lacks_node(expectation.condition, &view, message, sizeof message)) {
+        raft_story_warn(story, "%s", message);
     }
     raft_condition_free(&expectation.condition);
     return good && story->why[0] == '\0';

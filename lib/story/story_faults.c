@@ -182,7 +182,7 @@ bool raft_story_link_quality(struct raft_story *story)
         }
     }
     if (!has_link) {
-        return raft_story_fail(story, "which links? n1-n2 both ways, n1:n2 one way, or all");
+        raft_story_warn(story, "no link is named, so none gets bad: write n1-n2, n1:n2 or all");
     }
     return raft_link_is_shaped(&fault.link)
                ? add_fault(story, &fault, 1)

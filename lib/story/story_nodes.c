@@ -211,8 +211,8 @@ static raft_id find_spare(struct raft_story *story, const struct raft_config *co
 static bool read_member(struct raft_story *story, const struct raft_config *config, bool is_new,
                         raft_id *id)
 {
-    if (raft_story_first_option(story) > 3) {
-        return raft_story_fail(story, "member changes one node; for several write change");
+    for (unsigned i = 3; i < raft_story_first_option(story); i++) {
+        raft_story_warn(story, "%s is ignored: for several nodes write change", story->words[i]);
     }
     if (raft_story_first_option(story) > 2) {
         bool good = raft_story_node(story, story->words[2], id);

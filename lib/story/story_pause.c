@@ -22,8 +22,8 @@ bool raft_story_step_command(struct raft_story *story)
     raft_id id = RAFT_SIM_ALL;
     uint64_t count = 1;
     bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == NULL;
-    if (raft_story_first_option(story) > 2) {
-        return raft_story_fail(story, "step takes one node at most");
+    for (unsigned i = 2; i < raft_story_first_option(story); i++) {
+        raft_story_warn(story, "%s is ignored: step takes one node at most", story->words[i]);
     }
     if ((has_node && !raft_story_node(story, story->words[1], &id)) ||
         !raft_story_number_option(story, "count", &count)) {
@@ -84,9 +84,8 @@ static bool remove_break(struct raft_story *story)
         (word[0] != 'b' || !raft_story_number(story, word + 1, &number) || number == 0)) {
         return raft_story_fail(story, "not a breakpoint: %s", word);
     }
-    for (unsigned i = 3; story->out != NULL && i < story->words_count; i++) {
-        fprintf(stderr, "warning: line %u: %s is ignored: it is for break add\n", story->line,
-                story->words[i]);
+    for (unsigned i = 3; i < story->words_count; i++) {
+        raft_story_warn(story, "%s is ignored: it is for break add", story->words[i]);
     }
     return raft_sim_unbreak(raft_story_world(story), number) > 0 || number == 0 ||
            raft_story_fail(story, "there is no breakpoint %s", word);

@@ -179,10 +179,10 @@ static bool read_workload(struct raft_story *story, const char *word,
             continue;
         }
         if (!raft_sim_fault_has_period((enum raft_sim_fault)i)) {
-            return raft_story_fail(story,
-                                   "trouble cannot inject the fault %s; for a bad network write "
-                                   "link, for all faults seed",
-                                   name);
+            raft_story_warn(story,
+                            "%s is ignored: trouble cannot inject this fault; "
+                            "for a bad network write link, for all faults seed",
+                            word);
         }
         return raft_story_duration(story, equals + 1, &workload->periods[i]);
     }

@@ -147,10 +147,15 @@ teardown() { cluster_down; }
   assert_regex "$stderr" '^warning: line 3: not up n4 is true, but there is no '
 }
 
-@test "break rm in a story ignores the options of break add, with a warning" {
-  printf 'nodes 3\nbreak add term=9 node=n1\nbreak rm all node=n2\n' >a.story
+@test "a story warns of words that it ignores, but not under run" {
+  printf '%s\n' 'nodes 3' 'break add term=9 node=n1' 'break rm all node=n2' 'link loss=100% dup=1%' 'heal f1' \
+    'trouble loss=1s' 'start all' 'run until n1 commit=1' 'member remove n2 n3' 'run until n1 voters=n1,n3' freeze 'step n1 n9' >a.story
   run -0 --separate-stderr raftctl sim --story a.story
-  assert_equal "$stderr" "warning: line 3: node=n2 is ignored: it is for break add"
+  assert_regex "$stderr" '^warning: line 3: node=n2 is ignored: .*4: no link is .*6: loss=1s is ignored: .*9: n3 is ignored: .*12: n9 is ignored: '
+  run -0 raftctl sim --story a.story --svg a.svg
+  assert_line --partial "warning: line 6: loss=1s is ignored"
+  RAFTCTL_IN_RUN=1 run -0 raftctl sim --story a.story
+  refute_output --partial warning
   echo "break rm b1" >>a.story
   run ! raftctl sim --story a.story
   assert_output --partial "there is no breakpoint b1"

@@ -119,7 +119,7 @@ static int run_command(struct sim_line *line, const char *command)
     if (!raft_player_do(line->player, command, message, sizeof message)) {
         return fail(line, EXIT_FALSE, "%s", message);
     }
-    return print_position(line, command);
+    return print_position(line, message[0] != '\0' ? message : command);
 }
 
 /* Runs any other line as a command of a story, which has the same syntax as in raftctl. */
