@@ -238,7 +238,7 @@ extern const struct raft_check *const raft_check_list[];
 
 /* Writes the names of checkers with - for blanks, joined by commas; "none" for mask 0. */
 void raft_check_text(uint32_t mask, char *text, size_t bytes);
-/* Returns false, with the wrong word in message, if there is no such checker. */
+/* Returns false, with a message, if there is no such checker. */
 bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t message_bytes);
 
 #endif

@@ -42,7 +42,8 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
         (void)snprintf(word, sizeof word, "%.*s", length, text);
         uint32_t found = find_mask(word);
         if (found == 0 && strcmp(word, "none") != 0) {
-            (void)snprintf(message, message_bytes, "%.*s", length, text);
+            (void)snprintf(message, message_bytes,
+                           "no checker is called %s (raftctl help sim lists them)", word);
             return false;
         }
         *mask |= found;

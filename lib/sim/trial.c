@@ -147,19 +147,14 @@ static bool read_field(struct raft_sim_trial *trial, const char *name, const cha
 {
     char *end;
     char wrong[200];
-    if (strcmp(name, "faults") == 0) {
-        if (raft_sim_faults_parse(value, &trial->faults, wrong, sizeof wrong)) {
-            return true;
+    bool is_faults = strcmp(name, "faults") == 0;
+    if (is_faults || strcmp(name, "without") == 0) {
+        bool good = is_faults ? raft_sim_faults_parse(value, &trial->faults, wrong, sizeof wrong)
+                              : raft_check_parse(value, &trial->without, wrong, sizeof wrong);
+        if (!good) {
+            (void)snprintf(message, message_bytes, "the note: %s", wrong);
         }
-        (void)snprintf(message, message_bytes, "the note: %s", wrong);
-        return false;
-    }
-    if (strcmp(name, "without") == 0) {
-        if (raft_check_parse(value, &trial->without, wrong, sizeof wrong)) {
-            return true;
-        }
-        (void)snprintf(message, message_bytes, "the note names an unknown checker: %s", wrong);
-        return false;
+        return good;
     }
     unsigned long long number = strtoull(value, &end, 10);
     if (strcmp(name, "nodes") == 0 && *end == '\0' && number <= NODES_MAX) {

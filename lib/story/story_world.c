@@ -37,14 +37,13 @@ bool raft_story_nodes_command(struct raft_story *story)
     options->fresh = raft_story_has(story, "fresh");
     story->described = true;
     const char *without = raft_story_value(story, "without");
-    char wrong[64];
+    char wrong[128];
     if (without != NULL && story->guest != NULL) {
         return raft_story_fail(story,
                                "without= works only with raftctl's own nodes, not with a program");
     }
     if (without != NULL && !raft_check_parse(without, &options->without, wrong, sizeof wrong)) {
-        return raft_story_fail(story, "no checker is called %s (raftctl help sim lists them)",
-                               wrong);
+        return raft_story_fail(story, "%s", wrong);
     }
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&

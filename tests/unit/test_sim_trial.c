@@ -171,7 +171,7 @@ static void checkers_are_read_and_written_and_left_out(void **state)
 {
     (void)state;
     char text[400];
-    char wrong[32];
+    char wrong[80];
     uint32_t mask;
     assert_true(raft_check_parse("liveness,one-vote", &mask, wrong, sizeof wrong));
     raft_check_text(mask, text, sizeof text);
@@ -181,7 +181,7 @@ static void checkers_are_read_and_written_and_left_out(void **state)
     raft_check_text(0, text, sizeof text);
     assert_string_equal(text, "none");
     assert_false(raft_check_parse("liveness,luck", &mask, wrong, sizeof wrong));
-    assert_string_equal(wrong, "luck");
+    assert_string_equal(wrong, "no checker is called luck (raftctl help sim lists them)");
 }
 
 /* An artificial failure: needs a choice of at least 40 in one stream, and any in another. */

@@ -250,8 +250,7 @@ static int read_trial(struct call *call, struct raft_sim_trial *trial)
     }
     if (!raft_check_parse(options_text(options, "without", "none"), &trial->without, wrong,
                           sizeof wrong)) {
-        return complain(call, EXIT_USAGE, "no checker is called %s (raftctl help sim lists them)",
-                        wrong);
+        return complain(call, EXIT_USAGE, "%s", wrong);
     }
     if (options_given(options, "trace")) {
         trial->topics = RAFT_SIM_MINIMISE_TOPICS;

@@ -122,8 +122,7 @@ static int read_plan(struct sim_search *search)
     plan->faults &= RAFT_HUNT_FAULTS;
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,
                           sizeof wrong)) {
-        return complain(call, EXIT_USAGE, "no checker is called %s (raftctl help sim lists them)",
-                        wrong);
+        return complain(call, EXIT_USAGE, "%s", wrong);
     }
     if (without != 0) {
         raft_check_text(without, plan->without, sizeof plan->without);
