@@ -15,7 +15,6 @@ enum { HISTORY_STEPS = 2000 };         /* In a jump, only so many last steps wri
 enum { SEARCH_US = 60 * 1000 * 1000 }; /* how far a search plays, in the world's time */
 
 static void record_command(void *player, const char *line);
-static bool begins_with_any(const char *line, const char *const *words);
 static void begin(struct raft_player *player);
 static void begin_again(struct raft_player *player);
 static void run_command(struct raft_player *player, struct raft_player_command *command);
@@ -321,8 +320,7 @@ const char *raft_player_comment(const struct raft_player *player)
 bool raft_player_do(struct raft_player *player, const char *command, char *message,
                     size_t message_bytes)
 {
-    static const char *const refused[] = {"run",      "for",   "end",   "seed",   "nodes", "replay",
-                                          "stepwise", "until", "elect", "verify", NULL};
+    static const char refused[] = "run for end seed nodes replay stepwise until elect verify";
     struct raft_story *story = &player->story;
     uint64_t position = player->position;
     raft_time now = raft_player_time(player);
@@ -333,7 +331,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
                            : "there are too many branches: save one as a story and open it");
         return false;
     }
-    if (command[strspn(command, " \t")] == '\0' || begins_with_any(command, refused) ||
+    if (command[strspn(command, " \t")] == '\0' || raft_story_begins(command, refused) ||
         strlen(command) >= RAFT_STORY_LINE_MAX) {
         (void)snprintf(message, message_bytes, "not a command that changes the world: %.60s",
                        command);
@@ -369,13 +367,12 @@ static void fork_here(struct raft_player *player)
 /* During the first play, adds a command of the story to the script, with its position. */
 static void record_command(void *context, const char *line)
 {
-    static const char *const without_effect[] = {"run",   "expect", "count",  "trace", "stepwise",
-                                                 "until", "elect",  "verify", NULL};
+    static const char without_effect[] = "run expect count trace stepwise until elect verify";
     struct raft_player *player = context;
     struct raft_player_script *script = &player->scripts[0];
     const struct raft_sim *sim = player->story.sim;
     uint64_t at = player->story.events + script->count;
-    if (begins_with_any(line, without_effect)) {
+    if (raft_story_begins(line, without_effect)) {
         return;
     }
     struct raft_player_command *last =
@@ -389,15 +386,6 @@ static void record_command(void *context, const char *line)
         return;
     }
     raft_player_script_push(script, at, sim != NULL ? sim->elapsed : 0, line);
-}
-
-/* Is the first word of the line in the list, which ends with NULL? */
-static bool begins_with_any(const char *line, const char *const *words)
-{
-    while (*words != NULL && !raft_story_begins(line, *words)) {
-        words++;
-    }
-    return *words != NULL;
 }
 
 static void begin(struct raft_player *player)

@@ -150,9 +150,6 @@ void raft_story_run_due(struct raft_story *story)
 
 void raft_story_end_world(struct raft_story *story)
 {
-    if (story->sim != NULL) {
-        raft_sim_topics(story->sim, 0);
-    }
     if (story->play != NULL) {
         raft_sim_play_destroy(&story->play);
         story->sim = NULL;

@@ -162,8 +162,8 @@ bool raft_story_split(struct raft_story *story, const char *line, size_t bytes);
 
 /* story_loop.c: plays the lines from a `for` to its `end`, and moves *text behind it. */
 bool raft_story_loop(struct raft_story *story, const char **text);
-/* Does a line begin with this word? */
-bool raft_story_begins(const char *line, const char *word);
+/* Does a line begin with one of these words, which are separated by blanks? */
+bool raft_story_begins(const char *line, const char *words);
 
 /* Ends the world, if there is one, and resets the options. */
 void raft_story_end_world(struct raft_story *story);
@@ -215,9 +215,6 @@ bool raft_story_sets(struct raft_story *story, unsigned first, raft_story_set *s
 bool raft_story_link(struct raft_story *story, const char *word, raft_story_set *from,
                      raft_story_set *to, bool *both);
 bool raft_story_type(struct raft_story *story, const char *word, enum raft_message_type *type);
-/* "3^2": index and term. */
-bool raft_story_position(struct raft_story *story, const char *word, raft_index *index,
-                         raft_term *term);
 /* "1,1,2" or "1x2,2": terms. */
 bool raft_story_terms(struct raft_story *story, const char *word, raft_term *terms,
                       uint32_t terms_max, uint32_t *count);
@@ -225,8 +222,11 @@ bool raft_story_terms(struct raft_story *story, const char *word, raft_term *ter
 unsigned raft_story_first_option(const struct raft_story *story);
 /* Returns the value of the word KEY=value, or NULL. */
 const char *raft_story_value(const struct raft_story *story, const char *key);
-/* Reads a number from the word KEY=number; without such a word it stays as it is. */
+/* These read KEY=7, KEY=5ms and KEY=3^2 (index and term). Without such a word, the value stays. */
 bool raft_story_number_option(struct raft_story *story, const char *key, uint64_t *number);
+bool raft_story_duration_option(struct raft_story *story, const char *key, raft_time *duration);
+bool raft_story_position_option(struct raft_story *story, const char *key, raft_index *index,
+                                raft_term *term);
 bool raft_story_has(const struct raft_story *story, const char *word);
 
 #endif

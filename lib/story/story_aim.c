@@ -49,7 +49,6 @@ static raft_time round_trip(const struct raft_story *story)
 /* "until vote within=1s" */
 bool raft_story_until(struct raft_story *story)
 {
-    const char *word = raft_story_value(story, "within");
     raft_time within = UNTIL_TIMEOUTS * story->options.election_timeout;
     enum event event = CAMPAIGN;
     while (event < EVENTS && strcmp(story->words[1], event_names[event]) != 0) {
@@ -61,7 +60,7 @@ bool raft_story_until(struct raft_story *story)
                                "a condition write run until",
                                story->words[1]);
     }
-    if (word != NULL && !raft_story_duration(story, word, &within)) {
+    if (!raft_story_duration_option(story, "within", &within)) {
         return false;
     }
     raft_id sender = wait_for(story, event, 0, within);

@@ -130,19 +130,10 @@ static const struct {
     {"beats", RAFT_SIM_BEATS},     {"all", UINT32_MAX & ~(uint32_t)RAFT_SIM_BEATS},
 };
 
-/* Does the command work only with raftctl's own nodes, and not with a user's program? */
-static bool needs_own_nodes(const char *command)
-{
-    static const char *const names[] = {"seed",     "replay",   "state",    "trouble", "calm",
-                                        "timeout",  "decay",    "poke",     "timer",   "request",
-                                        "snapshot", "campaign", "transfer", "member",  "change",
-                                        "disk",     "inject"};
-    bool is_named = false;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        is_named |= strcmp(command, names[i]) == 0;
-    }
-    return is_named;
-}
+/* These commands work only with raftctl's own nodes, and not with a user's program. */
+static const char own_commands[] =
+    "seed replay state trouble calm timeout decay poke timer request "
+    "snapshot campaign transfer member change disk inject";
 
 bool raft_story_execute(struct raft_story *story)
 {
@@ -156,7 +147,7 @@ bool raft_story_execute(struct raft_story *story)
         if (!story->described && i >= OPENING_COMMANDS) {
             return raft_story_fail(story, "the first command must be nodes, seed or replay");
         }
-        if (story->guest != NULL && needs_own_nodes(commands[i].name)) {
+        if (story->guest != NULL && raft_story_begins(commands[i].name, own_commands)) {
             return raft_story_fail(story,
                                    "%s works only with raftctl's own nodes, not with a program",
                                    commands[i].name);

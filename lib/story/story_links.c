@@ -40,8 +40,6 @@ static enum raft_sim_fate parse_fate(const char *verb);
 static link_action drop_next;
 static bool read_body(struct raft_story *story, struct raft_message *message,
                       struct raft_entry *entries);
-static bool read_position(struct raft_story *story, const char *key, raft_index *index,
-                          raft_term *term);
 static bool read_append(struct raft_story *story, struct raft_append *append,
                         struct raft_entry *entries);
 
@@ -266,7 +264,8 @@ static bool read_body(struct raft_story *story, struct raft_message *message,
     case RAFT_MESSAGE_VOTE:
         message->vote.pre = raft_story_has(story, "pre");
         message->vote.transfer = raft_story_has(story, "transfer");
-        return read_position(story, "last", &message->vote.last_index, &message->vote.last_term);
+        return raft_story_position_option(story, "last", &message->vote.last_index,
+                                          &message->vote.last_term);
     case RAFT_MESSAGE_VOTE_REPLY:
         message->vote_reply.pre = raft_story_has(story, "pre");
         message->vote_reply.granted = raft_story_has(story, "granted");
@@ -275,7 +274,7 @@ static bool read_body(struct raft_story *story, struct raft_message *message,
         return read_append(story, &message->append, entries);
     case RAFT_MESSAGE_APPEND_REPLY:
         reply->ok = raft_story_has(story, "ok");
-        return read_position(story, "hint", &reply->hint_index, &reply->hint_term) &&
+        return raft_story_position_option(story, "hint", &reply->hint_index, &reply->hint_term) &&
                raft_story_number_option(story, "index", &reply->index) &&
                raft_story_number_option(story, "last", &reply->last);
     case RAFT_MESSAGE_READ_REPLY:
@@ -288,17 +287,10 @@ static bool read_body(struct raft_story *story, struct raft_message *message,
         message->snapshot.bytes = 1;
         return (raft_story_value(story, "last") != NULL ||
                 raft_story_fail(story, "a snapshot needs its last=INDEX^TERM")) &&
-               read_position(story, "last", &message->snapshot.index, &message->snapshot.term);
+               raft_story_position_option(story, "last", &message->snapshot.index,
+                                          &message->snapshot.term);
     }
     return false;
-}
-
-/* Reads KEY=index^term, if the word is there. */
-static bool read_position(struct raft_story *story, const char *key, raft_index *index,
-                          raft_term *term)
-{
-    const char *word = raft_story_value(story, key);
-    return word == NULL || raft_story_position(story, word, index, term);
 }
 
 static bool read_append(struct raft_story *story, struct raft_append *append,
@@ -306,7 +298,7 @@ static bool read_append(struct raft_story *story, struct raft_append *append,
 {
     raft_term terms[ENTRIES_MAX];
     const char *list = raft_story_value(story, "entries");
-    if (!read_position(story, "prev", &append->prev_index, &append->prev_term) ||
+    if (!raft_story_position_option(story, "prev", &append->prev_index, &append->prev_term) ||
         (list != NULL && !raft_story_terms(story, list, terms, ENTRIES_MAX, &append->count))) {
         return false;
     }

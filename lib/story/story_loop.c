@@ -132,9 +132,15 @@ static bool substitute(struct raft_story *story, const struct loop *loop, const 
     return true;
 }
 
-bool raft_story_begins(const char *line, const char *word)
+bool raft_story_begins(const char *line, const char *words)
 {
-    size_t bytes = strlen(word);
     line += strspn(line, " \t");
-    return strncmp(line, word, bytes) == 0 && strchr(" \t\n", line[bytes]) != NULL;
+    size_t bytes = strcspn(line, " \t\n");
+    for (size_t length; *words != '\0'; words += length + (words[length] == ' ')) {
+        length = strcspn(words, " ");
+        if (length == bytes && strncmp(line, words, bytes) == 0) {
+            return true;
+        }
+    }
+    return false;
 }

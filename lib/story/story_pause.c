@@ -151,7 +151,7 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
         }
         list = colon + 1;
     }
-    if (list[0] != '\0' && !raft_story_terms(story, list, terms, TERMS_MAX, &count)) {
+    if (!raft_story_terms(story, list, terms, TERMS_MAX, &count)) {
         return false;
     }
     struct raft_sim *sim = raft_story_world(story);

@@ -162,14 +162,15 @@ bool raft_story_type(struct raft_story *story, const char *word, enum raft_messa
     return raft_story_fail(story, "no such message type: %s", word);
 }
 
-bool raft_story_position(struct raft_story *story, const char *word, raft_index *index,
-                         raft_term *term)
+bool raft_story_position_option(struct raft_story *story, const char *key, raft_index *index,
+                                raft_term *term)
 {
+    const char *word = raft_story_value(story, key);
     const char *end = word;
-    if (!raft_text_digits(&end, index) || *end != '^') {
+    if (word != NULL && (!raft_text_digits(&end, index) || *end != '^')) {
         return raft_story_fail(story, "not index^term: %s", word);
     }
-    return raft_story_number(story, end + 1, term);
+    return word == NULL || raft_story_number(story, end + 1, term);
 }
 
 bool raft_story_terms(struct raft_story *story, const char *word, raft_term *terms,
@@ -223,6 +224,12 @@ bool raft_story_number_option(struct raft_story *story, const char *key, uint64_
 {
     const char *word = raft_story_value(story, key);
     return word == NULL || raft_story_number(story, word, number);
+}
+
+bool raft_story_duration_option(struct raft_story *story, const char *key, raft_time *duration)
+{
+    const char *word = raft_story_value(story, key);
+    return word == NULL || raft_story_duration(story, word, duration);
 }
 
 bool raft_story_has(const struct raft_story *story, const char *word)

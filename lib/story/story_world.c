@@ -15,7 +15,6 @@ enum { CLIENT_TIMEOUT_US = 200 * 1000 };
 
 static bool read_times(struct raft_story *story);
 static bool read_number_options(struct raft_story *story);
-static bool read_duration_option(struct raft_story *story, const char *key, raft_time *value);
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value);
 static bool read_workload(struct raft_story *story, const char *word,
                           struct raft_sim_workload *workload);
@@ -53,10 +52,10 @@ bool raft_story_nodes_command(struct raft_story *story)
 static bool read_times(struct raft_story *story)
 {
     struct raft_sim_options *options = &story->options;
-    bool good = read_duration_option(story, "T", &options->election_timeout) &&
-                read_duration_option(story, "beat", &options->heartbeat_interval) &&
-                read_duration_option(story, "net", &options->delay_min) &&
-                read_duration_option(story, "disk", &options->disk_min);
+    bool good = raft_story_duration_option(story, "T", &options->election_timeout) &&
+                raft_story_duration_option(story, "beat", &options->heartbeat_interval) &&
+                raft_story_duration_option(story, "net", &options->delay_min) &&
+                raft_story_duration_option(story, "disk", &options->disk_min);
     options->delay_max = options->delay_min;
     options->disk_max = options->disk_min;
     if (good &&
@@ -188,12 +187,6 @@ static bool read_workload(struct raft_story *story, const char *word,
     return raft_story_fail(story, "no such fault: %s", word);
 }
 
-static bool read_duration_option(struct raft_story *story, const char *key, raft_time *value)
-{
-    const char *word = raft_story_value(story, key);
-    return word == NULL || raft_story_duration(story, word, value);
-}
-
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value)
 {
     const char *word = raft_story_value(story, key);
@@ -208,14 +201,10 @@ static bool read_switch_option(struct raft_story *story, const char *key, bool *
 static bool read_client(struct raft_story *story, const char *word, uint32_t *number)
 {
     uint64_t value = 0;
-    if (word[0] != 'c') {
-        return raft_story_fail(story, "no such client: %s", word);
-    }
-    if (!raft_story_number(story, word + 1, &value)) {
-        return false;
-    }
+    bool good = word[0] == 'c' && raft_story_number(story, word + 1, &value);
     *number = (uint32_t)value;
-    return (value >= 1 && value <= UINT8_MAX) || raft_story_fail(story, "no such client: %s", word);
+    return (good && value >= 1 && value <= UINT8_MAX) ||
+           raft_story_fail(story, "no such client: %s", word);
 }
 
 /* "request n1 c1 7 VALUE [known=3]": each line is one more copy of command 7. */
