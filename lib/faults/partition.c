@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "faults/faults.h"
 
 /* A partition under construction. Positions (0 to slots_count - 1) are nodes in id order. */
@@ -118,11 +119,8 @@ static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
     va_start(list, format);
     (void)vsnprintf(why, sizeof why, format, list);
     va_end(list);
-    if (plan->message_bytes != 0) {
-        (void)snprintf(plan->message, plan->message_bytes, "partition %s: %s",
-                       names[plan->spec->kind], why);
-    }
-    return RAFT_INVALID;
+    return raft_text_fail(plan->message, plan->message_bytes, RAFT_INVALID, "partition %s: %s",
+                          names[plan->spec->kind], why);
 }
 
 /* Cuts the links from each slot in `from` to each slot in `to`. */

@@ -15,18 +15,13 @@
 #include "sim/workload.h"
 
 /* The generators. */
-#define RAFT_HUNT_KINDS(X)                                                                         \
-    X(MIXED, "mixed")   /* the seed chooses one of the others */                                   \
-    X(BLIND, "blind")   /* faults at random times, with requests */                                \
-    X(AIMED, "aimed")   /* each fault follows a message and hits its sender */                     \
-    X(REIGNS, "reigns") /* short terms with chosen leaders and voters; rival candidates */         \
-    X(SEESAW, "seesaw") /* two nodes lead in turn, as in figure 8 of the Raft paper */
-
 enum raft_hunt_kind {
-#define X(name, text) RAFT_HUNT_##name,
-    RAFT_HUNT_KINDS(X)
-#undef X
-        RAFT_HUNT_KIND_COUNT
+    RAFT_HUNT_MIXED,  /* the seed chooses one of the others */
+    RAFT_HUNT_BLIND,  /* faults at random times, with requests */
+    RAFT_HUNT_AIMED,  /* each fault follows a message and hits its sender */
+    RAFT_HUNT_REIGNS, /* short terms with chosen leaders and voters; rival candidates */
+    RAFT_HUNT_SEESAW, /* two nodes lead in turn, as in figure 8 of the Raft paper */
+    RAFT_HUNT_KIND_COUNT
 };
 
 /* The faults that the generators use. A correct Raft survives all of them. Without `clock` they

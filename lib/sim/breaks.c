@@ -36,12 +36,7 @@ uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added
 {
     struct raft_break breakpoint = {
         .nodes = added->nodes, .peers = added->peers, .skip = added->skip, .count = added->count};
-    char unused_message[RAFT_BREAK_TEXT + 200];
     uint64_t number = 0;
-    if (message == NULL) {
-        message = unused_message;
-        message_bytes = sizeof unused_message;
-    }
     const char *at = added->at != NULL ? added->at : "";
     const char *then = added->then != NULL ? added->then : "freeze";
     enum raft_error error = raft_break_read_point(&breakpoint, at, message, message_bytes);

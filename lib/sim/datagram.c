@@ -48,11 +48,12 @@ struct raft_sim_datagram *raft_sim_datagram_copy(const struct raft_sim_datagram 
 bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct raft_packet *packet,
                               struct raft_entry *entries)
 {
+    static struct raft_entry shared[RAFT_PACKET_ENTRIES_MAX];
     const struct raft_serializer *serializer = raft_serializer_msgpack();
     struct raft_span body = {datagram->body, datagram->bytes};
     *packet = datagram->header;
-    enum raft_error error =
-        serializer->ops->decode(serializer, body, packet, entries, RAFT_PACKET_ENTRIES_MAX);
+    enum raft_error error = serializer->ops->decode(
+        serializer, body, packet, entries != NULL ? entries : shared, RAFT_PACKET_ENTRIES_MAX);
     if (packet->kind == RAFT_PACKET_LINE) {
         packet->line.meaning = datagram->header.line.meaning;
     }

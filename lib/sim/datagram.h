@@ -22,7 +22,7 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
 struct raft_sim_datagram *raft_sim_datagram_copy(const struct raft_sim_datagram *datagram);
 
 /* Returns false if the body does not decode. The packet borrows from the datagram and from entries,
- * which has room for RAFT_PACKET_ENTRIES_MAX. */
+ * which has room for RAFT_PACKET_ENTRIES_MAX; NULL = a shared array, valid until the next call. */
 bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct raft_packet *packet,
                               struct raft_entry *entries);
 

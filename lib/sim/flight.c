@@ -68,13 +68,12 @@ bool raft_sim_flight_delay(struct raft_sim *sim, uint64_t number, raft_time at)
 static void describe(const struct raft_sim_datagram *datagram, raft_time at,
                      struct raft_sim_flight *flight)
 {
-    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     struct raft_packet packet;
     *flight = (struct raft_sim_flight){.number = datagram->number,
                                        .from = datagram->header.from,
                                        .to = datagram->header.to,
                                        .at = at};
-    if (raft_sim_datagram_unpack(datagram, &packet, entries)) {
+    if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
         flight->type = raft_sim_packet_message(&packet) != NULL ? raft_gate_type(&packet) : 0;
         if (packet.kind == RAFT_PACKET_MESSAGE || packet.kind == RAFT_PACKET_LINE) {
             flight->raft = packet.kind == RAFT_PACKET_LINE ? packet.line.meaning : packet.message;
@@ -143,11 +142,10 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
 
 static void describe_arrival(const struct raft_sim_datagram *datagram, char *text, size_t bytes)
 {
-    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     struct raft_packet packet;
     char content[160] = "a damaged packet";
     char receiver[16] = "a client";
-    if (raft_sim_datagram_unpack(datagram, &packet, entries)) {
+    if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
         raft_gate_describe(&packet, false, content, sizeof content);
     }
     if (datagram->header.to != 0) {

@@ -251,9 +251,8 @@ static bool is_held(struct raft_sim *sim, const struct raft_sim_datagram *datagr
 static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
                            const struct raft_sim_datagram *datagram)
 {
-    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     struct raft_packet packet;
-    if (raft_sim_datagram_unpack(datagram, &packet, entries) &&
+    if (raft_sim_datagram_unpack(datagram, &packet, NULL) &&
         raft_sim_packet_message(&packet) != NULL) {
         raft_sim_trace_message(sim, id, verb, raft_sim_packet_message(&packet));
     }

@@ -80,10 +80,9 @@ bool raft_story_drop(struct raft_story *story)
 
 static bool is_decodable(const struct raft_packet *packet)
 {
-    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     struct raft_packet decoded;
     struct raft_sim_datagram *datagram = raft_sim_datagram_pack(packet, &(struct raft_address){0});
-    bool good = raft_sim_datagram_unpack(datagram, &decoded, entries);
+    bool good = raft_sim_datagram_unpack(datagram, &decoded, NULL);
     free(datagram);
     return good;
 }
