@@ -97,8 +97,7 @@ typedef bool (*raft_player_test)(void *context);
 bool raft_player_find(struct raft_player *player, raft_player_test is_found, void *context);
 
 /* Runs a command of raftctl-story(7) here, as a step of its own. Returns false, with the reason in
- * message, if it is wrong: then nothing has changed. Else message is empty, a warning or a failure.
- */
+ * message, if it is wrong: then nothing has changed. Else message may have a warning or failure. */
 bool raft_player_do(struct raft_player *player, const char *command, char *message,
                     size_t message_bytes);
 
