@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "log/folder.h"
-#include "log/log.h"
+#include "log/rules.h"
 #include "serializer/serializer.h"
 
 /* A record is at most this much larger than the same entry in an append message (entry_bytes). */
@@ -111,15 +111,10 @@ static enum raft_error open_records(const struct codec_log *self, struct raft_en
     for (uint32_t i = 0; i < *count; i++) {
         struct raft_entry entry;
         enum raft_error error = open_record(self, &entries[i], &entry);
-        if (error != RAFT_OK || entry.bytes > bytes_max - used) {
+        if (error != RAFT_OK || !raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
             *count = i;
             return error != RAFT_OK || i > 0 ? error : RAFT_TOO_LARGE;
         }
-        if (entry.bytes > 0) {
-            memcpy((char *)buffer + used, entry.data, entry.bytes);
-            entry.data = (char *)buffer + used;
-        }
-        used += entry.bytes;
         entries[i] = entry;
     }
     return RAFT_OK;

@@ -9,19 +9,12 @@
 #include "log/origin.h"
 #include "log/rules.h"
 
-struct stored_entry {
-    raft_term term;
-    enum raft_entry_type type;
-    uint32_t bytes;
-    void *data; /* owned, NULL when bytes is 0 */
-};
-
 struct memory_log {
     struct raft_log base;
     struct raft_log_summary summary;
-    struct stored_entry *records; /* the entry of index i is records[i - summary.base - 1] */
-    size_t room;                  /* of records */
-    void *image;                  /* of the stored snapshot, owned; NULL = none */
+    struct raft_entry *records; /* index i is records[i - summary.base - 1]; owns its data */
+    size_t room;                /* of records */
+    void *image;                /* of the stored snapshot, owned; NULL = none */
     uint64_t boots;
     struct raft_log_label label;
     enum raft_error failure; /* returned by each write; RAFT_OK = none */
@@ -41,7 +34,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     return RAFT_OK;
 }
 
-static struct stored_entry *find_record(const struct memory_log *self, raft_index index)
+static struct raft_entry *find_record(const struct memory_log *self, raft_index index)
 {
     ASSERT(index > self->summary.base && index <= self->summary.last);
     return &self->records[index - self->summary.base - 1];
@@ -68,7 +61,7 @@ static raft_term find_term(const struct memory_log *self, const struct raft_log_
 static void drop_tail(struct memory_log *self, raft_index last)
 {
     for (raft_index i = last + 1; i <= self->summary.last; i++) {
-        free(find_record(self, i)->data);
+        free((void *)(uintptr_t)find_record(self, i)->data);
     }
     self->summary.last = last;
 }
@@ -78,7 +71,7 @@ static void drop_head(struct memory_log *self, raft_index base)
 {
     raft_index end = base < self->summary.last ? base : self->summary.last;
     for (raft_index i = self->summary.base + 1; i <= end; i++) {
-        free(find_record(self, i)->data);
+        free((void *)(uintptr_t)find_record(self, i)->data);
     }
     if (base < self->summary.last) {
         memmove(self->records, self->records + (base - self->summary.base),
@@ -95,9 +88,8 @@ static void *duplicate(const void *data, size_t bytes)
 
 static void put_image(struct memory_log *self, const void *image, size_t bytes)
 {
-    void *copy = duplicate(image, bytes);
     free(self->image);
-    self->image = copy;
+    self->image = duplicate(image, bytes);
 }
 
 static void append_entry(struct memory_log *self, const struct raft_entry *entry)
@@ -105,11 +97,9 @@ static void append_entry(struct memory_log *self, const struct raft_entry *entry
     self->records = raft_array_reserve(self->records, &self->room,
                                        entry->index - self->summary.base, sizeof *self->records);
     self->summary.last = entry->index;
-    *find_record(self, entry->index) =
-        (struct stored_entry){.term = entry->term,
-                              .type = entry->type,
-                              .bytes = entry->bytes,
-                              .data = duplicate(entry->data, entry->bytes)};
+    struct raft_entry *record = find_record(self, entry->index);
+    *record = *entry;
+    record->data = duplicate(entry->data, entry->bytes);
 }
 
 static void apply_write(struct memory_log *self, const struct raft_log_write *write)
@@ -165,22 +155,11 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
     for (raft_index index = first; index <= last && *count < room; index++) {
-        const struct stored_entry *record = find_record(self, index);
-        if (record->bytes > bytes_max - used) {
+        struct raft_entry entry = *find_record(self, index);
+        if (!raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
             break;
         }
-        void *data = record->bytes == 0 ? NULL : (char *)buffer + used;
-        if (record->bytes > 0) {
-            memcpy(data, record->data, record->bytes);
-        }
-        used += record->bytes;
-        entries[*count] = (struct raft_entry){
-            .index = index,
-            .term = record->term,
-            .type = record->type,
-            .bytes = record->bytes,
-            .data = data,
-        };
+        entries[*count] = entry;
         (*count)++;
     }
     return *count == 0 ? RAFT_TOO_LARGE : RAFT_OK;

@@ -402,14 +402,9 @@ enum raft_error raft_store_read(const struct raft_store *self, raft_index first,
          index++) {
         struct raft_entry entry;
         error = raft_store_read_entry(view, index, &entry);
-        if (error != RAFT_OK || entry.bytes > bytes_max - used) {
+        if (error != RAFT_OK || !raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
             break;
         }
-        if (entry.bytes > 0) {
-            memcpy((char *)buffer + used, entry.data, entry.bytes);
-            entry.data = (char *)buffer + used;
-        }
-        used += entry.bytes;
         entries[*count] = entry;
         (*count)++;
     }
@@ -422,13 +417,11 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
                                 void *buffer)
 {
     const struct raft_store *self = cast_log(log);
-    uint32_t count_max = *count;
-    *count = 0;
     enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
-    if (error != RAFT_OK || count_max == 0) {
+    if (error != RAFT_OK || *count == 0) {
+        *count = 0;
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
-    *count = count_max;
     return raft_store_read(self, first, last, bytes_max, entries, count, buffer);
 }
 

@@ -3,7 +3,6 @@
 #include "log/recent.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "log/frame.h"
@@ -134,7 +133,6 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
     *count = 0;
     for (raft_index index = first; index <= last && *count < room; index++) {
         const struct raft_recent_entry *entry = raft_recent_find(recent, index);
-        char *data = entry->bytes == 0 ? NULL : (char *)buffer + used;
         if (entry->bytes > bytes_max - used) {
             break;
         }
@@ -142,18 +140,14 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
         if (error != RAFT_OK) {
             return error;
         }
-        if (entry->bytes > 0) {
-            const uint8_t *body = recent->body.data;
-            memcpy(data, body + (entry->position - entry->frame), entry->bytes);
-        }
-        used += entry->bytes;
-        entries[(*count)++] = (struct raft_entry){
+        entries[*count] = (struct raft_entry){
             .index = index,
             .term = entry->term,
             .type = (enum raft_entry_type)entry->type,
             .bytes = entry->bytes,
-            .data = data,
+            .data = (const uint8_t *)recent->body.data + (entry->position - entry->frame),
         };
+        (void)raft_log_copy_payload(&entries[(*count)++], buffer, bytes_max, &used); /* It fits. */
     }
     return RAFT_OK;
 }

@@ -63,6 +63,12 @@ bool raft_log_is_entry_type(uint32_t type)
     }
 }
 
+bool raft_log_is_same_snapshot(const struct raft_snapshot *one, const struct raft_snapshot *other)
+{
+    return one->index == other->index && one->term == other->term && one->bytes == other->bytes &&
+           one->checksum == other->checksum;
+}
+
 static bool can_follow(const struct raft_log_summary *summary, const struct raft_entry *entry)
 {
     return entry->index == summary->last + 1 && entry->term >= summary->last_term &&
@@ -207,6 +213,17 @@ enum raft_error raft_log_summary_check_range(const struct raft_log_summary *summ
         *last = summary->last;
     }
     return RAFT_OK;
+}
+
+bool raft_log_copy_payload(struct raft_entry *entry, void *buffer, size_t bytes_max, size_t *used)
+{
+    if (entry->bytes > bytes_max - *used) {
+        return false;
+    }
+    entry->data =
+        entry->bytes > 0 ? memcpy((char *)buffer + *used, entry->data, entry->bytes) : NULL;
+    *used += entry->bytes;
+    return true;
 }
 
 enum raft_error raft_log_summary_check_image(const struct raft_log_summary *summary,

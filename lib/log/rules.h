@@ -36,6 +36,7 @@ bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_l
 bool raft_log_is_memory(const struct raft_log *log);
 
 bool raft_log_is_entry_type(uint32_t type);
+bool raft_log_is_same_snapshot(const struct raft_snapshot *one, const struct raft_snapshot *other);
 
 /* Whether this write removes entries from a log that ends at last. */
 bool raft_log_truncates(raft_index last, const struct raft_log_write *write);
@@ -63,6 +64,10 @@ void raft_log_note_index(raft_index *indexes, uint32_t indexes_max, uint32_t *co
 /* Checks whether [first, last] can be read, and cuts *last to the log's last. */
 enum raft_error raft_log_summary_check_range(const struct raft_log_summary *summary,
                                              raft_index first, raft_index *last) RAFT_MUST_USE;
+
+/* Copies the payload to buffer + *used, and updates the entry and *used. Returns false and changes
+ * nothing if the buffer would get more than bytes_max. */
+bool raft_log_copy_payload(struct raft_entry *entry, void *buffer, size_t bytes_max, size_t *used);
 
 /* Looks for the term of an entry in the first `count` writes of a batch; the newest one counts. */
 bool raft_log_writes_find_term(const struct raft_log_write *writes, uint32_t count,

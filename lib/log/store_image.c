@@ -12,12 +12,6 @@ enum {
     REMOVED_PIECES = 8                       /* removed in one transaction */
 };
 
-static bool is_same_snapshot(const struct raft_snapshot *one, const struct raft_snapshot *other)
-{
-    return one->index == other->index && one->term == other->term && one->bytes == other->bytes &&
-           one->checksum == other->checksum;
-}
-
 static enum raft_error remove_old_images(struct raft_store *self, raft_index stored,
                                          raft_index written, uint32_t *pieces)
 {
@@ -30,8 +24,8 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done)
 {
     uint32_t pieces = REMOVED_PIECES;
-    if (*done == 0 || !is_same_snapshot(&self->image, snapshot)) { /* Its pieces may be gone. */
-        *done = 0;
+    if (*done == 0 || !raft_log_is_same_snapshot(&self->image, snapshot)) {
+        *done = 0; /* Its pieces may be gone. */
         self->image = *snapshot;
         self->is_image_whole = false;
         raft_table_reserve(self->table, snapshot->bytes); /* A full disk is found at once. */
@@ -67,7 +61,7 @@ enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_sn
 
 static bool is_prepared(const struct raft_store *self, const struct raft_snapshot *snapshot)
 {
-    return self->is_image_whole && is_same_snapshot(&self->image, snapshot);
+    return self->is_image_whole && raft_log_is_same_snapshot(&self->image, snapshot);
 }
 
 bool raft_store_claim(struct raft_store *self, const struct raft_snapshot *snapshot)

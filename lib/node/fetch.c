@@ -11,12 +11,12 @@
  * because equal states have equal images.
  */
 #include "base/assert.h"
+#include "log/rules.h"
 #include "node/internal.h"
 
 #define IMAGE_BYTES_MAX (UINT64_C(1) << 32) /* larger offers are ignored */
 
 static bool is_ready(const struct raft_node_fetch *fetch);
-static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other);
 static bool must_keep_fetching(const struct raft_native *node, const struct raft_effect *effect);
 static void drop_fetch(struct raft_native *node);
 static void verify_image(struct raft_native *node);
@@ -36,7 +36,7 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
         raft_node_fetch_run(node);
         return;
     }
-    if (fetch->from == 0 || !is_same(&fetch->snapshot, offer)) {
+    if (fetch->from == 0 || !raft_log_is_same_snapshot(&fetch->snapshot, offer)) {
         if (must_keep_fetching(node, effect)) {
             return;
         }
@@ -113,7 +113,8 @@ void raft_node_fetch_drop_obsolete(struct raft_native *node)
 bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event)
 {
     struct raft_node_fetch *fetch = &node->fetch;
-    if (!is_ready(fetch) || !is_same(&fetch->snapshot, &event->received.snapshot) ||
+    if (!is_ready(fetch) ||
+        !raft_log_is_same_snapshot(&fetch->snapshot, &event->received.snapshot) ||
         node->install.seq != 0 || !raft_can_install(node->core, &fetch->snapshot)) {
         return false;
     }
@@ -209,12 +210,6 @@ static void restore_durable_app(struct raft_native *node)
 static bool is_ready(const struct raft_node_fetch *fetch)
 {
     return fetch->whole && fetch->stored && !fetch->load.is_active;
-}
-
-static bool is_same(const struct raft_snapshot *one, const struct raft_snapshot *other)
-{
-    return one->index == other->index && one->term == other->term && one->bytes == other->bytes &&
-           one->checksum == other->checksum;
 }
 
 /* True if the current fetch goes on in spite of this offer. A fetch that makes progress is replaced
