@@ -14,7 +14,7 @@
 #include "log/rules.h"
 #include "node/internal.h"
 
-#define IMAGE_BYTES_MAX (UINT64_C(1) << 32) /* larger offers are ignored */
+#define IMAGE_BYTES_MAX (UINT64_C(1) << 32) /* a larger snapshot is not fetched */
 
 static bool is_ready(const struct raft_node_fetch *fetch);
 static bool must_keep_fetching(const struct raft_native *node, const struct raft_effect *effect);
@@ -24,11 +24,22 @@ static void deliver(struct raft_native *node);
 static void note_restored(struct raft_native *node);
 static void restore_durable_app(struct raft_native *node);
 
+/* Reports each snapshot only once, because the leader repeats its offer. */
+static void report_unusable(struct raft_native *node, enum raft_wait_kind kind, raft_id from,
+                            raft_index index)
+{
+    if (node->unusable != index) {
+        node->unusable = index;
+        NOTIFY(node, waits, &(struct raft_node_wait){kind, from});
+    }
+}
+
 void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_node_fetch *fetch = &node->fetch;
     const struct raft_snapshot *offer = &effect->fetch.snapshot;
     if (offer->bytes > IMAGE_BYTES_MAX) {
+        report_unusable(node, RAFT_WAIT_OVERSIZE, effect->fetch.from, offer->index);
         return;
     }
     if (fetch->whole && !is_ready(fetch)) {
@@ -122,6 +133,7 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
     bool is_usable = node->is_app_durable ? raft_sessions_load_is_good(fetch->load.sessions)
                                           : raft_node_load_take(node, &fetch->load, &fetch->image);
     if (!is_usable) {
+        report_unusable(node, RAFT_WAIT_UNUSABLE, fetch->from, fetch->snapshot.index);
         drop_fetch(node); /* The checksum is right but the content is not usable. */
         return false;
     }

@@ -119,6 +119,7 @@ struct raft_native {
     struct raft_node_recovery recovery;
     struct raft_node_taking taking;
     struct raft_node_fetch fetch;
+    raft_index unusable; /* the last offered snapshot that was reported as unusable; 0 = none */
     struct raft_node_install install;
     struct raft_image_buffer discarded; /* a list of buffers that are freed in slices */
     struct raft_node_serve serves[RAFT_NODE_SERVES_MAX];

@@ -222,6 +222,12 @@ void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t b
                                "cluster anew from its own data",
         [RAFT_WAIT_UPGRADE] = "the upgrade is not complete, so a lost disk can lose writes: start "
                               "$n with this version, or remove it",
+        [RAFT_WAIT_OVERSIZE] =
+            "the snapshot of $n is larger than 4 GiB, so this node does not fetch it and stays "
+            "behind: make the state smaller, and take a new snapshot",
+        [RAFT_WAIT_UNUSABLE] =
+            "this node cannot load the snapshot of $n, and stays behind: check that both run the "
+            "same app, and that app.restore accepts its images",
     };
     const uint64_t no_numbers[2] = {0, 0};
     text[0] = '\0';

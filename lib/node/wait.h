@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Says why a node must wait because of its data folder, or that of another node (folders.h), and
- * whether it keeps up with the leader.
+ * Says why a node must wait because of its data folder, that of another node (folders.h) or a
+ * leader's snapshot, and whether it keeps up with the leader.
  */
 #ifndef RAFT_NODE_WAIT_H
 #define RAFT_NODE_WAIT_H
@@ -27,7 +27,9 @@ enum raft_wait_kind {
     RAFT_WAIT_OLDER,    /* peer has an older version, which sends no folder id */
     RAFT_WAIT_ELECTED,  /* it has won a unanimous election */
     RAFT_WAIT_RESTORES, /* it founds the cluster anew from its own data */
-    RAFT_WAIT_UPGRADE   /* it leads a cluster without folder ids, and the voter peer is silent */
+    RAFT_WAIT_UPGRADE,  /* it leads a cluster without folder ids, and the voter peer is silent */
+    RAFT_WAIT_OVERSIZE, /* the snapshot of peer is too large to fetch; only for observers */
+    RAFT_WAIT_UNUSABLE  /* it cannot load the snapshot of peer; only for observers */
 };
 
 struct raft_node_wait {

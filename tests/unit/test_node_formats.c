@@ -240,7 +240,7 @@ static void each_wait_names_its_peer_and_fits(void **state)
 {
     char text[2 * RAFT_NODE_WAIT_TEXT];
     (void)state;
-    for (enum raft_wait_kind kind = RAFT_WAIT_LISTENS; kind <= RAFT_WAIT_UPGRADE; kind++) {
+    for (enum raft_wait_kind kind = RAFT_WAIT_LISTENS; kind <= RAFT_WAIT_UNUSABLE; kind++) {
         raft_node_wait_text(&(struct raft_node_wait){kind, UINT32_MAX}, text, sizeof text);
         assert_in_range(strlen(text), 1, RAFT_NODE_WAIT_TEXT - 1);
         assert_int_equal(strstr(text, "n4294967295") == NULL,

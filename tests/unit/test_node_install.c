@@ -34,13 +34,32 @@ static void fetch_image(struct fixture *f, unsigned clients)
     raft_image_buffer_finish(&buffer);
 }
 
+static unsigned waits[RAFT_WAIT_UNUSABLE + 1]; /* for n2 */
+
+static void count_wait(void *context, const struct raft_node_wait *wait)
+{
+    (void)context;
+    waits[wait->kind] += wait->peer == 2;
+}
+
+static void count_waits(struct fixture *f)
+{
+    static struct raft_node_observer observer;
+    observer = (struct raft_node_observer){.waits = count_wait};
+    memset(waits, 0, sizeof waits);
+    raft_node_observe(f->node, &observer);
+}
+
 static void an_image_has_at_most_4_gib(void **state)
 {
     struct fixture *f = *state;
     struct raft_snapshot snapshot = {.index = 30, .term = 2, .bytes = (UINT64_C(1) << 32) + 1};
     build(f, 3, 0);
+    count_waits(f);
+    offer(f, 2, snapshot);
     offer(f, 2, snapshot);
     assert_null(take_sent(f, RAFT_PACKET_FETCH));
+    assert_int_equal(waits[RAFT_WAIT_OVERSIZE], 1);
     snapshot.bytes--;
     offer(f, 2, snapshot);
     assert_non_null(take_sent(f, RAFT_PACKET_FETCH));
@@ -166,6 +185,21 @@ static bool refuse(struct raft_app *app, struct raft_span image)
     return false;
 }
 
+static void a_leaders_snapshot_that_the_app_refuses_is_reported_once(void **state)
+{
+    struct fixture *f = *state;
+    static struct raft_app_ops ops;
+    build(f, 3, 0);
+    count_waits(f);
+    ops = *f->app->ops;
+    ops.restore = refuse;
+    f->app->ops = &ops;
+    fetch_image(f, 0);
+    fetch_image(f, 0);
+    assert_int_equal(status_of(f).applied, 0);
+    assert_int_equal(waits[RAFT_WAIT_UNUSABLE], 1);
+}
+
 /* A large snapshot is restored after the start has succeeded. */
 static void an_app_that_refuses_its_large_snapshot_is_named(void **state)
 {
@@ -237,6 +271,7 @@ int main(void)
         TEST(a_difference_ends_when_the_new_state_is_durable),
         TEST(an_app_on_disk_gets_a_snapshot_when_it_is_durable),
         TEST(an_app_on_disk_must_not_be_ahead_of_the_log),
+        TEST(a_leaders_snapshot_that_the_app_refuses_is_reported_once),
         TEST(an_app_that_refuses_its_large_snapshot_is_named),
         TEST(a_snapshot_keeps_as_many_entries_as_requested),
         TEST(a_snapshot_is_due_after_each_16_mib_of_entries),
