@@ -224,6 +224,37 @@ static void a_database_from_before_the_journal_is_a_copy(void **state)
     (void)assert_copy_of(FIRST_ID);
 }
 
+/* On a full disk, the write that should start the journal fails and cannot make the empty file.
+ * Here that write breaks a rule, and a directory has the name of the file. */
+static void a_compaction_that_starts_the_journal_renews_the_origin(void **state)
+{
+    const struct raft_log_lmdb_options options = {
+        .directory = "n1", .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
+    const struct raft_entry entry = {.index = 1, .term = 1, .type = RAFT_ENTRY_COMMAND};
+    const struct raft_log_write write = {.term = 1, .entries = &entry, .count = 1};
+    const struct raft_snapshot snapshot = {.index = 1, .term = 1, .bytes = 1};
+    struct raft_log_label label = {.folder = FIRST_ID};
+    struct raft_log_state ignored;
+    (void)state;
+    run("rm n1/*");
+    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
+    assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
+    assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
+    run("mkdir n1/origin.0");
+    const struct raft_log_journal *log = (const struct raft_log_journal *)opened;
+    while (log->journal == NULL) {
+        assert_int_equal(raft_log_write(opened, &write, 1), RAFT_INVALID);
+        raft_worker_wait(log->worker);
+    }
+    run("rmdir n1/origin.0");
+    assert_int_equal(raft_log_compact(opened, &snapshot, "x", 2), RAFT_OK);
+    assert_true(raft_log_is_quick(opened));
+    run("[ -f n1/origin.0 ]; [ ! -e n1/origin.1 ]");
+    raft_log_close(&opened);
+    assert_int_equal(start_and_stop(), FIRST_ID);
+}
+
 /* As rsync --inplace does it: the empty file has not changed, and is left alone. */
 static void changed_files_of_the_last_run_are_a_copy(void **state)
 {
@@ -298,6 +329,7 @@ int main(void)
         TEST(a_copy_of_the_last_run_is_noticed_after_a_stop),
         TEST(a_copy_of_the_last_run_is_noticed_after_a_crash),
         TEST(a_database_from_before_the_journal_is_a_copy),
+        TEST(a_compaction_that_starts_the_journal_renews_the_origin),
         TEST(changed_files_of_the_last_run_are_a_copy),
         TEST(a_store_without_a_journal_notices_older_files),
         TEST(a_temporary_store_is_a_new_copy_each_time),
