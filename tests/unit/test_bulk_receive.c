@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -16,6 +17,14 @@
 #include "comms/fragment.h"
 
 enum { LARGE = 1 << 20, PART = 1280, START = 1000 };
+
+static unsigned failing_malloc; /* 1 = the next call fails, 2 = the one after it; 0 = none */
+
+/* Replaces malloc() in this process. A sanitizer may call it before it can check memory. */
+__attribute__((no_sanitize("address", "undefined"))) void *malloc(size_t size)
+{
+    return failing_malloc > 0 && --failing_malloc == 0 ? NULL : calloc(1, size);
+}
 
 static void send_nothing(void *context, const struct raft_node_address *to,
                          const struct raft_datagram_header *header, struct raft_span head,
@@ -100,6 +109,31 @@ static void a_complete_packet_stays_valid_while_others_come(void **state)
     assert_true(raft_bulk_put(bulk, &other, &packet));
 }
 
+static void a_fragment_without_memory_counts_as_lost(void **state)
+{
+    struct raft_bulk *bulk = *state;
+    struct raft_span body;
+    failing_malloc = 1;
+    assert_int_equal(take_part(bulk, 1, 0, &body), RAFT_BULK_FULL);
+    assert_int_equal(take_part(bulk, 1, 1, &body), RAFT_BULK_PART);
+    assert_int_equal(take_part(bulk, 1, 0, &body), RAFT_BULK_WHOLE);
+}
+
+static void a_packet_without_memory_is_not_queued(void **state)
+{
+    struct raft_bulk *bulk = *state;
+    const struct raft_node_address client = name_client(1);
+    const uint8_t reply[2 * PART] = {0};
+    const struct raft_bulk_packet packet = {
+        .header.type = RAFT_PACKET_REPLY, .body = {reply, sizeof reply}, .part_bytes = PART};
+    for (unsigned call = 1; call <= 2; call++) {
+        failing_malloc = call;
+        assert_false(raft_bulk_put(bulk, &client, &packet));
+        assert_int_equal(raft_bulk_due(bulk), UINT64_MAX);
+    }
+    assert_true(raft_bulk_put(bulk, &client, &packet));
+}
+
 static void impossible_fragments_are_refused(void **state)
 {
     static const struct {
@@ -131,6 +165,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(unfinished_packets_of_clients_are_bounded),
         CASE(a_complete_packet_stays_valid_while_others_come),
+        CASE(a_fragment_without_memory_counts_as_lost),
+        CASE(a_packet_without_memory_is_not_queued),
         CASE(impossible_fragments_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
