@@ -93,10 +93,31 @@ build_project() {
   compile trio
   mkdir "$RAFTCTL_HOME/data"
   run_program trio "$RAFTCTL_HOME/data"
-  assert_success
-  assert_output "ok, balance 42"
+  assert_regex "$status $output" '^(0 ok, balance 42|1 unknown, balance (0|42))$' # A stall can change the leader.
   run -0 ls "$RAFTCTL_HOME/data"
   assert_output $'n1\nn2\nn3'
+
+  # The first command that runs is answered with "unknown", and must not run again.
+  cat > unknown.c << 'EOF'
+#include <raftctl.h>
+static enum raft_error call(struct raft_server *server, struct raft_span command,
+                            const struct raft_server_wait *wait, struct raft_server_reply *reply)
+{
+    static int runs;
+    enum raft_error error = raft_server_call(server, command, wait, reply);
+    if (error == RAFT_OK && reply->status == RAFT_REPLY_OK && runs++ == 0) {
+        reply->status = RAFT_REPLY_UNKNOWN;
+    }
+    return error;
+}
+#define raft_server_call call
+#include "trio.c"
+EOF
+  # shellcheck disable=SC2046 # words are what pkg-config prints
+  "$compiler" -std=c11 unknown.c -o unknown $(pkg-config --cflags --libs raftctl)
+  mkdir "$RAFTCTL_HOME/second"
+  run_program unknown "$RAFTCTL_HOME/second"
+  assert_regex "$status $output" '^1 unknown, balance (0|42)$'
 }
 
 # kill_after LINES PROGRAM DIRECTORY: prints the program's output, and kills it after so many lines.

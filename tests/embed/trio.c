@@ -36,21 +36,36 @@ static int start(unsigned i, const char *directory, int port)
     return fprintf(stderr, "n%u: %s\n", i + 1, why);
 }
 
-static enum raft_error ask(struct raft_bank_command what, struct raft_bank_result *result)
+/* A command that was not accepted may be repeated. After UNKNOWN it may have run, so only a query
+ * may be repeated. */
+static bool may_repeat(enum raft_reply_status status, bool is_query)
+{
+    return status == RAFT_REPLY_NO_LEADER || status == RAFT_REPLY_NOT_LEADER ||
+           status == RAFT_REPLY_BUSY || status == RAFT_REPLY_TRANSFERRING ||
+           (status == RAFT_REPLY_UNKNOWN && is_query);
+}
+
+/* Returns NULL, or why there is no result. */
+static const char *ask(struct raft_bank_command what, struct raft_bank_result *result)
 {
     unsigned char bytes[RAFT_BANK_COMMAND_BYTES_MAX], buffer[64];
     struct raft_span command = {bytes, raft_bank_encode(&what, bytes, sizeof bytes)};
     struct raft_server_wait wait = {10000, buffer, sizeof buffer};
-    struct raft_server_reply reply = {.status = RAFT_REPLY_NO_LEADER};
-    raft_id leader;
-    enum raft_error error = RAFT_OK;
-    while (error == RAFT_OK && reply.status != RAFT_REPLY_OK) {
-        error = raft_server_wait_leader(servers[0], 10000, &leader, NULL);
+    struct raft_server_reply reply;
+    do {
+        raft_id leader;
+        enum raft_error error = raft_server_wait_leader(servers[0], 10000, &leader, NULL);
         if (error == RAFT_OK) {
             error = raft_server_call(servers[leader - 1], command, &wait, &reply);
         }
+        if (error != RAFT_OK) {
+            return raft_error_text(error);
+        }
+    } while (may_repeat(reply.status, what.op == RAFT_BANK_QUERY));
+    if (reply.status != RAFT_REPLY_OK) {
+        return raft_reply_status_name(reply.status);
     }
-    return error == RAFT_OK && !raft_bank_result(reply.result, result) ? RAFT_MALFORMED : error;
+    return raft_bank_result(reply.result, result) ? NULL : "malformed result";
 }
 
 int main(int argc, char **argv)
@@ -63,16 +78,18 @@ int main(int argc, char **argv)
             return 1;
         }
     }
-    enum raft_error error = ask((struct raft_bank_command){RAFT_BANK_CREDIT, 42}, &result);
-    if (error == RAFT_OK) {
-        error = ask((struct raft_bank_command){RAFT_BANK_QUERY, 0}, &result);
+    const char *credit = ask((struct raft_bank_command){RAFT_BANK_CREDIT, 42}, &result);
+    const char *query = ask((struct raft_bank_command){RAFT_BANK_QUERY, 0}, &result);
+    if (query == NULL) {
+        printf("%s, balance %ld\n", credit == NULL ? "ok" : credit, (long)result.balance);
+    } else {
+        printf("%s, no balance: %s\n", credit == NULL ? "ok" : credit, query);
     }
-    printf("%s, balance %ld\n", raft_error_text(error), (long)result.balance);
     for (int i = 0; i < 3; i++) {
         raft_server_quit(servers[i]), pthread_join(threads[i], NULL);
     }
     for (int i = 0; i < 3; i++) {
         raft_server_free(&servers[i]);
     }
-    return error != RAFT_OK;
+    return credit != NULL || query != NULL;
 }
