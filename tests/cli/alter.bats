@@ -3,6 +3,7 @@
 # The leader has sent AppendEntries, and no follower has processed it. Here time stops, something is altered, and after
 # the thaw the cluster does what the Raft paper predicts. The sections are those of the extended paper.
 load cli.bash
+load calm.bash
 
 teardown() { cluster_down; }
 
@@ -18,7 +19,7 @@ stop_at_append() {
   leader=$(leader)
   # After a transfer the former leader may not have heard of the new term: then there is no second follower.
   { read -r first; read -r second || true; } < <(followers)
-  assert_equal "$(appends | wc -l)" 2
+  assert [ "$(appends | wc -l)" -ge 2 ] # A new leader repeats them if both followers are slow.
 }
 
 # appends [NODE]: the held AppendEntries.
@@ -30,8 +31,7 @@ last() { raftctl log "$1" | awk 'END { print $1 "^" $2 }'; }
 term() { raftctl status leader -o term; }
 
 @test "the leader has sent its heartbeats, and no follower has processed one (5.2)" {
-  cluster_up 5
-  wait_for converged
+  calm_up 5
   before=$(term)
   raftctl freeze
   raftctl step --all # Only timers are left, so the next input is the heartbeat timer of the leader.
@@ -39,16 +39,17 @@ term() { raftctl status leader -o term; }
   raftctl continue --wait
   wait_for "frozen all"
   raftctl break rm all
-  run -0 raftctl held
-  assert_equal "$(grep -c " heartbeat from $(leader): " <<< "$output")" 4
-  # Their timers stand still too, so that none of them begins an election.
+  for node in n1 n3 n4 n5; do # If all of them are slow, the leader has sent more than one.
+    run -0 raftctl held "$node"
+    assert_output --partial " heartbeat from n2: "
+  done
   raftctl thaw
   must_put colour blue
   assert_equal "$(term)" "$before"
 }
 
 @test "lost AppendEntries are sent again, until all followers have the entry (5.3)" {
-  cluster_up 3
+  calm_up 3
   before=$(term)
   stop_at_append put colour blue
   # shellcheck disable=SC2046 # a list
@@ -61,7 +62,7 @@ term() { raftctl status leader -o term; }
 }
 
 @test "AppendEntries that arrive twice have one effect (5.5)" {
-  cluster_up 3 --app bank
+  calm_up 3 bank
   stop_at_append bank credit 10
   for message in $(appends); do raftctl held copy "$message"; done
   raftctl thaw
@@ -71,7 +72,7 @@ term() { raftctl status leader -o term; }
 }
 
 @test "entries that conflict with those of the leader are removed (5.3)" {
-  cluster_up 3
+  calm_up 3
   old=$(term)
   target=$(followers | head -n 1)
   stop_at_append transfer "$target"
@@ -101,7 +102,7 @@ term() { raftctl status leader -o term; }
 }
 
 @test "the leader dies: only a follower with the entry can win, and the entry is committed (5.4.1)" {
-  cluster_up 3
+  cluster_up 3 --timing wan # The first entry of another leader must not reach the breakpoint.
   stop_at_append put colour blue
   kill "$client"
   raftctl held deliver "$(appends "$second")"

@@ -1,8 +1,9 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
-setup() { cluster_up 3; }
+setup() { calm_up 2; }
 teardown() { cluster_down; }
 
 @test "assert is true or false now" {

@@ -170,6 +170,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   until grep -qF "n1 has the data of another founding" log2; do
     kill -0 "$OTHER"
     diff before <(raftnode --dump data/default/n2)
+    poll_pause
   done
   diff before <(raftnode --dump data/default/n2)
 }

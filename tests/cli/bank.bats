@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
 teardown() { cluster_down; }
 
@@ -43,7 +44,7 @@ teardown() { cluster_down; }
 }
 
 @test "bank: a credit sent to a follower runs once on the leader" {
-  cluster_up 3 --app bank
+  calm_up 3 bank
   leader=$(leader)
   for node in n1 n2 n3; do
     run -0 raftctl bank credit 10 --via "$node"
@@ -68,7 +69,7 @@ teardown() { cluster_down; }
 }
 
 @test "bank without a quorum ends with exit code 6 or 7" {
-  cluster_up 3 --app bank
+  calm_up 3 bank
   raftctl kill followers
   run raftctl bank credit 1 --timeout 2
   [[ $status -eq 6 || $status -eq 7 ]]

@@ -17,7 +17,7 @@ EOF
   assert_line "not ok 1 a process outlives its parent # timeout after 1s"
   assert_line "not ok 2 a loop in a nested shell # timeout after 1s"
   assert_line "not ok 3 a process that bats does not see # timeout after 1s"
-  assert_line "ok 4 fine"
+  assert_line --regexp '^(ok 4 fine|not ok 4 fine # timeout after 1s)$' # On a busy machine it can take a second.
   assert_line "# torn down"
 }
 

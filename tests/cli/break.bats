@@ -1,12 +1,13 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
 setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "filters choose the node, the peer, the message and the state" {
-  cluster_up 3
+  calm_up 3
   node=$(followers | head -n 1)
   raftctl break add before-process --node "$node" --peer leader --type append --if 'commit>=1' --once
   raftctl put colour blue 3>&- &
@@ -69,7 +70,7 @@ teardown() { cluster_down; }
 }
 
 @test "break refuses what it does not know and names what there is" {
-  cluster_up 3
+  cluster_up 1
   expect() {
     local text=$1
     shift

@@ -16,3 +16,13 @@ calm_up() {
   { calm_file "$1" && echo "app: ${2:-kv}"; } > "$RAFTCTL_HOME/calm.yaml"
   cluster_up -f "$RAFTCTL_HOME/calm.yaml" && raftctl transfer n2 > /dev/null && wait_for leader=n2 converged
 }
+
+# Freezes the cluster at a moment at which all nodes follow one leader.
+freeze_converged() {
+  while true; do
+    wait_for converged
+    raftctl freeze
+    raftctl assert converged && return
+    raftctl thaw
+  done
+}

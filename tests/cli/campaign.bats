@@ -1,11 +1,13 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 load cli.bash
+load calm.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "campaign starts an election at once" {
+  calm_up 3
   node=$(raftctl status followers -o id | head -n 1)
   seq=$(seq_of campaign "$node")
   run -0 raftctl wait "event $node (role|substate|trace)" --after "$seq"
@@ -15,6 +17,7 @@ teardown() { cluster_down; }
 }
 
 @test "campaign refuses the leader, a paused node and an unknown one" {
+  calm_up 3
   run -1 raftctl campaign leader
   assert_output --partial "leads already"
   node=$(raftctl status followers -o id | head -n 1)
@@ -27,13 +30,13 @@ teardown() { cluster_down; }
 }
 
 @test "campaign refuses a learner" {
+  cluster_up 1
   raftctl member add --learner
-  run -1 raftctl campaign n4
-  assert_output "raftctl: campaign: n4 cannot begin an election: it is no voter"
+  run -1 raftctl campaign n2
+  assert_output "raftctl: campaign: n2 cannot begin an election: it is no voter"
 }
 
 @test "campaign of a frozen node says so if its own vote still waits" {
-  raftctl down --wipe --yes
   raftctl up 1 --frozen -d
   run -0 raftctl campaign n1
   assert_output "n1 is in an election already: the write of its vote for term 1 waits"

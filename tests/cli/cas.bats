@@ -2,16 +2,17 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
 teardown() { cluster_down; }
 
 @test "cas writes if the value is as expected" {
+  cluster_up 3
   must_put key 1
   run -0 raftctl cas key 1 2
   assert_equal "$(raftctl get key)" 2
 }
 
 @test "cas shows the present value when it is another" {
+  cluster_up 1
   must_put key 1
   run -1 raftctl cas key 7 2
   assert_output --partial '"key" is "1", not "7"'
@@ -21,6 +22,7 @@ teardown() { cluster_down; }
 }
 
 @test "cas and get show no control characters of others on a terminal" {
+  cluster_up 1
   must_put key $'\x1b[31mred'
   run -1 raftctl cas key $'\x07' 2
   assert_output 'raftctl: cas: "key" is "\x1b[31mred", not "\x07"'
@@ -29,6 +31,7 @@ teardown() { cluster_down; }
 }
 
 @test "of many cas at once exactly one wins" {
+  cluster_up 3
   must_put key 0
   pids=()
   for i in 1 2 3 4 5 6; do raftctl cas key 0 "$i" > "$RAFTCTL_HOME/cas$i" 2>&1 3>&- & pids+=("$!"); done
@@ -40,6 +43,7 @@ teardown() { cluster_down; }
 }
 
 @test "cas refuses bad arguments" {
+  cluster_up 1
   run -1 raftctl cas nokey 1 2
   run -2 raftctl cas key 1
   run -2 raftctl cas '' 1 2

@@ -222,9 +222,10 @@ lose_a_write() {
 
 @test "nodes whose system refuses to send say why" {
   unshare -rn true || skip "no rights to make a network namespace"
+  export -f poll_pause
   run -0 unshare -rn bash -euc '
     "$RAFTCTL_BIN" up 3 -d --timing fast -t 0.5 || [[ $? == 124 ]]
-    until "$RAFTCTL_BIN" status 2>&1 | grep "n1, n2, n3: no message leaves"; do :; done
+    until "$RAFTCTL_BIN" status 2>&1 | grep "n1, n2, n3: no message leaves"; do poll_pause; done
     "$RAFTCTL_BIN" events
     ip link set lo up
     "$RAFTCTL_BIN" wait leader

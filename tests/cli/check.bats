@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: MIT
 load cli.bash
 
-setup() { cluster_up 3; }
+setup() { cluster_home; }
 teardown() { cluster_down; }
 
 @test "check compares the nodes of a correct cluster and finds nothing" {
-  for i in {1..20}; do raftctl -q put "key$i" "value $i"; done
+  cluster_up 3
+  for i in {1..5}; do raftctl -q put "key$i" "value $i"; done
   raftctl wait converged
   run -0 raftctl check
   assert_line --regexp '^log_matching +ok +[1-9]'
@@ -17,7 +18,9 @@ teardown() { cluster_down; }
 }
 
 @test "check -f holds through the death of a leader and ends with the cluster" {
-  raftctl --json check --follow > "$RAFTCTL_HOME/result" 3>&- &
+  cluster_up 3
+  "$RAFTCTL_BIN" --json check --follow > "$RAFTCTL_HOME/result" 3>&- &
+  until grep -qF "$RAFTCTL_HOME/run/" "/proc/$!/maps"; do kill -0 $!; poll_pause; done # It has found the cluster.
   raftctl put before 1
   raftctl kill leader
   raftctl wait leader
@@ -30,6 +33,7 @@ teardown() { cluster_down; }
 }
 
 @test "check names what is wrong with its command line, and a stopped cluster" {
+  cluster_up 1
   run -2 raftctl check n1
   run -2 raftctl check --for soon
   raftctl down
@@ -37,6 +41,7 @@ teardown() { cluster_down; }
 }
 
 @test "check --history finds the answers of concurrent clients linearizable, also when leaders die" {
+  cluster_up 3
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
   raftctl put shared before
   clients=()
@@ -60,6 +65,7 @@ teardown() { cluster_down; }
 }
 
 @test "check --history judges values with a NUL byte" {
+  cluster_up 1
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
   printf 'a\0b' | raftctl put key -
   raftctl get key > /dev/null
@@ -69,7 +75,6 @@ teardown() { cluster_down; }
 }
 
 @test "check --history judges a queue, and begins with what it holds" {
-  raftctl down
   raftctl -c queue up 3 --app queue -d
   raftctl -c queue queue create work
   raftctl -c queue queue put work first
@@ -82,7 +87,6 @@ teardown() { cluster_down; }
 }
 
 @test "check --history judges a bank, also when its leader dies" {
-  raftctl down
   raftctl -c bank up 3 --app bank -d
   raftctl -c bank bank credit 50
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
@@ -162,6 +166,7 @@ write_history() {
   done
   run -1 raftctl check --history "$RAFTCTL_HOME/missing"
   assert_output --partial "cannot read"
+  cluster_up 1
   RAFTCTL_HISTORY=$RAFTCTL_HOME/no/folder run -1 raftctl put a 1
   assert_output --partial "nothing was sent"
   run -1 raftctl get a

@@ -4,6 +4,7 @@
 # depends on it, and events keep their order and their distances.
 
 load cli.bash
+load calm.bash
 
 # Preloaded into a program, it sets CLOCK_REALTIME back by as many seconds as $BACK has bytes.
 setup_file() {
@@ -52,8 +53,10 @@ set_back() { truncate -s "$1" "$BACK"; }
 @test "a report and a timeline show the whole run when the clock was set back" {
   clocked up 3 -d --timing fast
   set_back 3600
+  freeze_converged
   before=$(clocked status leader -o id)
   seq=$(clocked -q kill leader)
+  clocked thaw
   clocked wait leader --after "$seq"
   clocked report "$CLUSTER_HOME/run.html"
   python3 - "$CLUSTER_HOME/run.html" << 'EOF'

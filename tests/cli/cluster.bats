@@ -3,6 +3,7 @@
 # Starts, stops, pauses and inspects the nodes of a cluster.
 
 load cli.bash
+load calm.bash
 
 setup() { cluster_home; }
 teardown() { cluster_down; }
@@ -20,13 +21,14 @@ print(*(node[name] for name in ("state", "substate", "term", "leader", "commit")
 
 @test "each node reports its state, term and leader" {
   cluster_up 3
+  freeze_converged
   led=$(leader)
-  raftctl wait converged
   term=$(raftctl status "$led" -o term)
   assert_equal "$(look "$led")" "('leader', $term, '$led')"
   for node in $(followers); do assert_equal "$(look "$node")" "('follower', $term, '$led')"; done
   lone=$(followers | head -n 1)
   raftctl kill "!$lone"
+  raftctl thaw
   wait_for state "$lone=candidate" '&' no-leader
   assert_regex "$(look "$lone")" "^\('candidate', [1-9][0-9]*, None\)\$"
 }
@@ -41,9 +43,9 @@ print(*(node[name] for name in ("state", "substate", "term", "leader", "commit")
   wait_for state "$led=follower"
   pid=$(node_pid "$led")
   raftctl restart "$led"
-  wait_for state "$led=follower" converged
+  wait_for "up $led" converged
   refute [ "$(node_pid "$led")" = "$pid" ]
-  run -124 raftctl wait state "$led=leader" --timeout 10ms
+  run -124 raftctl wait "down $led" --timeout 10ms
   ports=$(raftctl status -o udp)
   raftctl down
   assert_equal "$(cluster_processes)" ""
@@ -56,7 +58,7 @@ END
 }
 
 @test "status shows role, substate, term, leader and commit of paused processes" {
-  cluster_up 3
+  calm_up 3
   must_put key value
   raftctl wait converged
   led=$(leader)
@@ -125,7 +127,7 @@ END
 }
 
 @test "commands through leader and follower: delayed, timed out and refused" {
-  cluster_up 3 --app bank
+  calm_up 3 bank
   led=$(leader)
   others=$(followers | paste -sd ,)
   follower=${others%%,*}
@@ -152,16 +154,19 @@ END
 
 @test "nodes that were paused during an election elect one leader when they continue" {
   cluster_up 3
+  freeze_converged
   led=$(leader)
   read -r one other <<< "$(followers | tr '\n' ' ')"
   raftctl pause "$other"
   seq=$(seq_of kill "$led")
+  raftctl thaw
   wait_for state "$one=candidate" --after "$seq"
   raftctl pause "$one"
   assert_equal "$(raftctl status "$one" -o state)" candidate
   assert_equal "$(raftctl status "$other" -o state)" follower
   raftctl resume "$one"
   raftctl resume "$other"
-  wait_for leader --after "$seq"
-  assert_equal "$(raftctl events --type role --since "$seq" | grep -c ' candidate -> leader ')" 1
+  wait_for leader 'event candidate -> leader' --after "$seq"
+  run -0 raftctl check # A leader that stalls is replaced, but in another term.
+  assert_line --regexp '^election_safety +ok '
 }

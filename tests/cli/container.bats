@@ -28,7 +28,7 @@ contain() {
 end_inner() {
   local inner code=0
   inner=$(pgrep -P "$outer")
-  until pgrep -P "$inner" -f "raftctl $1" > /dev/null; do :; done
+  until pgrep -P "$inner" -f "raftctl $1" > /dev/null; do poll_pause; done
   kill -TERM "$inner"
   wait "$outer" || code=$?
   exec 8<&-

@@ -26,7 +26,7 @@ teardown() { cluster_down; }
 }
 
 @test "a breakpoint that is never hit: continue --wait says so, and time goes on" {
-  cluster_up 3
+  cluster_up 1
   run -1 raftctl continue --wait
   assert_output "raftctl: continue: no breakpoint would stop the cluster (raftctl break add POINT)"
   raftctl break add term=99
@@ -39,7 +39,7 @@ teardown() { cluster_down; }
 }
 
 @test "the cluster goes down while continue --wait waits" {
-  cluster_up 3
+  cluster_up 1
   seq=$(seq_of break add term=99)
   raftctl continue --wait > "$RAFTCTL_HOME/out" 2>&1 3>&- &
   waiting=$!

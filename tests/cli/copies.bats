@@ -40,13 +40,13 @@ write_after_a_copy() {
   must_put first 1
   wait_for converged
   HOLDER=$(leader)
-  read -r COPIED BEHIND <<< "$(followers | xargs)"
+  read -r COPIED BEHIND <<< "$(raftctl status "!$HOLDER" -o id | xargs)"
   raftctl stop "$BEHIND" "$COPIED"
   take_copy
   raftctl start "$COPIED"
   must_put colour red
   must_put second 2 # Both store that colour is committed.
-  TERM_BEFORE=$(raftctl status leader -o term)
+  TERM_BEFORE=$(raftctl status "$HOLDER" -o term)
   raftctl down
 }
 
@@ -94,7 +94,9 @@ assert_write_is_kept() {
   roll_back_disk
   up_without "$HOLDER"
   wait_for leader
-  until raftctl wait "term>=$((TERM_BEFORE + 1))" -t 1; do raftctl transfer; done
+  until raftctl wait "term>=$((TERM_BEFORE + 1))" -t 1; do
+    raftctl transfer || true # It fails during an election, which raises the term too.
+  done
   for i in {1..20}; do must_put "k$i" "v$i"; done
   raftctl start "$HOLDER" || true # It may end before the command returns.
   wait_for down "$HOLDER"
@@ -154,7 +156,7 @@ assert_write_is_kept() {
   raftctl down
   set_copies assume
   run -124 raftctl up -d --timeout 1.5
-  assert_regex "$(raftctl logs n1)" "the only member n1 waits for nodes that may have joined later"
+  until raftctl logs n1 | grep "the only member n1 waits for nodes that may have joined later"; do poll_pause; done
   raftctl down
   set_copies detect
   raftctl up -d

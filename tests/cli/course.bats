@@ -303,8 +303,8 @@ has_grown() {
   assert_equal "$(field 0 role)" Follower
 }
 
-@test "a client uses the queue on 1, 3, 5 and 7 nodes" {
-  for count in 1 3 5 7; do
+@test "a client uses the queue on 1, 3 and 7 nodes" {
+  for count in 1 3 7; do # Five nodes have their own test.
     serve "$count"
     client_script
     for i in "${!PIDS[@]}"; do stop "$i"; assert_equal "$STATUS" 0; done
