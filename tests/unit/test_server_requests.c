@@ -5,6 +5,7 @@
  */
 #include "base/text.h"
 #include "server/internal.h"
+#include "server/mailbox.h"
 #include "unit/server_fixture.h"
 
 static char asked[256];
@@ -192,12 +193,51 @@ static void a_refused_transfer_has_the_exit_code_of_its_reason(void **state)
     }
 }
 
+static void set_leader(raft_id leader)
+{
+    for (struct raft_node_observer *at = world.server->node->observers; at != NULL; at = at->next) {
+        if (at->leader != NULL) {
+            at->leader(at->context, leader, 1);
+        }
+    }
+}
+
+static void check_leader_endpoint(const char *expected)
+{
+    char text[80];
+    raft_id leader = 0;
+    enum raft_error error = raft_server_wait_leader(world.server, 0, &leader, text);
+    assert_int_equal(error, leader != 0 ? RAFT_OK : RAFT_TIMEOUT);
+    assert_string_equal(text, expected);
+}
+
+static void an_unknown_leader_does_not_get_the_endpoint_of_the_former_one(void **state)
+{
+    static const struct raft_endpoint known = {.id = 4, .host = "127.0.0.4", .port = 4};
+    static const raft_id others[] = {0, 9};
+    char text[80] = "old";
+    (void)state;
+    raft_mailbox_introduce(world.server->mailbox, &known);
+    for (size_t i = 0; i < 2; i++) {
+        set_leader(4);
+        check_leader_endpoint("127.0.0.4:4");
+        set_leader(others[i]);
+        check_leader_endpoint("");
+    }
+    set_leader(4);
+    raft_mailbox_introduce(world.server->mailbox, &(struct raft_endpoint){.id = 4});
+    check_leader_endpoint("");
+    raft_mailbox_find_endpoint(world.server, 4, text);
+    assert_string_equal(text, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_asks_for_these_members_and_endpoints),
         cmocka_unit_test(only_an_edit_that_was_made_clears_the_promises),
         cmocka_unit_test(a_refused_transfer_has_the_exit_code_of_its_reason),
+        cmocka_unit_test(an_unknown_leader_does_not_get_the_endpoint_of_the_former_one),
     };
     return cmocka_run_group_tests(tests, set_up, end_world);
 }
