@@ -36,9 +36,9 @@ static enum raft_error open_durable(const struct node_options *options,
     struct raft_log **log = &parts->open.options.log;
     if (mkdir(options->data, 0700) != 0 && errno != EEXIST) {
         int code = errno;
-        (void)snprintf(parts->message, sizeof parts->message, "cannot make %s: %s", options->data,
-                       strerror(code));
-        return code == ENOSPC || code == EDQUOT ? RAFT_FULL : RAFT_PERMISSION;
+        return raft_text_fail(parts->message, sizeof parts->message,
+                              code == ELOOP ? RAFT_INVALID : raft_error_of_errno(code),
+                              "cannot make %s: %s", options->data, strerror(code));
     }
     enum raft_error error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
     if (error == RAFT_OK && options->table != NULL) { /* The supervisor's home may be renamed. */

@@ -4,16 +4,18 @@
 
 load cli.bash
 
-setup() { RAFTNODE=${RAFTCTL_BIN%/*}/raftnode; }
-
-@test "each option that is missing, impossible or in conflict is named" {
+setup() {
+  RAFTNODE=${RAFTCTL_BIN%/*}/raftnode
   mkdir "$BATS_TEST_TMPDIR/work"
-  cd "$BATS_TEST_TMPDIR/work"
+  cd "$BATS_TEST_TMPDIR/work" || return
   cat > spec << JSON
 {"schema":"raftctl.cluster/1","name":"alone","cluster":"00000000000000aa","seed":"0000000000000001",
  "app":"kv","timing":"fast","election_timeout_ms":150,"heartbeat_ms":15,"restart":"no",
  "next_id":2,"nodes":[{"id":1,"slot":0,"host":"127.0.0.1","port":9000}]}
 JSON
+}
+
+@test "each option that is missing, impossible or in conflict is named" {
   local words reason
   while IFS='|' read -r words reason; do
     # shellcheck disable=SC2086 # several words
@@ -46,4 +48,16 @@ ROWS
   run -0 "$RAFTNODE" --spec paper --id 1 --data d --check
   assert_output ok
   assert_equal "$(echo *)" "paper spec"
+}
+
+@test "a data folder that cannot be made is wrong usage, unless the disk fails" {
+  ln -s loop loop
+  local data
+  for data in none/d spec/d loop/d; do
+    run -64 "$RAFTNODE" --spec spec --id 1 --data "$data"
+    assert_output --partial "cannot make $data: "
+  done
+  cc -shared -fPIC -include errno.h -o mkdir.so -x c - <<< 'int mkdir(void) { errno = EIO; return -1; }'
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$PWD/mkdir.so run -74 "$RAFTNODE" --spec spec --id 1 --data d
+  assert_output "raftnode: cannot make d: Input/output error"
 }
