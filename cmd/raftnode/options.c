@@ -145,7 +145,7 @@ static bool is_query_job(const struct node_options *options)
 }
 
 /* raftnode runs a node or does one job, such as --dump. *job gets the option of that job, or NULL.
- * --check and --status change nothing, so a second job with them only causes a warning. */
+ * Of two jobs, the first in this table counts. Only --backup and --recover refuse a second one. */
 static bool find_job(const struct node_options *options, const char **job, char *message,
                      size_t bytes)
 {
@@ -157,8 +157,8 @@ static bool find_job(const struct node_options *options, const char **job, char 
         {options->recover != NULL, "--recover"},
         {options->check, "--check"},
         {options->status, "--status"},
-        {options->dump != NULL, "--dump"},
         {options->accept_loss && !is_copy_job(options), "--accept-loss"},
+        {options->dump != NULL, "--dump"},
     };
     *job = NULL;
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
@@ -167,7 +167,7 @@ static bool find_job(const struct node_options *options, const char **job, char 
         }
         if (*job == NULL) {
             *job = jobs[i].name;
-        } else if (is_query_job(options)) {
+        } else if (!is_copy_job(options)) {
             (void)fprintf(stderr, "raftnode: warning: %s is ignored with %s\n", jobs[i].name, *job);
         } else {
             return REFUSE("%s does not go with %s (see --help)", *job, jobs[i].name);
@@ -183,7 +183,7 @@ static void warn_of_dump_options(const struct node_options *options)
                           : options->first != 1 ? "--first"
                           : options->last != -1 ? "--last"
                                                 : NULL;
-    if (ignored != NULL) {
+    if (ignored != NULL && options->dump == NULL) {
         (void)fprintf(stderr, "raftnode: warning: %s is ignored without --dump\n", ignored);
     }
 }
@@ -197,7 +197,7 @@ static bool check_options(const struct node_options *options, char *message, siz
     if (!find_job(options, &job, message, bytes)) {
         return false;
     }
-    if (options->dump != NULL && !is_query_job(options)) {
+    if (options->dump != NULL && !is_query_job(options) && !options->accept_loss) {
         return true;
     }
     warn_of_dump_options(options);

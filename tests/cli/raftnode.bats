@@ -101,7 +101,7 @@ end() {
 @test "a command does one job, and names the options that it ignores" {
   local job
   run -64 "$RAFTNODE" --dump "$DIR" --accept-loss
-  assert_output "raftnode: --dump does not go with --accept-loss (see --help)"
+  assert_line "raftnode: --accept-loss needs --data (see --help)"
   for job in --status --check; do
     run -64 "$RAFTNODE" --dump "$DIR" "$job"
     assert_line "raftnode: --spec is missing (see --help)"
@@ -117,6 +117,9 @@ end() {
     run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" "$job" --check
     assert_output "raftnode: warning: ${job%=*} is ignored with --check"$'\nok'
   done
+  mkdir "$DIR/n1"
+  run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --dump "$DIR/n1" --accept-loss
+  assert_line "raftnode: warning: --dump is ignored with --accept-loss"
 }
 
 # Each start of a lone node appends one entry.
