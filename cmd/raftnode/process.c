@@ -2,7 +2,6 @@
  *
  * The process of one node: serves until it is stopped, or does one job with the node's data.
  */
-#include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -196,15 +195,7 @@ static int accept_loss(struct node_options *options)
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/data.mdb", options->data);
     enum raft_error error = open_table(options, &parts);
-    bool lacks_log = error == RAFT_OK && access(path, F_OK) != 0; /* The open makes a new one. */
-    if (lacks_log && options->table != NULL) {
-        (void)fprintf(stderr, "raftnode: warning: cannot find %s: %s; n%u gets a new log\n", path,
-                      strerror(errno), options->id);
-    } else if (lacks_log) {
-        error = raft_text_fail(parts.message, sizeof parts.message, RAFT_NOT_FOUND,
-                               "cannot find %s: %s; give the data folder of n%u as --data", path,
-                               strerror(errno), options->id);
-    }
+    bool lacks_log = access(path, F_OK) != 0;
     if (error == RAFT_OK && options->table == NULL) { /* raftctl has named the loss before. */
         copy_warn_of_loss(options->data, "accept-loss");
     }
@@ -223,6 +214,11 @@ static int accept_loss(struct node_options *options)
     }
     if (error != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+    } else if (lacks_log) {
+        (void)fprintf(stderr,
+                      "raftnode: warning: %s had no log, and has an empty one now: check that it "
+                      "is the data folder of n%u\n",
+                      options->data, options->id);
     }
     close_parts(&parts);
     return (int)raft_server_exit_code(error);

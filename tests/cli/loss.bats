@@ -141,20 +141,21 @@ await_stored() {
   mkdir "$CLUSTER_HOME/wrong"
   accept=("${RAFTCTL_BIN%/*}/raftnode" --accept-loss --spec "$CLUSTER_HOME/data/default/cluster.json"
     --id "${node#n}" --data "$CLUSTER_HOME/wrong")
-  run "${accept[@]}"
-  assert_failure 64
-  assert_output --partial "wrong/data.mdb: No such file or directory"
-  rmdir "$CLUSTER_HOME/wrong"
+  run -0 "${accept[@]}"
+  assert_output --regexp "^raftnode: warning: .*/wrong had no log, and has an empty one now"
+  rm -r "$CLUSTER_HOME/wrong"
+  run -64 "${accept[@]}"
+  refute_output --partial "empty one"
   dd if=/dev/zero of="$CLUSTER_HOME/data/default/$node/journal" bs=1M count=16 conv=notrunc status=none
   run -0 raftctl start "$node"
   wait_for converged
   assert_regex "$(raftctl events)" "$node +trace +entries are lost"
   run -0 raftctl check
-  # With --table, a folder without a log is accepted.
+  # With --table, the promises are cleared too.
   raftctl kill "$node"
   mkdir "$CLUSTER_HOME/wrong"
   run -0 "${accept[@]}" --table "$CLUSTER_HOME/run/default/table"
-  assert_output --regexp '^raftnode: warning: cannot find .*/wrong/data.mdb'
+  assert_output --regexp '^raftnode: warning: .*/wrong had no log'
   assert_equal "$(raftctl inspect "$node" --json | json '["promised_index"]')" 0
 }
 
