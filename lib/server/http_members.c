@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "server/http.h"
 
 enum { RETRY_MS = 10 }; /* while the leader waits for the answers of the voters */
@@ -62,14 +63,15 @@ static const char *find_unknown_key(const struct raft_json *object, const char *
     return key;
 }
 
-/* An unknown key is no error, because scripts may send their own. */
-static void add_warning(struct raft_json *answer, const struct raft_json *body)
+/* An unknown key and a repeated id (NULL = none) are no errors, because scripts may send them. */
+static void add_warning(struct raft_json *answer, const struct raft_json *body,
+                        const char *repeated)
 {
     static const char *const outer[] = {"members", "force", "index", "committed", "joint", NULL};
     static const char *const inner[] = {"id", "as", "endpoint", "http", NULL};
     const struct raft_json *members = raft_json_get(body, "members");
     const char *key = find_unknown_key(body, outer);
-    char text[192];
+    char text[256] = "";
     for (size_t i = 0; key == NULL && i < raft_json_count(members); i++) {
         key = find_unknown_key(raft_json_at(members, i), inner);
     }
@@ -78,6 +80,13 @@ static void add_warning(struct raft_json *answer, const struct raft_json *body)
                        "the key %.64s is ignored: expected members and force, and in a member id, "
                        "as, endpoint and http",
                        key);
+    }
+    if (repeated != NULL) {
+        raft_text_append(text, sizeof text,
+                         "%s%s is named more than once: check the result with GET /members",
+                         key != NULL ? "; " : "", repeated);
+    }
+    if (text[0] != '\0') {
         raft_json_add_string(answer, "warning", text);
     }
 }
@@ -120,7 +129,7 @@ static void try_change(struct raft_http_call *call, bool unused)
     } else {
         struct raft_json *done = raft_json_object();
         raft_json_add_integer(done, "index", raft_json_integer(answer, "index", 0));
-        add_warning(done, body);
+        add_warning(done, body, raft_json_string(answer, "repeated", NULL));
         raft_http_answer_json(call, 200, done);
     }
     raft_json_free(&answer);

@@ -3,9 +3,9 @@
  * Keeps the addresses of the other nodes up to date, and handles requests to change the members.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "comms/endpoint.h"
 #include "control/control.h"
 #include "server/discovery.h"
@@ -83,11 +83,22 @@ struct wanted_members {
 static raft_id read_id(const struct raft_json *change)
 {
     const char *name = raft_json_string(change, "id", "");
-    int64_t id = raft_json_integer(change, "id", 0);
-    if (name[0] == 'n' && name[1 + strspn(name + 1, "0123456789")] == '\0') {
-        id = strtoll(name + 1, NULL, 10);
-    }
+    int64_t id = name[0] == 'n' ? raft_text_node(name) : raft_json_integer(change, "id", 0);
     return id > 0 && id <= UINT32_MAX ? (raft_id)id : 0;
+}
+
+/* Returns an id that two of the changes have; 0 = none. */
+static raft_id find_repeated_id(const struct raft_json *changes)
+{
+    struct raft_config seen = {.count = 0};
+    for (size_t i = 0; i < raft_json_count(changes); i++) {
+        raft_id id = read_id(raft_json_at(changes, i));
+        if (raft_config_flags(&seen, id) != 0) {
+            return id;
+        }
+        (void)raft_config_set(&seen, id, RAFT_MEMBER_VOTER); /* Their number was checked. */
+    }
+    return 0;
 }
 
 /* Reads an endpoint, which may be missing; returns NULL, or what is wrong with it. */
@@ -235,6 +246,7 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     add_refusal(answer, server, refusal, &wanted.target);
     raft_json_add_integer(answer, "index", (int64_t)index);
+    raft_json_add_id(answer, "repeated", 'n', find_repeated_id(changes));
     return answer;
 }
 

@@ -62,6 +62,18 @@ static uint32_t give_differences(const struct raft_node *node, struct raft_node_
     return 2;
 }
 
+/* Like a new leader, which commits its first entry after two requests. */
+static enum raft_refusal accept_third_request(struct raft_node *node,
+                                              const struct raft_change_request *request,
+                                              raft_index *index)
+{
+    static raft_index requests;
+    (void)node;
+    (void)request;
+    *index = ++requests;
+    return requests < 3 ? RAFT_REFUSAL_NOT_READY : RAFT_REFUSAL_NONE;
+}
+
 static int start_world(void **state)
 {
     static struct raft_node_kind kind;
@@ -72,6 +84,7 @@ static int start_world(void **state)
     kind = *world.server->node->kind;
     kind.status = give_status;
     kind.differences = give_differences;
+    kind.request_change = accept_third_request;
     world.server->node->kind = &kind;
     raft_errors_handled(world.server->errors, RAFT_TROUBLE_DISK_FULL, "a text");
     start_server();
@@ -234,6 +247,24 @@ static void a_transfer_needs_a_node_and_a_leader(void **state)
     forget(&answer);
 }
 
+static void check_change(const char *body, const char *parts)
+{
+    struct answer answer = call("PUT", "/members", body);
+    assert_int_equal(answer.code, 200);
+    check_parts(answer.body, parts);
+    forget(&answer);
+}
+
+static void a_change_waits_for_a_new_leader_and_warns_of_an_id_that_is_repeated(void **state)
+{
+    (void)state;
+    check_change("{\"members\":[{\"id\":7,\"as\":\"learner\"},{\"id\":8,\"as\":\"none\"}]}",
+                 "{\"index\":3}");
+    check_change("{\"members\":[{\"id\":7,\"as\":\"learner\"},{\"id\":8,\"as\":\"none\"},"
+                 "{\"id\":\"n7\",\"as\":\"none\"}],\"froce\":true}",
+                 "\"warning\":\"the key froce |; n7 is named more than once");
+}
+
 static void a_snapshot_needs_entries_and_a_valid_number(void **state)
 {
     (void)state;
@@ -252,6 +283,7 @@ int main(void)
         cmocka_unit_test(each_unknown_field_alone_has_no_value),
         cmocka_unit_test(health_tells_an_unknown_leader_from_none),
         cmocka_unit_test(a_transfer_needs_a_node_and_a_leader),
+        cmocka_unit_test(a_change_waits_for_a_new_leader_and_warns_of_an_id_that_is_repeated),
         cmocka_unit_test(a_snapshot_needs_entries_and_a_valid_number),
     };
     return cmocka_run_group_tests(tests, start_world, end_http_world);
