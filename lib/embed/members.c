@@ -324,5 +324,9 @@ enum raftctl_error raftctl_add(struct raftctl_node *node, uint32_t id, const cha
 
 enum raftctl_error raftctl_remove(struct raftctl_node *node, uint32_t id)
 {
-    return id == 0 ? RAFTCTL_INVALID : change_and_wait(node, &(struct raft_member_place){.id = id});
+    enum raftctl_error error = change_and_wait(node, &(struct raft_member_place){.id = id});
+    if (id == 0 && error == RAFTCTL_OK) {
+        (void)fprintf(stderr, "raftctl_remove: no node has the id 0, so none was removed\n");
+    }
+    return error;
 }
