@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/file.h"
 #include "base/lock.h"
 #include "embed/internal.h"
 #include "server/mailbox.h"
@@ -87,15 +88,11 @@ static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
     return answer;
 }
 
-/* The node whose answers this thread delivers. NULL if a callback has closed and so freed it. */
-static _Thread_local const struct raftctl_node *dispatched;
-
 /* Delivers the answers that wait at its start. Each stays in the queue until its turn, so that a
- * callback which closes the node lets raftctl_close deliver the rest. */
+ * callback which closes the node lets raftctl_close deliver the rest. The last dispatch of a closed
+ * node frees it. */
 void raftctl_dispatch(struct raftctl_node *node)
 {
-    const struct raftctl_node *outer = dispatched;
-    bool is_closed_by_callback = outer == node && node->server == NULL;
     struct raft_embed_answers *answers = &node->answers;
     struct raft_embed_answer *answer;
     size_t count = 0;
@@ -105,12 +102,12 @@ void raftctl_dispatch(struct raftctl_node *node)
         count++;
     }
     answers->blocked = 0;
+    answers->dispatches++;
     if (answers->fd >= 0) {
         (void)!read(answers->fd, &ignored, sizeof ignored);
     }
     raft_unlock(&answers->lock);
-    dispatched = node;
-    for (; count > 0 && dispatched == node && (answer = pop_answer(answers)) != NULL; count--) {
+    for (; count > 0 && (answer = pop_answer(answers)) != NULL; count--) {
         const struct raft_embed_request *request = &answer->request;
         if (answer->blocks_thread) {
             raft_mailbox_unblock_thread(node->server, request->thread_slot);
@@ -118,5 +115,13 @@ void raftctl_dispatch(struct raftctl_node *node)
         request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);
     }
-    dispatched = is_closed_by_callback ? NULL : outer;
+    raft_lock(&answers->lock);
+    bool is_last = --answers->dispatches == 0 && answers->is_closed;
+    raft_unlock(&answers->lock);
+    if (is_last) {
+        int failed = pthread_mutex_destroy(&answers->lock);
+        ASSERT(failed == 0);
+        raft_file_close(&answers->fd);
+        free(node);
+    }
 }

@@ -20,7 +20,9 @@ struct raft_embed_answers {
     int fd;               /* eventfd; -1 = nothing is queued, done is called at once */
     struct raft_embed_answer *first;
     struct raft_embed_answer **last;
-    uint32_t blocked; /* one bit for each thread slot that a queued answer blocks */
+    uint32_t blocked;    /* one bit for each thread slot that a queued answer blocks */
+    uint32_t dispatches; /* calls of raftctl_dispatch that have not returned */
+    bool is_closed;      /* the last of them frees the node */
 };
 
 struct raftctl_node {

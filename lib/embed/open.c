@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/file.h"
 #include "base/lock.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
@@ -157,11 +156,8 @@ static bool start_node(struct raftctl_node *node, const struct member_list *memb
 static void free_node(struct raftctl_node **node)
 {
     raft_server_free(&(*node)->server); /* answers the remaining requests */
-    raftctl_dispatch(*node);
-    int failed = pthread_mutex_destroy(&(*node)->answers.lock);
-    ASSERT(failed == 0);
-    raft_file_close(&(*node)->answers.fd);
-    free(*node);
+    (*node)->answers.is_closed = true;  /* No other thread may use the node any more. */
+    raftctl_dispatch(*node);            /* frees it */
     *node = NULL;
 }
 

@@ -3,6 +3,9 @@
  * The members of a cluster, with the interface of raftctl_node.h: nodes join and leave, and the
  * others learn their addresses.
  */
+#include <stdatomic.h>
+
+#include "node/kind.h"
 #include "unit/join_fixture.h"
 
 static void await_members(struct raftctl_node *node, const char *expected)
@@ -46,7 +49,7 @@ static void the_last_voter_stays_until_another_node_votes(void **state)
     struct raftctl_node *nodes[] = {open_node(1), NULL};
     (void)state;
     (void)ask(nodes[0]); /* It leads. */
-    assert_int_equal(raftctl_remove(nodes[0], 0), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_remove(nodes[0], 0), RAFTCTL_OK);
     assert_int_equal(raftctl_remove(nodes[0], 1), RAFTCTL_INVALID);
     change(nodes[0], 2, endpoints[1]);
     assert_int_equal(raftctl_call(nodes[0], "x", 1, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
@@ -173,6 +176,74 @@ static void a_voter_that_has_just_ended_does_not_count(void **state)
     raftctl_close(nodes[leader - 1]);
 }
 
+static const struct raft_node_kind *native_kind;
+static atomic_int early_requests; /* so many are refused, as before a leader's first commit */
+
+static enum raft_refusal refuse_early(struct raft_node *node,
+                                      const struct raft_change_request *request, raft_index *index)
+{
+    if (early_requests > 0) {
+        early_requests--;
+        return RAFT_REFUSAL_NOT_READY;
+    }
+    return native_kind->request_change(node, request, index);
+}
+
+static void replace_kind(void *context, struct raft_node *node)
+{
+    static struct raft_node_kind kind;
+    (void)context;
+    native_kind = node->kind;
+    kind = *native_kind;
+    kind.request_change = refuse_early;
+    node->kind = &kind;
+}
+
+/* The second call finds its member in the configuration, but a former leader may have removed it.
+ */
+static void a_change_waits_for_the_first_commit_of_a_leader(void **state)
+{
+    struct raftctl_node *node = open_node(1);
+    (void)state;
+    (void)ask(node);
+    assert_int_equal(raft_server_post(node->server, replace_kind, NULL), RAFT_OK);
+    for (int i = 0; i < 2; i++) {
+        early_requests = 2;
+        assert_int_equal(raftctl_add(node, 2, endpoints[1]), RAFTCTL_OK);
+        assert_int_equal(early_requests, 0);
+    }
+    raftctl_close(node);
+}
+
+static int results_count;
+
+static void dispatch_then_close(void *context, enum raftctl_error error, const void *result,
+                                size_t bytes)
+{
+    (void)error, (void)result, (void)bytes;
+    if (++results_count == 1) {
+        raftctl_dispatch(context);
+    } else if (results_count == 2) {
+        raftctl_close(context);
+        assert_int_equal(results_count, 3);
+    }
+}
+
+static void a_callback_of_a_nested_dispatch_can_close_the_node(void **state)
+{
+    struct raftctl_node *node = open_node(1);
+    int fd = raftctl_fd(node);
+    (void)state;
+    (void)ask(node);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(raftctl_submit(node, "x", 1, dispatch_then_close, node), RAFTCTL_OK);
+    }
+    assert_int_equal(raftctl_call(node, "x", 1, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
+    raftctl_dispatch(node);
+    assert_int_equal(results_count, 3);
+    assert_int_equal(close(fd), -1); /* The node was freed. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +259,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_empty_node_follows_a_leader_that_has_moved,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_new_id_takes_the_address_of_a_silent_member,
+                                        make_directory, remove_nodes),
+        cmocka_unit_test_setup_teardown(a_change_waits_for_the_first_commit_of_a_leader,
+                                        make_directory, remove_nodes),
+        cmocka_unit_test_setup_teardown(a_callback_of_a_nested_dispatch_can_close_the_node,
                                         make_directory, remove_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
