@@ -74,12 +74,17 @@ static void close_inherited(const struct node_options *options)
     raft_process_close(high + 1, INT_MAX);
 }
 
-static void report_ready(struct node_options *options, const char *line)
+/* Writes "ok" or "error MESSAGE". The reader may be gone. */
+static void print_result(int fd, enum raft_error error)
 {
-    if (options->ready_fd < 0) {
-        return;
+    (void)dprintf(fd, error == RAFT_OK ? "ok\n" : "error %s\n", parts.message);
+}
+
+static void report_ready(struct node_options *options, enum raft_error error)
+{
+    if (options->ready_fd >= 0) {
+        print_result(options->ready_fd, error);
     }
-    (void)dprintf(options->ready_fd, "%s\n", line); /* The reader may be gone. */
     if (options->ready_fd > STDERR_FILENO) {
         (void)close(options->ready_fd);
     }
@@ -156,14 +161,12 @@ static int serve(struct node_options *options, prepare_node prepare)
     }
     int code = (int)raft_server_exit_code(error);
     if (error == RAFT_OK) {
-        report_ready(options, "ok");
+        report_ready(options, error);
         code = raft_server_run(parts.server);
     } else {
-        char line[sizeof parts.message + 8];
         add_advice(options, error);
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
-        (void)snprintf(line, sizeof line, "error %s", parts.message);
-        report_ready(options, line);
+        report_ready(options, error);
     }
     is_open = false;
     close_parts(&parts);
@@ -173,15 +176,8 @@ static int serve(struct node_options *options, prepare_node prepare)
 /* --check: reports whether the cluster's file and the status table can be used. */
 static int run_check(struct node_options *options)
 {
-    char line[sizeof parts.message + 8] = "ok";
     enum raft_error error = open_table(options, &parts);
-    if (error != RAFT_OK) {
-        (void)snprintf(line, sizeof line, "error %s", parts.message);
-    }
-    if (options->ready_fd < 0) {
-        (void)printf("%s\n", line);
-    }
-    report_ready(options, line);
+    print_result(options->ready_fd >= 0 ? options->ready_fd : STDOUT_FILENO, error);
     close_parts(&parts);
     return (int)raft_server_exit_code(error);
 }

@@ -223,17 +223,15 @@ static void add_command(struct raft_json *row, const struct raft_app_words *word
 static void add_members(struct raft_json *row, const struct raft_entry *entry)
 {
     struct raft_config config;
-    char text[RAFT_NODES_MAX * sizeof " n4294967295 (learner)"];
-    size_t used = 0;
+    char text[RAFT_NODES_MAX * sizeof " n4294967295 (learner)"] = "";
     if (!raft_config_decode(entry->data, entry->bytes, &config)) {
         config.count = 0;
     }
-    text[0] = 0;
     for (uint32_t i = 0; i < config.count; i++) {
         const char *kind = raft_server_member_kind(config.members[i].flags);
         bool is_voter = strcmp(kind, "voter") == 0;
-        used += (size_t)snprintf(text + used, sizeof text - used, is_voter ? "%sn%u" : "%sn%u (%s)",
-                                 i > 0 ? " " : "", config.members[i].id, kind);
+        raft_text_append(text, sizeof text, is_voter ? "%sn%u" : "%sn%u (%s)", i > 0 ? " " : "",
+                         config.members[i].id, kind);
     }
     raft_json_add_string(row, "text", text);
 }

@@ -435,13 +435,10 @@ enum raft_error raft_server_introduce(struct raft_server *server,
     struct introduction *introduction = raft_calloc(1, sizeof *introduction);
     introduction->server = server;
     introduction->endpoint.id = place->id;
-    enum raft_error error = RAFT_OK;
-    if (!is_forgotten) {
-        error = raft_endpoint_read_name(place->endpoint, &introduction->endpoint);
-    }
-    if (error == RAFT_OK) {
-        error = raft_server_post(server, introduce, introduction);
-    }
+    enum raft_error error =
+        is_forgotten ? RAFT_OK : raft_endpoint_read_name(place->endpoint, &introduction->endpoint);
+    ASSERT(error == RAFT_OK); /* It was checked. */
+    error = raft_server_post(server, introduce, introduction);
     if (error != RAFT_OK) {
         free(introduction);
     }

@@ -235,14 +235,6 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
 
 /* -- deadlines ----------------------------------------------------------------------------------*/
 
-static struct raft_http_call *pop_first_waiting(struct raft_http *http)
-{
-    struct raft_http_call *first = TAILQ_FIRST(&http->waiting);
-    TAILQ_REMOVE(&http->waiting, first, link);
-    first->deadline = 0;
-    return first;
-}
-
 static void arm_timer(struct raft_http *http)
 {
     const struct raft_http_call *first = TAILQ_FIRST(&http->waiting);
@@ -306,7 +298,8 @@ static void answer_unknown(struct raft_http *http, uint64_t until, const char *r
 {
     char text[64];
     while (!TAILQ_EMPTY(&http->waiting) && TAILQ_FIRST(&http->waiting)->deadline <= until) {
-        struct raft_http_call *call = pop_first_waiting(http);
+        struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
+        raft_http_end_waiting(call);
         if (call->probed != NULL && until != UINT64_MAX) { /* UINT64_MAX: the node stops */
             call->probed(call, false);
             continue;

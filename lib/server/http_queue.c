@@ -132,13 +132,12 @@ static void get_message(struct raft_http_call *call)
 struct list {
     enum raft_queue_op op;
     struct raft_queue_place from;
-    uint64_t topics_count;   /* sent so far */
-    uint64_t messages_count; /* sent so far of the last topic */
+    uint64_t queues_count; /* of the view, sent so far */
+    uint64_t items_count;  /* sent so far of the open JSON array */
     uint8_t page[RAFT_APP_RESULT_BYTES_MAX];
 };
 
-static struct raft_queue_page read_next_page(const struct raft_http_call *call, struct list *list,
-                                             bool *has_more)
+static struct raft_queue_page read_next_page(const struct raft_http_call *call, struct list *list)
 {
     const struct raft_queue_command command = {.op = list->op, .from = list->from};
     const struct raft_app *app = call->http->server->options.app;
@@ -150,44 +149,30 @@ static struct raft_queue_page read_next_page(const struct raft_http_call *call, 
     bool is_open = raft_queue_page_open(result, &page);
     ASSERT(is_open);
     list->from = page.next;
-    *has_more = page.next.topic != 0 || page.next.message != 0;
     return page;
 }
 
-static bool put_topics(struct raft_http_call *call, void *context)
+/* Writes the next page of the topics, or of the topics with their messages (the view). */
+static bool put_page(struct raft_http_call *call, void *context)
 {
     struct list *list = context;
-    bool has_more;
-    struct raft_queue_page page = read_next_page(call, list, &has_more);
+    bool is_view = list->op == RAFT_QUEUE_VIEW;
+    struct raft_queue_page page = read_next_page(call, list);
+    bool has_more = page.next.topic != 0 || page.next.message != 0;
     struct raft_queue_record record;
     while (raft_queue_page_next(&page, &record)) {
-        raft_http_print(call, "%s", list->topics_count++ > 0 ? ", " : "");
-        put_json_string(call, record.bytes);
-    }
-    if (!has_more) {
-        raft_http_print(call, "]}");
-    }
-    return has_more;
-}
-
-static bool put_queues(struct raft_http_call *call, void *context)
-{
-    struct list *list = context;
-    bool has_more;
-    struct raft_queue_page page = read_next_page(call, list, &has_more);
-    struct raft_queue_record record;
-    while (raft_queue_page_next(&page, &record)) {
-        if (record.is_topic) {
-            raft_http_print(call, "%s", list->topics_count++ > 0 ? "], " : "");
-            list->messages_count = 0;
+        bool begins_queue = is_view && record.is_topic;
+        if (begins_queue) {
+            raft_http_print(call, "%s", list->queues_count++ > 0 ? "], " : "");
+            list->items_count = 0;
         } else {
-            raft_http_print(call, "%s", list->messages_count++ > 0 ? ", " : "");
+            raft_http_print(call, "%s", list->items_count++ > 0 ? ", " : "");
         }
         put_json_string(call, record.bytes);
-        raft_http_print(call, "%s", record.is_topic ? ": [" : "");
+        raft_http_print(call, "%s", begins_queue ? ": [" : "");
     }
     if (!has_more) {
-        raft_http_print(call, "%s}}", list->topics_count > 0 ? "]" : "");
+        raft_http_print(call, "%s%s", list->queues_count > 0 ? "]" : "", is_view ? "}}" : "]}");
     }
     return has_more;
 }
@@ -196,8 +181,7 @@ static void answer_list(struct raft_http_call *call, enum raft_queue_op op)
 {
     struct list *list = raft_calloc(1, sizeof *list);
     list->op = op;
-    raft_http_answer_pieces(call, "application/json",
-                            op == RAFT_QUEUE_TOPICS ? put_topics : put_queues, list);
+    raft_http_answer_pieces(call, "application/json", put_page, list);
 }
 
 /* The linearizable read is complete, so the app's state is new enough. The result has only the

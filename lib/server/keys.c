@@ -12,9 +12,6 @@
 #include "server/errors.h"
 #include "server/internal.h"
 
-static const char no_key[] =
-    "was started without a key, or its transport cannot change keys: restart it with the key";
-
 struct key_change {
     struct raft_server *server;
     struct raft_keys keys;
@@ -70,7 +67,9 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
 {
     struct raft_keys keys;
     if (server != NULL && lacks_key(server)) {
-        return raft_text_fail(message, message_bytes, RAFT_INVALID, "the node %s", no_key);
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "the node was started without a key, or its transport cannot change "
+                              "keys: restart it with the key");
     }
     enum raft_error error = raft_key_read(key_file, &keys, message, message_bytes);
     if (error == RAFT_OK) {

@@ -21,31 +21,21 @@ enum { LATER_USEC_MAX = 2000, LATER_CALLBACKS_MAX = 8 };
  * it would expire within this time. */
 enum { EARLY_NS_MIN = 400000 };
 
+struct raft_server_watch {
+    struct raft_server_watch *next;
+    struct event *event;
+    raft_server_callback callback;
+    void *context;
+};
+
 /* The timer is a timerfd, because libevent's precise timers cost a system call per iteration. */
 struct raft_server_loop {
     struct event_base *base;
     struct raft_server_watch *watches; /* a list */
     int timer_fd;
-    uint64_t timer_at;  /* on the monotonic clock; 0 = it is not set */
-    struct event *soon; /* for raft_server_loop_wake_soon() */
-    raft_server_callback wake;
-    void *context;
+    uint64_t timer_at;             /* on the monotonic clock; 0 = it is not set */
+    struct raft_server_watch wake; /* has no descriptor, and is not in the list */
 };
-
-struct raft_server_watch {
-    struct raft_server_watch *next;
-    struct event *reading;
-    raft_server_callback callback;
-    void *context;
-};
-
-static void call_wake(evutil_socket_t fd, short what, void *context)
-{
-    struct raft_server_loop *loop = context;
-    (void)fd;
-    (void)what;
-    loop->wake(loop->context);
-}
 
 static void call_watch(evutil_socket_t fd, short what, void *context)
 {
@@ -61,7 +51,7 @@ static void read_timer(void *context)
     uint64_t expirations;
     if (read(loop->timer_fd, &expirations, sizeof expirations) > 0) { /* else it was set again */
         loop->timer_at = 0;
-        loop->wake(loop->context);
+        loop->wake.callback(loop->wake.context);
     }
 }
 
@@ -91,12 +81,11 @@ struct raft_server_loop *raft_server_loop_create(raft_server_callback wake, void
     loop->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     ASSERT(failed == 0 && loop->timer_fd >= 0);
     raft_server_loop_watch(loop, loop->timer_fd, RAFT_SERVER_FIRST, read_timer, loop);
-    loop->soon = event_new(loop->base, -1, 0, call_wake, loop);
-    ASSERT(loop->soon != NULL);
-    failed = event_priority_set(loop->soon, RAFT_SERVER_LATER);
+    loop->wake = (struct raft_server_watch){.callback = wake, .context = context};
+    loop->wake.event = event_new(loop->base, -1, 0, call_watch, &loop->wake);
+    ASSERT(loop->wake.event != NULL);
+    failed = event_priority_set(loop->wake.event, RAFT_SERVER_LATER);
     ASSERT(failed == 0);
-    loop->wake = wake;
-    loop->context = context;
     return loop;
 }
 
@@ -107,10 +96,10 @@ void raft_server_loop_watch(struct raft_server_loop *loop, int fd,
     struct raft_server_watch *watch = raft_calloc(1, sizeof *watch);
     *watch =
         (struct raft_server_watch){.next = loop->watches, .callback = callback, .context = context};
-    watch->reading = event_new(loop->base, fd, EV_READ | EV_PERSIST, call_watch, watch);
-    ASSERT(watch->reading != NULL);
-    int failed = event_priority_set(watch->reading, (int)priority);
-    failed |= event_add(watch->reading, NULL);
+    watch->event = event_new(loop->base, fd, EV_READ | EV_PERSIST, call_watch, watch);
+    ASSERT(watch->event != NULL);
+    int failed = event_priority_set(watch->event, (int)priority);
+    failed |= event_add(watch->event, NULL);
     ASSERT(failed == 0);
     loop->watches = watch;
 }
@@ -120,7 +109,7 @@ void raft_server_loop_unwatch(struct raft_server_loop *loop)
     while (loop->watches != NULL) {
         struct raft_server_watch *watch = loop->watches;
         loop->watches = watch->next;
-        event_free(watch->reading);
+        event_free(watch->event);
         free(watch);
     }
 }
@@ -144,7 +133,7 @@ void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
 
 void raft_server_loop_wake_soon(struct raft_server_loop *loop)
 {
-    event_active(loop->soon, EV_TIMEOUT, 0);
+    event_active(loop->wake.event, EV_TIMEOUT, 0);
 }
 
 void raft_server_loop_run(struct raft_server_loop *loop)
@@ -165,7 +154,7 @@ void raft_server_loop_free(struct raft_server_loop **loop)
         return;
     }
     (void)close((*loop)->timer_fd);
-    event_free((*loop)->soon);
+    event_free((*loop)->wake.event);
     event_base_free((*loop)->base);
     free(*loop);
     *loop = NULL;
