@@ -61,7 +61,7 @@ struct client_call {
     uint32_t pause_ms; /* length of the next pause */
     uint32_t wait_ms;  /* for the next reply */
     int retry_left_ms; /* time that a further attempt needs */
-    uint64_t silent;   /* one bit for each member that did not answer in time */
+    uint64_t silent;   /* a bit for each member that missed a wait and has not replied since */
     bool is_single;    /* try one node only */
     bool is_refused;   /* a node refused an attempt */
     bool may_have_run; /* a node may have accepted an attempt */
@@ -127,6 +127,7 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     }
     call->reply = *reply;
     call->from = slot;
+    call->silent &= ~(UINT64_C(1) << slot);
     /* With is_once no further attempt follows, so the text of an error is the best answer. */
     bool has_error_text = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
     return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
@@ -157,7 +158,7 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
-    /* The key handshake (seal.h) has just ended. The node dropped all earlier datagrams: resend. */
+    /* A pairing (seal.h) has just begun. The node has dropped all earlier datagrams: resend. */
     if (client->wire.is_paired && slot == call->target) {
         if (client->awaits_addresses && call->seq != 0) {
             request_addresses(client, call);
@@ -467,8 +468,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->is_once = options->is_once;
     self->wire.serializer = options->serializer;
     memcpy(self->identity, options->client, sizeof self->identity);
-    self->refreshed_ms = raft_clock_ms();
-    self->known_ms = self->refreshed_ms;
+    self->known_ms = self->refreshed_ms = raft_clock_ms();
     self->wire.members.transport = options->transport;
     self->wire.seal =
         options->keys != NULL ? raft_sealed_create(options->cluster, options->keys) : NULL;

@@ -225,6 +225,18 @@ static void test_a_dead_leader_is_waited_for_once(void **state)
     assert_int_equal(node->asked, STEPS);
 }
 
+/* A refusal takes 1 ms, and most pauses take 25 ms. */
+static void test_a_node_that_was_silent_once_is_not_asked_without_pauses(void **state)
+{
+    struct fixture *fixture = *state;
+    struct node *node = &fixture->nodes[0];
+    node->script[node->steps++] = (struct step){.status = RAFT_REPLY_NO_LEADER};
+    set_script(fixture, 1, (struct step){.status = SILENT});
+    call_once(fixture, 0, 0, 1250);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_UNKNOWN);
+    assert_in_range(node->asked, 10, 1000 / 25 + 4);
+}
+
 static void test_the_last_refusal_is_reported(void **state)
 {
     struct fixture *fixture = *state;
@@ -349,6 +361,7 @@ int main(void)
         CASE(test_without_nodes_there_is_no_leader),
         CASE(test_the_client_retries_until_there_is_a_leader),
         CASE(test_a_dead_leader_is_waited_for_once),
+        CASE(test_a_node_that_was_silent_once_is_not_asked_without_pauses),
         CASE(test_the_last_refusal_is_reported),
         CASE(test_a_leader_with_a_full_disk_refuses),
         CASE(test_two_nodes_that_name_each_other_as_leader_end_in_a_timeout),
