@@ -26,7 +26,7 @@ static int set_up(void **state)
 }
 
 /* The lines that this request adds become the output. `result` begins with a status as a digit. */
-static void record(size_t command_bytes, enum asking_kind kind, enum raft_client_outcome outcome,
+static void record(size_t command_bytes, enum raft_read_kind kind, enum raft_client_outcome outcome,
                    const char *result)
 {
     char raw[16];
@@ -90,7 +90,7 @@ static void each_answer_is_recorded_with_its_meaning(void **state)
         int op = cases[i].op;
         record(op <= RAFT_KV_CAS ? encode_kv((enum raft_kv_op)op)
                                  : encode_queue((enum raft_queue_op)op),
-               ASKING_CHANGE, RAFT_CLIENT_OK, cases[i].result);
+               RAFT_READ_NOT, RAFT_CLIENT_OK, cases[i].result);
         snprintf(answer, sizeof answer, "'status':%s,'index':12}\n", cases[i].answer);
         expect_output(cases[i].call);
         expect_output(answer);
@@ -101,14 +101,14 @@ static void each_answer_is_recorded_with_its_meaning(void **state)
 static void only_a_refusal_is_recorded_as_failed(void **state)
 {
     (void)state;
-    record(encode_kv(RAFT_KV_PUT), ASKING_CHANGE, RAFT_CLIENT_UNKNOWN, "0");
+    record(encode_kv(RAFT_KV_PUT), RAFT_READ_NOT, RAFT_CLIENT_UNKNOWN, "0");
     expect_output("'status':'unknown'}");
-    record(encode_kv(RAFT_KV_PUT), ASKING_CHANGE, RAFT_CLIENT_NO_LEADER, "0");
+    record(encode_kv(RAFT_KV_PUT), RAFT_READ_NOT, RAFT_CLIENT_NO_LEADER, "0");
     expect_output("'status':'failed'}");
-    record(encode_kv(RAFT_KV_PUT), ASKING_CHANGE, RAFT_CLIENT_REFUSED, "0");
+    record(encode_kv(RAFT_KV_PUT), RAFT_READ_NOT, RAFT_CLIENT_REFUSED, "0");
     expect_output("'status':'failed'}");
     const struct raft_bank_command debit = {RAFT_BANK_DEBIT, 5};
-    record(raft_bank_encode(&debit, bytes, sizeof bytes), ASKING_CHANGE, RAFT_CLIENT_OK, "0");
+    record(raft_bank_encode(&debit, bytes, sizeof bytes), RAFT_READ_NOT, RAFT_CLIENT_OK, "0");
     expect_output("'verb':'debit','amount':5}");
     expect_output("'status':'unknown'"); /* The result has no balance. */
 }
@@ -116,12 +116,12 @@ static void only_a_refusal_is_recorded_as_failed(void **state)
 static void what_cannot_be_judged_is_not_recorded(void **state)
 {
     (void)state;
-    record(encode_kv(RAFT_KV_GET), ASKING_STALE_READ, RAFT_CLIENT_OK, "0v");
+    record(encode_kv(RAFT_KV_GET), RAFT_READ_LOCAL, RAFT_CLIENT_OK, "0v");
     assert_string_equal(output, "");
-    record(encode_queue(RAFT_QUEUE_CREATE), ASKING_CHANGE, RAFT_CLIENT_OK, "0");
+    record(encode_queue(RAFT_QUEUE_CREATE), RAFT_READ_NOT, RAFT_CLIENT_OK, "0");
     assert_string_equal(output, "");
     view.cluster.lacks = RAFT_CAN_SHOW_VALUE;
-    record(encode_kv(RAFT_KV_CAS), ASKING_CHANGE, RAFT_CLIENT_OK, "2a text");
+    record(encode_kv(RAFT_KV_CAS), RAFT_READ_NOT, RAFT_CLIENT_OK, "2a text");
     view.cluster.lacks = 0;
     expect_output("'status':'mismatch'}");
 }

@@ -12,7 +12,7 @@
 static struct raft_span encode(const char *app, uint64_t number)
 {
     static uint8_t bytes[1024];
-    return workload_encode(&(struct workload){app, "name", {"value", 5}}, number, bytes,
+    return workload_encode(&(struct workload){app, "name", .value = {"value", 5}}, number, bytes,
                            sizeof bytes);
 }
 

@@ -55,11 +55,8 @@ void chaos_clients_send(struct raft_client *client, const struct raft_history_op
                                        .expected = ask_span(words[1]),
                                        .value = ask_span(words[2])};
     const struct raft_span command = {bytes, raft_kv_encode(&kv, bytes, sizeof bytes)};
-    if (kv.op == RAFT_KV_GET) {
-        raft_client_read(client, command, RAFT_READ_INDEX, target, answer);
-    } else {
-        raft_client_call(client, command, 0, target->only, target->timeout_ms, answer);
-    }
+    ask_send(client, command, kv.op == RAFT_KV_GET ? RAFT_READ_INDEX : RAFT_READ_NOT, target,
+             answer);
 }
 
 void chaos_clients_describe(char *text, bool is_done, const struct raft_client_answer *answer)
@@ -142,11 +139,10 @@ uint64_t chaos_clients_draw_key(void)
     return FIRST_KEY_MIN + raft_random_system() % FIRST_KEYS;
 }
 
-int chaos_clients_start(struct call *call, const struct raft_target *nodes,
-                        const struct raft_recipe *recipe, struct chaos_clients **clients)
+struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_target *nodes,
+                                          const struct raft_recipe *recipe)
 {
     struct chaos_clients *created = raft_calloc(1, sizeof *created);
-    *clients = created;
     created->begin_ms = raft_clock_ms();
     created->nodes = *nodes;
     created->answer_ms = ANSWER_MS;
@@ -161,18 +157,12 @@ int chaos_clients_start(struct call *call, const struct raft_target *nodes,
     ASSERT(failed == 0);
     for (uint32_t i = 0; i < CHAOS_CLIENTS; i++) {
         struct chaos_worker *worker = &created->workers[i];
-        struct client_id id;
         worker->clients = created;
-        client_id_make(&id);
-        int code = ask_open_client(call, &id, &worker->client);
-        if (code != EXIT_DONE) {
-            return code;
-        }
+        must(ask_open_client(call, NULL, &worker->client));
         failed = pthread_create(&worker->thread, NULL, run_worker, worker);
         ASSERT(failed == 0);
-        created->count++;
     }
-    return EXIT_DONE;
+    return created;
 }
 
 void chaos_clients_stop(struct chaos_clients **clients)
@@ -182,12 +172,10 @@ void chaos_clients_stop(struct chaos_clients **clients)
         return;
     }
     atomic_store(&ended->is_over, true);
-    for (uint32_t i = 0; i < ended->count; i++) {
+    for (uint32_t i = 0; i < CHAOS_CLIENTS; i++) {
         raft_client_abort(ended->workers[i].client);
         int failed = pthread_join(ended->workers[i].thread, NULL);
         ASSERT(failed == 0);
-    }
-    for (uint32_t i = 0; i < CHAOS_CLIENTS; i++) {
         raft_client_close(&ended->workers[i].client);
     }
     chaos_answers_finish(&ended->answers);

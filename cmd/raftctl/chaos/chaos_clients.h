@@ -23,7 +23,6 @@ struct chaos_worker {
 struct chaos_clients {
     struct chaos_worker workers[CHAOS_CLIENTS];
     struct raft_target nodes;
-    uint32_t count; /* of threads */
     atomic_bool is_over;
     atomic_bool has_healed_outcome; /* a request to the healed cluster has ended */
     bool runs_programs;             /* each request starts a program, so the clients rest longer */
@@ -41,9 +40,9 @@ struct chaos_clients {
     struct chaos_answers answers;
 };
 
-/* Starts the threads for these nodes, and returns an exit code. recipe may be NULL. */
-int chaos_clients_start(struct call *call, const struct raft_target *nodes,
-                        const struct raft_recipe *recipe, struct chaos_clients **clients);
+/* Starts the threads for these nodes. An error is fatal. recipe may be NULL. */
+struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_target *nodes,
+                                          const struct raft_recipe *recipe);
 
 void chaos_clients_stop(struct chaos_clients **clients); /* NULL is allowed */
 

@@ -72,14 +72,12 @@ int chaos_trial(struct chaos *chaos)
     uint64_t patience_ms = chaos_patience_ms(chaos);
     const struct raft_target *nodes = &chaos->before.nodes;
     struct raft_client *client = NULL;
-    struct client_id id;
     char lines[STEPS * 2 * CHAOS_SAID_BYTES] = "";
     uint64_t key = chaos_clients_draw_key();
     uint64_t began = raft_clock_ms();
     uint64_t last_step_ms = began; /* when the previous step ended */
     uint32_t trials = 0;
-    client_id_make(&id);
-    int code = ask_open_client(chaos->call, &id, &client);
+    int code = ask_open_client(chaos->call, NULL, &client);
     for (size_t i = 0; code == EXIT_DONE && chaos->child.signal == 0 && i < STEPS;) {
         struct raft_history_operation step = steps[i];
         char line[CHAOS_SAID_BYTES + 64];

@@ -330,7 +330,7 @@ static int run_chaos(struct call *call)
     int code = revive_nodes(&chaos, true);
     if (code == EXIT_DONE && is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
         code = chaos.recipe != NULL ? chaos_trial(&chaos) : code;
-        must(chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, &chaos.clients));
+        chaos.clients = chaos_clients_start(call, &chaos.before.nodes, chaos.recipe);
     }
     code = finish(&chaos, code == EXIT_DONE ? run_faults(&chaos, for_ms) : code);
     chaos_clients_stop(&chaos.clients);

@@ -70,6 +70,11 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_FALSE, "%s",
                         message);
     }
+    struct client_id new_id;
+    if (id == NULL) {
+        client_id_make(&new_id);
+        id = &new_id;
+    }
     options.keys = &keys;
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     memcpy(options.client, id->client, sizeof options.client);
@@ -126,14 +131,13 @@ static void check_app(const struct call *call)
 
 void ask_open(struct call *call, bool changes, struct asking *asking)
 {
-    *asking = (struct asking){.kind = ASKING_CHANGE};
+    *asking = (struct asking){.id.fd = -1};
     if (!changes) {
-        bool is_stale = options_given(&call->options, "stale");
-        asking->kind = is_stale ? ASKING_STALE_READ : ASKING_READ;
+        asking->kind = options_given(&call->options, "stale") ? RAFT_READ_LOCAL : RAFT_READ_INDEX;
     }
     must(call_open(call, false));
     check_app(call);
-    if (call->view->frozen && asking->kind != ASKING_STALE_READ) {
+    if (call->view->frozen && asking->kind != RAFT_READ_LOCAL) {
         say_frozen(call, "the request waits for raftctl thaw or step");
     }
     const char *at = options_text(&call->options, "at", NULL);
@@ -142,15 +146,13 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
         fatal(call, EXIT_USAGE, "--at uses one node alone, --via others too: give one");
     }
     if (at != NULL || via != NULL) {
-        must(at != NULL ? call_node(call, at, &asking->only)
-                        : call_node(call, via, &asking->first));
+        must(at != NULL ? call_node(call, at, &asking->target.only)
+                        : call_node(call, via, &asking->target.hint));
     }
     if (changes) {
         client_id_take(call, &asking->id);
-    } else {
-        client_id_make(&asking->id);
     }
-    must(ask_open_client(call, &asking->id, &asking->client));
+    must(ask_open_client(call, changes ? &asking->id : NULL, &asking->client));
 }
 
 void ask_close(struct asking *asking)
@@ -243,31 +245,32 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
     return code;
 }
 
+void ask_send(struct raft_client *client, struct raft_span command, enum raft_read_kind kind,
+              const struct raft_client_target *target, struct raft_client_answer *answer)
+{
+    if (kind == RAFT_READ_NOT) {
+        raft_client_call(client, command, target->hint, target->only, target->timeout_ms, answer);
+    } else {
+        raft_client_read(client, command, kind, target, answer);
+    }
+}
+
 void ask(struct call *call, struct asking *asking, struct raft_span command,
          struct raft_client_answer *answer)
 {
-    struct raft_client_target target = {
-        .hint = asking->first != 0 ? asking->first : guess_leader(call->view),
-        .only = asking->only,
-        .timeout_ms = call_timeout(call, TIMEOUT_MS),
-    };
+    struct raft_client_target target = asking->target;
     struct history_record record;
+    target.hint = target.hint != 0 ? target.hint : guess_leader(call->view);
+    target.timeout_ms = call_timeout(call, TIMEOUT_MS);
     history_begin(call, asking, command, &record);
-    if (asking->kind == ASKING_CHANGE) {
-        raft_client_call(asking->client, command, target.hint, target.only, target.timeout_ms,
-                         answer);
-    } else {
-        bool is_stale = asking->kind == ASKING_STALE_READ;
-        raft_client_read(asking->client, command, is_stale ? RAFT_READ_LOCAL : RAFT_READ_INDEX,
-                         &target, answer);
-    }
+    ask_send(asking->client, command, asking->kind, &target, answer);
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
-        int code = ask_explain(call, asking->only, answer);
+        int code = ask_explain(call, target.only, answer);
         /* A busy node was asked until the timeout. A read, and any request to a server such as
          * etcd, ends with EXIT_TIMEOUT: for get and cas, EXIT_FALSE is about the key's value. */
         bool is_late = answer->status == RAFT_REPLY_BUSY &&
-                       (asking->kind != ASKING_CHANGE || !raft_view_can(call->view, RAFT_CAN_CUT));
+                       (asking->kind != RAFT_READ_NOT || !raft_view_can(call->view, RAFT_CAN_CUT));
         end_program(code == EXIT_FALSE && is_late ? EXIT_TIMEOUT : code);
     }
     if (answer->result.bytes == 0) {

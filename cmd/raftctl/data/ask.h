@@ -19,15 +19,12 @@ extern const struct option_row ask_change_options[];
 extern const struct option_row ask_read_options[];
 extern const struct option_row ask_value_options[]; /* with --raw */
 
-enum asking_kind { ASKING_CHANGE, ASKING_READ, ASKING_STALE_READ };
-
 /* An open client, and how it sends its requests. */
 struct asking {
     struct raft_client *client;
     struct client_id id;
-    enum asking_kind kind;
-    raft_id only;  /* --at; 0 = any node */
-    raft_id first; /* --via; 0 = the leader */
+    enum raft_read_kind kind;
+    struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 
 /* A verb of `bank` or `queue`. */
@@ -51,8 +48,12 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
 
 void ask_close(struct asking *asking);
 
-/* Opens one more client to the nodes of the view. Complains when it fails. */
+/* Opens one more client to the nodes of the view; id NULL = a new one. Complains when it fails. */
 int ask_open_client(struct call *call, const struct client_id *id, struct raft_client **client);
+
+/* Sends a change (RAFT_READ_NOT) or a read, and prints nothing. */
+void ask_send(struct raft_client *client, struct raft_span command, enum raft_read_kind kind,
+              const struct raft_client_target *target, struct raft_client_answer *answer);
 
 /* Prints why a request has no result, and returns the exit code. `only` is the node of --at. */
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer);

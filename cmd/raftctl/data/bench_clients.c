@@ -14,7 +14,6 @@
 
 #include "app/kv.h"
 #include "base/assert.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/lock.h"
 #include "data/workload.h"
@@ -24,7 +23,6 @@ enum { SECOND_US = 1000000, PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 
 struct bench_worker {
     struct bench *bench;
     pthread_t thread;
-    struct raft_client *client;
     struct workload workload;
     char name[NAME_BYTES];
     uint64_t requests;
@@ -35,8 +33,6 @@ struct bench_worker {
 
 struct bench {
     struct bench_plan plan;
-    raft_id first; /* --via; 0 = the last leader */
-    raft_id only;  /* --at; 0 = any */
     uint64_t begin_us;
     atomic_uint_fast64_t end_us; /* later requests are not sent */
     int stop;                    /* eventfd; readable = end_us is earlier than planned */
@@ -50,17 +46,12 @@ struct bench {
     char value[RAFT_KV_VALUE_BYTES_MAX];
 };
 
-static uint64_t now_us(void)
-{
-    return raft_clock_ns() / 1000;
-}
-
 /* Sleeps until this time, or until the benchmark is stopped. */
 static void sleep_until(const struct bench *bench, uint64_t due_us)
 {
     struct pollfd stop = {.fd = bench->stop, .events = POLLIN};
     int ready = 0;
-    for (uint64_t now = now_us(); now < due_us && ready <= 0; now = now_us()) {
+    for (uint64_t now = workload_now_us(); now < due_us && ready <= 0; now = workload_now_us()) {
         uint64_t left_us = due_us - now;
         struct timespec left = {.tv_sec = (time_t)(left_us / SECOND_US),
                                 .tv_nsec = (long)(left_us % SECOND_US) * 1000};
@@ -71,7 +62,7 @@ static void sleep_until(const struct bench *bench, uint64_t due_us)
 /* Waits until the next request is due. False: there is none. */
 static bool wait_until_due(struct bench *bench, uint64_t *due_us)
 {
-    *due_us = now_us();
+    *due_us = workload_now_us();
     if (*due_us >= atomic_load(&bench->end_us)) {
         return false; /* also if requests are due that no thread had time for */
     }
@@ -91,41 +82,26 @@ static enum bench_kind choose_kind(struct bench_worker *worker)
     return (number + 1) * percent / 100 > number * percent / 100 ? BENCH_READ : BENCH_WRITE;
 }
 
-/* Returns whether the request succeeded. */
-static bool record_outcome(struct bench *bench, enum bench_kind kind, uint64_t us,
-                           const struct raft_client_answer *answer)
-{
-    pthread_mutex_lock(&bench->lock);
-    bool is_done = answer->outcome == RAFT_CLIENT_OK;
-    if (is_done) {
-        latency_add(&bench->stats.latencies[kind], us);
-    } else {
-        bench->stats.failed++;
-        memcpy(bench->stats.why, answer->why, sizeof bench->stats.why);
-    }
-    pthread_mutex_unlock(&bench->lock);
-    return is_done;
-}
-
+/* Sends the next request and records its outcome. Returns whether it succeeded. */
 static bool send_request(struct bench_worker *worker, uint64_t due_us)
 {
     struct bench *bench = worker->bench;
     struct raft_client_answer answer;
     enum bench_kind kind = choose_kind(worker);
-    const struct raft_client_target target = {
-        .hint = bench->first, .only = bench->only, .timeout_ms = bench->plan.timeout_ms};
     atomic_fetch_add(&bench->sent, 1);
     uint64_t number = kind == BENCH_READ ? WORKLOAD_READ : ++worker->changes;
-    struct raft_span command =
-        workload_encode(&worker->workload, number, worker->command, sizeof worker->command);
-    if (kind == BENCH_READ) {
-        raft_client_read(worker->client, command, RAFT_READ_INDEX, &target, &answer);
+    workload_send(&worker->workload, number, worker->command, sizeof worker->command, &answer);
+    uint64_t us = workload_now_us() - due_us;
+    bool is_done = answer.outcome == RAFT_CLIENT_OK;
+    pthread_mutex_lock(&bench->lock);
+    if (is_done) {
+        latency_add(&bench->stats.latencies[kind], us);
     } else {
-        raft_client_call(worker->client, command, target.hint, target.only, target.timeout_ms,
-                         &answer);
+        bench->stats.failed++;
+        memcpy(bench->stats.why, answer.why, sizeof bench->stats.why);
     }
-    workload_check(&worker->workload, number, &answer);
-    return record_outcome(bench, kind, now_us() - due_us, &answer);
+    pthread_mutex_unlock(&bench->lock);
+    return is_done;
 }
 
 static void *run_worker(void *context)
@@ -137,7 +113,7 @@ static void *run_worker(void *context)
     while (wait_until_due(worker->bench, &due_us)) {
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {
             /* Limits the rate after an error. */
-            sleep_until(worker->bench, now_us() + PAUSE_US);
+            sleep_until(worker->bench, workload_now_us() + PAUSE_US);
         }
     }
     return NULL;
@@ -166,16 +142,15 @@ static void open_workers(struct call *call, struct bench *bench)
     raise_file_limit(call, bench->count);
     for (uint32_t i = 0; i < bench->count; i++) {
         struct bench_worker *worker = &bench->workers[i];
-        struct client_id id;
         snprintf(worker->name, sizeof worker->name, "%s%u", has_text ? "bench-" : "",
                  i % bench->plan.clients + 1);
         worker->bench = bench;
         worker->workload = (struct workload){.app = bench->app,
                                              .name = worker->name,
-                                             .value = {bench->value, bench->plan.value_bytes}};
+                                             .value = {bench->value, bench->plan.value_bytes},
+                                             .target = bench->plan.target};
         worker->changes = 1;
-        client_id_make(&id);
-        must(ask_open_client(call, &id, &worker->client));
+        must(ask_open_client(call, NULL, &worker->workload.client));
     }
 }
 
@@ -202,12 +177,7 @@ static void join_threads(struct bench *bench, uint32_t count)
 static void *make_first_change(void *context)
 {
     struct bench_worker *worker = context;
-    const struct bench *bench = worker->bench;
-    struct raft_span command =
-        workload_encode(&worker->workload, 1, worker->command, sizeof worker->command);
-    raft_client_call(worker->client, command, bench->first, bench->only, bench->plan.timeout_ms,
-                     &worker->first);
-    workload_check(&worker->workload, 1, &worker->first);
+    workload_send(&worker->workload, 1, worker->command, sizeof worker->command, &worker->first);
     return NULL;
 }
 
@@ -219,7 +189,7 @@ static void make_first_changes(struct call *call, struct bench *bench)
     join_threads(bench, bench->plan.clients);
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
         if (bench->workers[i].first.outcome != RAFT_CLIENT_OK) {
-            end_program(ask_explain(call, bench->only, &bench->workers[i].first));
+            end_program(ask_explain(call, bench->plan.target.only, &bench->workers[i].first));
         }
     }
 }
@@ -230,19 +200,15 @@ static void start_requests(const struct call *call, struct bench *bench)
     (void)prctl(PR_SET_TIMERSLACK, 1UL); /* Without it a thread wakes up to 50 us late. */
     pthread_mutex_lock(&bench->lock);
     start_threads(call, bench, bench->count, run_worker);
-    bench->begin_us = now_us();
+    bench->begin_us = workload_now_us();
     atomic_store(&bench->end_us, bench->begin_us + bench->plan.for_ms * 1000);
     pthread_mutex_unlock(&bench->lock);
 }
 
-void bench_start(struct call *call, const struct asking *asking, const struct bench_plan *plan,
-                 struct bench **made)
+struct bench *bench_start(struct call *call, const struct bench_plan *plan)
 {
     struct bench *bench = raft_calloc(1, sizeof *bench);
-    *made = bench;
     bench->plan = *plan;
-    bench->first = asking->first;
-    bench->only = asking->only;
     bench->count = plan->clients * plan->outstanding;
     bench->workers = raft_calloc(bench->count, sizeof *bench->workers);
     snprintf(bench->app, sizeof bench->app, "%s", call->view->cluster.app);
@@ -256,6 +222,7 @@ void bench_start(struct call *call, const struct asking *asking, const struct be
     open_workers(call, bench);
     make_first_changes(call, bench);
     start_requests(call, bench);
+    return bench;
 }
 
 uint64_t bench_begin_us(const struct bench *bench)
@@ -273,7 +240,7 @@ void bench_take(struct bench *bench, struct bench_stats *stats)
 
 uint64_t bench_stop(struct bench *bench)
 {
-    uint64_t now = now_us();
+    uint64_t now = workload_now_us();
     uint64_t end_us = atomic_load(&bench->end_us);
     end_us = now < end_us ? now : end_us;
     atomic_store(&bench->end_us, end_us);
@@ -288,7 +255,7 @@ void bench_free(struct bench **pointer)
 {
     struct bench *bench = *pointer;
     for (uint32_t i = 0; i < bench->count; i++) {
-        raft_client_close(&bench->workers[i].client);
+        raft_client_close(&bench->workers[i].workload.client);
     }
     raft_file_close(&bench->stop);
     pthread_mutex_destroy(&bench->lock);

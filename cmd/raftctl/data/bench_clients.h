@@ -26,7 +26,7 @@ struct bench_plan {
     uint32_t reads_percent; /* of the requests */
     uint64_t rate;          /* requests due each second; 0 = closed loop */
     uint64_t for_ms;
-    uint32_t timeout_ms; /* for each answer */
+    struct raft_client_target target; /* of each request */
 };
 
 struct bench_stats {
@@ -39,8 +39,7 @@ struct bench;
 
 /* Writes the key of each client once, or creates its topic, then starts the threads. An error is
  * fatal. */
-void bench_start(struct call *call, const struct asking *asking, const struct bench_plan *plan,
-                 struct bench **bench);
+struct bench *bench_start(struct call *call, const struct bench_plan *plan);
 
 /* Copies what happened since the last call. */
 void bench_take(struct bench *bench, struct bench_stats *stats);

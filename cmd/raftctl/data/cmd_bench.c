@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/process.h"
 #include "data/bench_clients.h"
+#include "data/workload.h"
 #include "exit_watcher.h"
 #include "print.h"
 
@@ -64,18 +65,14 @@ const struct command command_bench = {
     .run = run_bench,
 };
 
-/* What ended the requests. */
-struct stop_reason {
-    int signal; /* 0 = none */
-    bool is_reader_gone;
-    bool is_cluster_down;
-};
-
 struct result {
     const struct bench_plan *plan;
     struct bench_stats stats;
     double seconds;
     uint64_t unsent; /* requests that were due, but found no free client */
+    int signal;      /* that has ended the requests; 0 = none */
+    bool is_reader_gone;
+    bool is_cluster_down;
 };
 
 static void read_plan(const struct call *call, struct bench_plan *plan)
@@ -89,7 +86,7 @@ static void read_plan(const struct call *call, struct bench_plan *plan)
         .reads_percent = (uint32_t)options_number(options, "reads", 0),
         .rate = options_number(options, "rate", 0),
         .for_ms = options_number(options, "for", FOR_MS),
-        .timeout_ms = timeout_ms < INT32_MAX ? (uint32_t)timeout_ms : INT32_MAX,
+        .target.timeout_ms = timeout_ms < INT32_MAX ? (uint32_t)timeout_ms : INT32_MAX,
     };
     if (plan->clients * plan->outstanding > BENCH_REQUESTS_MAX) {
         fatal(call, EXIT_USAGE,
@@ -238,17 +235,17 @@ static void print_result(const struct call *call, const struct result *result)
 }
 
 /* Waits until a time. False: a signal came or the reader of the output has left. */
-static bool wait_until(int signals, uint64_t until_us, struct stop_reason *stop_reason)
+static bool wait_until(int signals, uint64_t until_us, struct result *result)
 {
     struct signalfd_siginfo info;
     struct pollfd watched[] = {{.fd = signals, .events = POLLIN}, output_reader()};
-    for (uint64_t now = raft_clock_ns() / 1000; now < until_us; now = raft_clock_ns() / 1000) {
+    for (uint64_t now = workload_now_us(); now < until_us; now = workload_now_us()) {
         if (poll(watched, 2, raft_clock_left_ms((until_us + 999) / 1000)) <= 0) {
             continue; /* The loop checks the clock. */
         }
-        stop_reason->is_reader_gone = watched[1].revents != 0;
+        result->is_reader_gone = watched[1].revents != 0;
         if (watched[0].revents != 0 && read(signals, &info, sizeof info) == (ssize_t)sizeof info) {
-            stop_reason->signal = (int)info.ssi_signo;
+            result->signal = (int)info.ssi_signo;
         }
         return false;
     }
@@ -256,36 +253,33 @@ static bool wait_until(int signals, uint64_t until_us, struct stop_reason *stop_
 }
 
 /* Prints each second until the time is over or something ends it. */
-static void follow_bench(struct call *call, struct bench *bench, int signals, struct result *result,
-                         struct stop_reason *stop_reason)
+static void follow_bench(struct call *call, struct bench *bench, int signals, struct result *result)
 {
     uint64_t last_us = bench_begin_us(bench);
     uint64_t end_us = last_us + result->plan->for_ms * 1000;
-    while (last_us < end_us && !stop_reason->is_cluster_down) {
+    while (last_us < end_us && !result->is_cluster_down) {
         struct bench_stats stats;
         uint64_t next_us = last_us + SECOND_US < end_us ? last_us + SECOND_US : end_us;
-        if (!wait_until(signals, next_us, stop_reason)) {
+        if (!wait_until(signals, next_us, result)) {
             return;
         }
-        uint64_t now = raft_clock_ns() / 1000;
+        uint64_t now = workload_now_us();
         bench_take(bench, &stats);
         print_second(call, &stats, (double)(now - last_us) / SECOND_US);
         add_stats(&result->stats, &stats);
         last_us = now;
         call_refresh(call);
-        stop_reason->is_cluster_down =
-            !view_runs(call->view) || call->view->cluster.going_down != 0;
+        result->is_cluster_down = !view_runs(call->view) || call->view->cluster.going_down != 0;
     }
 }
 
-static int explain_stop(struct call *call, const struct result *result,
-                        const struct stop_reason *stop_reason)
+static int explain_stop(struct call *call, const struct result *result)
 {
     const struct latency *latencies = result->stats.latencies;
-    if (stop_reason->signal != 0) {
-        return EXIT_SIGNAL + stop_reason->signal;
+    if (result->signal != 0) {
+        return EXIT_SIGNAL + result->signal;
     }
-    if (stop_reason->is_cluster_down) {
+    if (result->is_cluster_down) {
         return call_stopped(call);
     }
     return latencies[BENCH_WRITE].count + latencies[BENCH_READ].count > 0
@@ -298,33 +292,31 @@ static int explain_stop(struct call *call, const struct result *result,
 static int measure(struct call *call, struct bench *bench, const struct bench_plan *plan)
 {
     struct result result = {.plan = plan};
-    struct stop_reason stop_reason = {0};
     struct bench_stats stats;
     sigset_t former;
     int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, 0}, &former);
     if (signals < 0) {
         fatal(call, EXIT_FALSE, "cannot watch signals: %s", strerror(errno));
     }
-    follow_bench(call, bench, signals, &result, &stop_reason);
+    follow_bench(call, bench, signals, &result);
     close(signals);
     (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
-    uint64_t taken_us = raft_clock_ns() / 1000 - bench_begin_us(bench);
+    uint64_t taken_us = workload_now_us() - bench_begin_us(bench);
     result.seconds = (double)taken_us / SECOND_US;
     result.unsent = bench_stop(bench);
     bench_take(bench, &stats);
     add_stats(&result.stats, &stats);
-    if (stop_reason.is_reader_gone) {
+    if (result.is_reader_gone) {
         return EXIT_DONE;
     }
     print_result(call, &result);
-    return explain_stop(call, &result, &stop_reason);
+    return explain_stop(call, &result);
 }
 
 static int run_bench(struct call *call)
 {
     struct asking asking;
     struct bench_plan plan;
-    struct bench *bench = NULL;
     bool has_size = options_given(&call->options, "size");
     read_plan(call, &plan);
     ask_open(call, true, &asking);
@@ -336,7 +328,9 @@ static int run_bench(struct call *call)
     if (!has_size && !raft_view_can(call->view, RAFT_CAN_STORE_TEXT)) {
         plan.value_bytes = NUMERIC_VALUE_BYTES;
     }
-    bench_start(call, &asking, &plan, &bench);
+    plan.target.hint = asking.target.hint;
+    plan.target.only = asking.target.only;
+    struct bench *bench = bench_start(call, &plan);
     int code = measure(call, bench, &plan);
     bench_free(&bench);
     ask_close(&asking);

@@ -4,7 +4,6 @@
  */
 #include <inttypes.h>
 
-#include "base/clock.h"
 #include "data/ask.h"
 #include "data/workload.h"
 #include "exit_watcher.h"
@@ -34,11 +33,6 @@ const struct command command_load = {
     .run = run_load,
 };
 
-static uint64_t now_us(void)
-{
-    return raft_clock_ns() / 1000;
-}
-
 /* What happened since the last line was printed. */
 struct load_tally {
     uint64_t begun_us;
@@ -57,14 +51,15 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     snprintf(value, sizeof value, "%" PRIu64, number);
     /* Some programs accept only numbers as keys. */
     const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
-    const struct workload workload = {
-        .app = call->view->cluster.app, .name = name, .value = ask_span(value)};
-    struct raft_span command = workload_encode(&workload, number, buffer, sizeof buffer);
-    uint64_t begun = now_us();
-    raft_id first = asking->first == 0 && number == 1 ? call->view->leader : asking->first;
-    raft_client_call(asking->client, command, first, asking->only, ANSWER_MS, &answer);
-    uint64_t taken = now_us() - begun;
-    workload_check(&workload, number, &answer);
+    struct workload workload = {call->view->cluster.app, name, ask_span(value), asking->client,
+                                asking->target};
+    workload.target.timeout_ms = ANSWER_MS;
+    if (number == 1 && workload.target.hint == 0) {
+        workload.target.hint = call->view->leader;
+    }
+    uint64_t begun = workload_now_us();
+    workload_send(&workload, number, buffer, sizeof buffer, &answer);
+    uint64_t taken = workload_now_us() - begun;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
     tally->written += is_done ? 1 : 0;
     tally->failed += is_done ? 0 : 1;
@@ -74,7 +69,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
 
 static void print_tally(const struct call *call, const struct load_tally *tally)
 {
-    double seconds = (double)(now_us() - tally->begun_us) / SECOND_US;
+    double seconds = (double)(workload_now_us() - tally->begun_us) / SECOND_US;
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
     if (call->json) {
         struct raft_json *json = new_object("raftctl.load/1", NULL);
@@ -101,7 +96,7 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
     print_tally(call, tally);
     sum->written += tally->written;
     sum->unknown += tally->unknown;
-    *tally = (struct load_tally){.begun_us = now_us()};
+    *tally = (struct load_tally){.begun_us = workload_now_us()};
 }
 
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
@@ -109,13 +104,13 @@ static struct load_tally write_entries(const struct call *call, const struct ask
 {
     uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE);
     uint64_t for_ms = call_duration(call);
-    uint64_t next_us = now_us();
+    uint64_t next_us = workload_now_us();
     uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
     struct load_tally tally = {.begun_us = next_us};
     struct pollfd reader = output_reader();
     uint64_t number = 0;
     struct load_tally sum = {.written = 0};
-    for (uint64_t now = next_us; now < end_us; now = now_us()) {
+    for (uint64_t now = next_us; now < end_us; now = workload_now_us()) {
         uint64_t left_ms = next_us > now ? (next_us - now) / 1000 : 0;
         if (poll(&reader, 1, (int)left_ms) > 0) {
             break;
@@ -123,7 +118,7 @@ static struct load_tally write_entries(const struct call *call, const struct ask
         write_entry(call, asking, ++number, &tally);
         next_us =
             next_us + SECOND_US < now ? now : next_us + period_us; /* no burst after a stall */
-        if (now_us() >= tally.begun_us + SECOND_US) {
+        if (workload_now_us() >= tally.begun_us + SECOND_US) {
             end_tally(call, &tally, &sum);
         }
     }

@@ -84,8 +84,8 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
     static struct raft_spec spec;
     static struct raft_recipe recipe;
     char why[256];
-    if (asking->kind != ASKING_READ) {
-        return asking->kind == ASKING_STALE_READ;
+    if (asking->kind != RAFT_READ_INDEX) {
+        return asking->kind == RAFT_READ_LOCAL;
     }
     bool has_recipe = call_spec(call, &spec) == EXIT_DONE && spec.recipe[0] != 0 &&
                       raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;

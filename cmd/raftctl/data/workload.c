@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes the requests of `load` and `bench` for each app. */
+/* Encodes and sends the requests of `load` and `bench` for each app. */
 #include "data/workload.h"
 
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "app/kv.h"
 #include "app/queue.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "data/ask.h"
 
@@ -59,4 +60,17 @@ void workload_check(const struct workload *workload, uint64_t number,
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_REFUSED, .node = answer->node};
     snprintf(answer->why, sizeof answer->why, "n%u refused: %s", answer->node,
              text[0] != 0 ? text : "no reason given");
+}
+
+void workload_send(const struct workload *workload, uint64_t number, void *buffer, size_t bytes,
+                   struct raft_client_answer *answer)
+{
+    ask_send(workload->client, workload_encode(workload, number, buffer, bytes),
+             number == WORKLOAD_READ ? RAFT_READ_INDEX : RAFT_READ_NOT, &workload->target, answer);
+    workload_check(workload, number, answer);
+}
+
+uint64_t workload_now_us(void)
+{
+    return raft_clock_ns() / 1000;
 }

@@ -14,6 +14,8 @@ struct workload {
     const char *app;        /* of the cluster */
     const char *name;       /* of the key or topic; the bank has neither */
     struct raft_span value; /* to put there */
+    struct raft_client *client;
+    struct raft_client_target target;
 };
 
 /* In place of a number: a command that reads the key, the balance or the list of topics. */
@@ -29,5 +31,11 @@ struct raft_span workload_encode(const struct workload *workload, uint64_t numbe
  * program's "not supported". A read of a missing key is no error. */
 void workload_check(const struct workload *workload, uint64_t number,
                     struct raft_client_answer *answer);
+
+/* Encodes a request, sends it, and checks its answer. */
+void workload_send(const struct workload *workload, uint64_t number, void *buffer, size_t bytes,
+                   struct raft_client_answer *answer);
+
+uint64_t workload_now_us(void); /* by raft_clock_ns() */
 
 #endif
