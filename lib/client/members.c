@@ -9,25 +9,31 @@
 
 #include "base/file.h"
 
-/* Over TCP the first datagram opens the connection. False: errno says why. */
-static bool open_member(const struct raft_client_members *members,
-                        struct raft_client_member *member)
-{
-    const union raft_socket_address *address = &member->address;
-    if (members->transport != RAFT_TRANSPORT_UDP) {
-        return true;
-    }
-    member->fd = socket(address->any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (member->fd >= 0 && connect(member->fd, &address->any, raft_endpoint_bytes(address)) != 0) {
-        raft_file_close(&member->fd);
-    }
-    return member->fd >= 0;
-}
-
 static void close_member(struct raft_client_member *member)
 {
     raft_stream_close(&member->stream);
     raft_file_close(&member->fd);
+}
+
+/* Adds or replaces a node. False: nothing has changed, and errno says why. */
+static bool put_member(struct raft_client_members *members, uint32_t slot, raft_id id,
+                       const union raft_socket_address *address)
+{
+    struct raft_client_member member = {.id = id, .fd = -1, .stream.fd = -1, .address = *address};
+    if (members->transport == RAFT_TRANSPORT_UDP) { /* Over TCP the first datagram connects. */
+        member.fd = socket(address->any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (member.fd < 0 || connect(member.fd, &address->any, raft_endpoint_bytes(address)) != 0) {
+            raft_file_close(&member.fd);
+            return false;
+        }
+    }
+    if (slot < members->count) {
+        close_member(&members->list[slot]);
+    } else {
+        members->count++;
+    }
+    members->list[slot] = member;
+    return true;
 }
 
 enum raft_error raft_client_members_open(struct raft_client_members *members,
@@ -41,18 +47,17 @@ enum raft_error raft_client_members_open(struct raft_client_members *members,
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_endpoint *endpoint = &endpoints[i];
-        struct raft_client_member member = {.id = endpoint->id, .fd = -1, .stream.fd = -1};
-        if (endpoint->id == 0 || raft_endpoint_parse(endpoint, &member.address) != RAFT_OK) {
+        union raft_socket_address address;
+        if (endpoint->id == 0 || raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
             snprintf(message, message_bytes, "client: node n%u has no numeric address",
                      endpoint->id);
             return RAFT_INVALID;
         }
-        if (!open_member(members, &member)) {
+        if (!put_member(members, members->count, endpoint->id, &address)) {
             snprintf(message, message_bytes, "client: cannot reach %.63s: %s", endpoint->host,
                      strerror(errno));
             return errno == EMFILE || errno == ENFILE ? RAFT_LIMIT : RAFT_IO;
         }
-        members->list[members->count++] = member;
     }
     return RAFT_OK;
 }
@@ -87,23 +92,6 @@ static uint32_t find_slot_for_new(const struct raft_client_members *members, uin
     return slot;
 }
 
-/* Adds or replaces a node. Without a free descriptor nothing changes. */
-static void put_member(struct raft_client_members *members, uint32_t slot,
-                       const struct raft_node_address *node)
-{
-    struct raft_client_member member = {
-        .id = node->id, .fd = -1, .stream.fd = -1, .address = node->address};
-    if (!open_member(members, &member)) {
-        return;
-    }
-    if (slot < members->count) {
-        close_member(&members->list[slot]);
-    } else {
-        members->count++;
-    }
-    members->list[slot] = member;
-}
-
 void raft_client_members_learn(struct raft_client_members *members, uint32_t sender,
                                struct raft_span list)
 {
@@ -122,8 +110,8 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
         if (slot == members->count) {
             slot = find_slot_for_new(members, sender, addresses, count);
         }
-        if (slot < RAFT_NODES_MAX) {
-            put_member(members, slot, &addresses[i]);
+        if (slot < RAFT_NODES_MAX) { /* If it fails, the next list brings the node again. */
+            (void)put_member(members, slot, addresses[i].id, &addresses[i].address);
         }
     }
 }

@@ -217,7 +217,7 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     enum chaos_kind kind = (chaos->faults & CHAOS_BIT(PARTITION)) != 0 ? CHAOS_PARTITION
                            : (chaos->faults & CHAOS_BIT(PAUSE)) != 0   ? CHAOS_PAUSE
                                                                        : CHAOS_KILL;
-    chaos_write_nodes(chaos, nodes, names, sizeof names);
+    chaos_write_nodes(&chaos->before, nodes, names, sizeof names);
     if (kind == CHAOS_PARTITION) {
         call_refresh(chaos->call);
         (void)snprintf(undo, TEXT_BYTES, "heal f%" PRIu64, chaos->call->view->faults.next_id);
@@ -225,9 +225,6 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     } else {
         (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == CHAOS_KILL ? "start" : "resume", names);
         (void)snprintf(text, sizeof text, "%s %s", kind == CHAOS_KILL ? "kill" : "pause", names);
-    }
-    if (kind == CHAOS_KILL) {
-        chaos_tell_clients(chaos, chaos_answers_seal);
     }
     return chaos_make(chaos, kind, text);
 }

@@ -24,16 +24,6 @@ static void write_repeat_command(const struct chaos *chaos, char *text, size_t b
     }
 }
 
-void chaos_write_nodes(const struct chaos *chaos, uint64_t nodes, char *text, size_t bytes)
-{
-    text[0] = 0;
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        if ((nodes >> i & 1) != 0) {
-            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", chaos->before.nodes.ids[i]);
-        }
-    }
-}
-
 /* Adds key and text to json. Without --json it also prints "TITLE KEY: TEXT". */
 static void report_fact(const struct chaos *chaos, struct raft_json *json, const char *title,
                         const char *key, const char *text)
@@ -86,11 +76,11 @@ static void print_unread(const struct chaos *chaos, struct raft_json *json)
 static void print_readers(const struct chaos *chaos, struct raft_json *json)
 {
     char text[600];
-    chaos_write_nodes(chaos, chaos->readers, text, sizeof text);
+    chaos_write_nodes(&chaos->before, chaos->readers, text, sizeof text);
     if (text[0] != 0) {
         report_fact(chaos, json, "keys read again at the end, under the", "leaders", text);
     }
-    chaos_write_nodes(chaos, ~chaos->readers, text, sizeof text);
+    chaos_write_nodes(&chaos->before, ~chaos->readers, text, sizeof text);
     if (text[0] != 0) {
         append(text, sizeof text, " (not seen to lead while all keys were read at the end)");
         report_fact(chaos, raft_json_get(json, "not_checked"), "not checked:", "stores", text);

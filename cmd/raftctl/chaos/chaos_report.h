@@ -54,9 +54,6 @@ struct chaos {
     } nodes[RAFT_NODES_MAX]; /* in the order of before.nodes */
 };
 
-/* Writes names like "n1,n3". Bit i of nodes is before.nodes.ids[i]. */
-void chaos_write_nodes(const struct chaos *chaos, uint64_t nodes, char *text, size_t bytes);
-
 /* Prints what the run has tried and found. code is its exit code. */
 void chaos_report(struct chaos *chaos, int code);
 

@@ -57,25 +57,34 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
     return EXIT_FALSE;
 }
 
-/* Writes the nodes that ran at the start and are in this state now: "n1,n3". */
-static bool find_nodes(const struct call *call, const struct chaos_before *before,
-                       enum raft_shm_process process, char *text, size_t bytes)
+void chaos_write_nodes(const struct chaos_before *before, uint64_t nodes, char *text, size_t bytes)
 {
     text[0] = 0;
     for (uint32_t i = 0; i < before->nodes.count; i++) {
-        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
-        if (node != NULL && node->process == process) {
-            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", node->id);
+        if ((nodes >> i & 1) != 0) {
+            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", before->nodes.ids[i]);
         }
     }
-    return text[0] != 0;
+}
+
+/* Runs `verb` for the nodes that ran at the start and are in this state now, if there are any. */
+static int revive(struct call *call, struct script_child *child, const struct chaos_before *before,
+                  enum raft_shm_process process, const char *verb)
+{
+    char line[LINE_BYTES];
+    uint64_t nodes = 0;
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
+        nodes |= (uint64_t)(node != NULL && node->process == process) << i;
+    }
+    (void)snprintf(line, sizeof line, "%s ", verb);
+    chaos_write_nodes(before, nodes, line + strlen(line), TARGET_BYTES);
+    return nodes != 0 ? chaos_command(call, child, line) : EXIT_DONE;
 }
 
 int chaos_restore(struct call *call, struct script_child *child, const struct chaos_before *before)
 {
-    char nodes[TARGET_BYTES];
     char line[LINE_BYTES] = "heal";
-    int code = EXIT_DONE;
     bool is_faulty = false;
     call_refresh(call);
     if (!view_runs(call->view) || call->view->cluster.going_down != 0) {
@@ -88,19 +97,10 @@ int chaos_restore(struct call *call, struct script_child *child, const struct ch
             is_faulty = true;
         }
     }
-    if (is_faulty) {
-        code = chaos_command(call, child, line);
-    }
-    if (code == EXIT_DONE &&
-        find_nodes(call, before, RAFT_SHM_PROCESS_PAUSED, nodes, sizeof nodes)) {
-        (void)snprintf(line, sizeof line, "resume %s", nodes);
-        code = chaos_command(call, child, line);
-    }
-    if (code == EXIT_DONE && find_nodes(call, before, RAFT_SHM_PROCESS_DOWN, nodes, sizeof nodes)) {
-        (void)snprintf(line, sizeof line, "start %s", nodes);
-        code = chaos_command(call, child, line);
-    }
-    return code;
+    int code = is_faulty ? chaos_command(call, child, line) : EXIT_DONE;
+    code =
+        code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume") : code;
+    return code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start") : code;
 }
 
 void chaos_guard_start(struct call *call, const struct chaos_before *before,
@@ -109,9 +109,7 @@ void chaos_guard_start(struct call *call, const struct chaos_before *before,
     char nodes[TARGET_BYTES] = "";
     char fault[24];
     char message[256] = "";
-    for (uint32_t i = 0; i < before->nodes.count; i++) {
-        append(nodes, sizeof nodes, "%sn%u", i == 0 ? "" : ",", before->nodes.ids[i]);
-    }
+    chaos_write_nodes(before, UINT64_MAX, nodes, sizeof nodes);
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
     char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
     if (raft_spawn_self(argv, -1, guard, message, sizeof message) != RAFT_OK) {

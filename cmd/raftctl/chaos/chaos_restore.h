@@ -25,6 +25,9 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
 /* Resumes, starts and heals what differs from before. */
 int chaos_restore(struct call *call, struct script_child *child, const struct chaos_before *before);
 
+/* Writes names like "n1,n3". Bit i of nodes is before->nodes.ids[i]. */
+void chaos_write_nodes(const struct chaos_before *before, uint64_t nodes, char *text, size_t bytes);
+
 /* Starts the guard. chaos_guard_end() kills it, so that it restores nothing. */
 void chaos_guard_start(struct call *call, const struct chaos_before *before,
                        struct raft_process *guard);

@@ -55,6 +55,9 @@ int chaos_act(struct chaos *chaos, const char *text)
 
 int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text)
 {
+    if (kind == CHAOS_KILL) {
+        chaos_tell_clients(chaos, chaos_answers_seal);
+    }
     int code = chaos_act(chaos, text);
     chaos->made[kind] += code == EXIT_DONE;
     return code;

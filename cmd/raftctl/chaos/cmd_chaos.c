@@ -103,9 +103,6 @@ static int hit_nodes(struct chaos *chaos)
             chaos->nodes[i].is_killed = fault->kind == CHAOS_KILL;
         }
     }
-    if (fault->kind == CHAOS_KILL && text[verb_bytes] != 0) {
-        chaos_tell_clients(chaos, chaos_answers_seal);
-    }
     return text[verb_bytes] != 0 ? chaos_make(chaos, fault->kind, text) : EXIT_DONE;
 }
 

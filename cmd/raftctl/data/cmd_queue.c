@@ -211,8 +211,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
             raft_json_add_integer(listing.json, "inexact", listing.inexact_count);
         }
         ask_add_place(call, &answer, listing.json);
-        raft_json_print(listing.json, stdout, false);
-        raft_json_free(&listing.json);
+        print_object(listing.json);
     }
 }
 

@@ -6,9 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "app/bank.h"
-#include "app/kv.h"
-#include "app/queue.h"
+#include "app/apps.h"
 #include "data/history.h"
 #include "spec/recipe.h"
 
@@ -22,45 +20,28 @@ static void add_bytes(struct raft_json *json, const char *key, struct raft_span 
     }
 }
 
-static const char *bank_verb(enum raft_bank_op op)
-{
-    return op == RAFT_BANK_QUERY ? "query" : op == RAFT_BANK_CREDIT ? "credit" : "debit";
-}
-
 /* Adds the fields of a command; returns false if such commands cannot be checked. */
 static bool add_command(struct raft_json *json, struct raft_span command)
 {
-    static const char *const verbs[] = {
-        [RAFT_KV_PUT] = "put", [RAFT_KV_GET] = "get", [RAFT_KV_DEL] = "del", [RAFT_KV_CAS] = "cas"};
-    struct raft_kv_command kv;
+    struct raft_app_words words;
     struct raft_bank_command bank;
     struct raft_queue_command queue;
-    if (raft_bank_decode(command, &bank)) {
-        raft_json_add_string(json, "verb", bank_verb(bank.op));
-        if (bank.op != RAFT_BANK_QUERY) {
-            raft_json_add_integer(json, "amount", bank.amount);
-        }
-        return true;
-    }
-    if (raft_kv_decode(command, &kv)) {
-        raft_json_add_string(json, "verb", verbs[kv.op]);
-        add_bytes(json, "key", kv.key);
-        if (kv.op == RAFT_KV_CAS) {
-            add_bytes(json, "expected", kv.expected);
-        }
-        if (kv.op == RAFT_KV_PUT || kv.op == RAFT_KV_CAS) {
-            add_bytes(json, "value", kv.value);
-        }
-        return true;
-    }
-    if (!raft_queue_decode(command, &queue) ||
-        (queue.op != RAFT_QUEUE_PUT && queue.op != RAFT_QUEUE_GET)) {
+    bool is_queue = raft_queue_decode(command, &queue);
+    if (!raft_app_describe(command, &words) ||
+        (is_queue && queue.op != RAFT_QUEUE_PUT && queue.op != RAFT_QUEUE_GET)) {
         return false;
     }
-    raft_json_add_string(json, "verb", queue.op == RAFT_QUEUE_PUT ? "push" : "pop");
-    add_bytes(json, "key", queue.topic);
-    if (queue.op == RAFT_QUEUE_PUT) {
-        add_bytes(json, "value", queue.message);
+    if (is_queue) {
+        words.verb = queue.op == RAFT_QUEUE_PUT ? "push" : "pop";
+    }
+    raft_json_add_string(json, "verb", words.verb);
+    if (!raft_bank_decode(command, &bank)) {
+        for (size_t i = 0; i < words.count; i++) { /* Only cas has three arguments. */
+            const char *field = i == 0 ? "key" : i + 1 == words.count ? "value" : "expected";
+            add_bytes(json, field, words.arguments[i]);
+        }
+    } else if (bank.op != RAFT_BANK_QUERY) {
+        raft_json_add_integer(json, "amount", bank.amount);
     }
     return true;
 }

@@ -128,12 +128,16 @@ static void pass_messages(struct call *call)
 
 /* -- the list -----------------------------------------------------------------------------------*/
 
+/* Also gives each message of `held` its name, such as "n2.7". */
 static void add_messages(struct table *table, raft_id id, const struct raft_json *held)
 {
     const struct raft_json *messages = raft_json_get(held, "held");
     for (size_t i = 0; i < raft_json_count(messages); i++) {
-        const struct raft_json *message = raft_json_at(messages, i);
-        table_add(table, PLAIN, "n%u.%" PRId64, id, raft_json_integer(message, "id", 0));
+        struct raft_json *message = raft_json_at(messages, i);
+        char name[48];
+        snprintf(name, sizeof name, "n%u.%" PRId64, id, raft_json_integer(message, "id", 0));
+        raft_json_add_string(message, "name", name); /* for --json */
+        table_add(table, PLAIN, "%s", name);
         table_add(table, PLAIN, "%s", raft_json_bool(message, "out", false) ? "out" : "in");
         table_add(table, PLAIN, "%s", raft_json_string(message, "text", "?"));
     }
@@ -189,19 +193,12 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
     add_timer(table, id, "election timer", election != timer ? election : -1, now);
 }
 
-/* Returns a node's answer for --json. Each message gets its name, such as "n2.7". */
+/* Returns a node's answer for --json. */
 static struct raft_json *node_json(raft_id id, struct raft_json *held)
 {
     static const char *const keys[] = {"now",  "timer", "writes",     "requests",      "http",
                                        "lost", "held",  "timer_name", "election_timer"};
-    char name[48];
     struct raft_json *node = raft_json_object();
-    const struct raft_json *messages = raft_json_get(held, "held");
-    for (size_t i = 0; i < raft_json_count(messages); i++) {
-        struct raft_json *message = raft_json_at(messages, i);
-        snprintf(name, sizeof name, "n%u.%" PRId64, id, raft_json_integer(message, "id", 0));
-        raft_json_add_string(message, "name", name);
-    }
     raft_json_add_id(node, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct raft_json *value = raft_json_take(held, keys[i]);

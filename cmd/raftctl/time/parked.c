@@ -51,13 +51,10 @@ struct raft_json *parked_ask(struct call *call, raft_id id, const char *verb)
 /* Prints the string or number under this key, or "none". */
 static void print_value_of(const struct raft_json *change, const char *key)
 {
-    const struct raft_json *value = raft_json_get(change, key);
-    if (raft_json_kind(value) == RAFT_JSON_STRING) {
-        printf("%s", raft_json_string(change, key, ""));
-    } else if (raft_json_kind(value) == RAFT_JSON_INTEGER) {
+    if (raft_json_kind(raft_json_get(change, key)) == RAFT_JSON_INTEGER) {
         printf("%lld", (long long)raft_json_integer(change, key, 0));
     } else {
-        printf("none");
+        printf("%s", raft_json_string(change, key, "none"));
     }
 }
 
