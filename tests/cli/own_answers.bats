@@ -210,3 +210,10 @@ teardown() { cluster_down; }
   run -6 raftctl bench --for 0.1 --timeout 60 --reads 100
   assert_line --index 0 --regexp '^0/s  none succeeded  [0-9]+ failed$'
 }
+
+@test "own answers: bench --reads 100 needs no write" {
+  echo '{"type": "error", "code": 20}' > answer # A read of a missing key succeeds.
+  run raftctl bench --reads 100 --clients 1 --for 0.1 --timeout 60
+  assert_line --partial "warning: a key was not written"
+  assert_line --partial "PER SECOND"
+}

@@ -187,10 +187,19 @@ static void make_first_changes(struct call *call, struct bench *bench)
 {
     start_threads(call, bench, bench->plan.clients, make_first_change);
     join_threads(bench, bench->plan.clients);
+    const char *refusal = NULL;
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
-        if (bench->workers[i].first.outcome != RAFT_CLIENT_OK) {
-            end_program(ask_explain(call, bench->plan.target.only, &bench->workers[i].first));
+        const struct raft_client_answer *first = &bench->workers[i].first;
+        bool is_store_error =
+            first->outcome == RAFT_CLIENT_REFUSED && first->status == RAFT_REPLY_OK;
+        if (is_store_error && bench->plan.reads_percent == 100) { /* Reads need no value. */
+            refusal = first->why;
+        } else if (first->outcome != RAFT_CLIENT_OK) {
+            end_program(ask_explain(call, bench->plan.target.only, first));
         }
+    }
+    if (refusal != NULL) {
+        call_warn(call, "a key was not written, so its reads may find no value: %s", refusal);
     }
 }
 

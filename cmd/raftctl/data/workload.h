@@ -28,7 +28,8 @@ struct raft_span workload_encode(const struct workload *workload, uint64_t numbe
                                  size_t bytes);
 
 /* Changes the outcome to RAFT_CLIENT_REFUSED if a store has answered with an error, such as a
- * program's "not supported". A read of a missing key is no error. */
+ * program's "not supported"; the status is RAFT_REPLY_OK then. A read of a missing key is no error.
+ */
 void workload_check(const struct workload *workload, uint64_t number,
                     struct raft_client_answer *answer);
 
