@@ -206,6 +206,11 @@ teardown() { cluster_down; }
   assert_output "raftctl: bench: not done: n1 refused: no writes"
   run -6 raftctl load --for 0.1
   assert_line --index 0 --regexp '^0/s .* [1-9][0-9]* failed'
+  # A slow machine may give "no answer in time".
+  assert_line --regexp '^raftctl: load: warning: a write failed: (n1 refused: no writes|no .*)$'
+  echo '{"type": "error", "code": 13, "text": "broken"}' > answer
+  run -6 raftctl --json load --for 0.01
+  assert_output --regexp '"last_failure":"(n1 answered write with error 13: broken|no [^"]*)"'
   mv answer no_read
   run -6 raftctl bench --for 0.1 --timeout 60 --reads 100
   assert_line --index 0 --regexp '^0/s  none succeeded  [0-9]+ failed$'
@@ -216,4 +221,8 @@ teardown() { cluster_down; }
   run raftctl bench --reads 100 --clients 1 --for 0.1 --timeout 60
   assert_line --partial "warning: a key was not written"
   assert_line --partial "PER SECOND"
+  rm answer
+  touch no_read
+  run -6 raftctl -q --json bench --reads 100 --clients 1 --for 0.1 --timeout 60
+  assert_output --regexp '"failed":0,"last_failure":null|"last_failure":"n1 refused: error 10"'
 }

@@ -5,6 +5,7 @@
 #include "app/bank.h"
 #include "app/kv.h"
 #include "app/queue.h"
+#include "data/ask.h"
 #include "data/latency.h"
 #include "data/workload.h"
 #include "unit/output_fixture.h"
@@ -63,6 +64,21 @@ static void an_error_of_the_store_is_no_success(void **state)
     }
 }
 
+static void a_failure_has_the_text_of_the_node(void **state)
+{
+    char text[ASK_REASON_BYTES];
+    struct raft_client_answer answer = {RAFT_CLIENT_REFUSED, RAFT_REPLY_BUSY, .why = "busy"};
+    (void)state;
+    ask_describe_failure(&answer, text);
+    assert_string_equal(text, "busy");
+    snprintf(answer.said, sizeof answer.said, "full");
+    ask_describe_failure(&answer, text);
+    assert_string_equal(text, "busy: full");
+    answer.outcome = RAFT_CLIENT_NO_LEADER;
+    ask_describe_failure(&answer, text);
+    assert_string_equal(text, "full");
+}
+
 static void a_percentile_is_the_latency_of_its_rank(void **state)
 {
     static struct latency low, high;
@@ -101,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_app_gets_its_reads_and_writes),
         cmocka_unit_test(an_error_of_the_store_is_no_success),
+        cmocka_unit_test(a_failure_has_the_text_of_the_node),
         cmocka_unit_test(a_percentile_is_the_latency_of_its_rank),
         cmocka_unit_test(a_percentile_is_never_too_low_and_the_maximum_is_exact),
     };

@@ -219,6 +219,22 @@ static void explain_no_leader(const struct call *call, raft_id only)
     }
 }
 
+/* Returns whether the node's own text replaces the client's reason. */
+static bool prefers_said(const struct raft_client_answer *answer)
+{
+    return answer->said[0] != 0 &&
+           (answer->status == RAFT_REPLY_UNKNOWN || answer->outcome == RAFT_CLIENT_NO_LEADER);
+}
+
+void ask_describe_failure(const struct raft_client_answer *answer, char text[ASK_REASON_BYTES])
+{
+    raft_text_format(text, ASK_REASON_BYTES, "%s",
+                     prefers_said(answer) ? answer->said : answer->why);
+    if (!prefers_said(answer) && answer->said[0] != 0) {
+        append(text, ASK_REASON_BYTES, ": %s", answer->said);
+    }
+}
+
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer)
 {
     bool is_unknown = answer->outcome == RAFT_CLIENT_UNKNOWN;
@@ -229,12 +245,10 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
                          answer->status == RAFT_REPLY_NOT_LEADER ||
                          answer->status == RAFT_REPLY_NO_LEADER;
     int code = is_unknown ? EXIT_UNKNOWN : is_leaderless ? EXIT_NO_LEADER : EXIT_FALSE;
-    bool is_unclear = answer->said[0] != 0 && (answer->status == RAFT_REPLY_UNKNOWN ||
-                                               answer->outcome == RAFT_CLIENT_NO_LEADER);
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
-             is_unclear ? answer->said : answer->why);
-    if (!is_unclear && answer->said[0] != 0) {
+             prefers_said(answer) ? answer->said : answer->why);
+    if (!prefers_said(answer) && answer->said[0] != 0) {
         fputs("  ", stderr);
         raft_text_print(stderr, answer->said);
         fputc('\n', stderr);

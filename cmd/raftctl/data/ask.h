@@ -58,6 +58,11 @@ void ask_send(struct raft_client *client, struct raft_span command, enum raft_re
 /* Prints why a request has no result, and returns the exit code. `only` is the node of --at. */
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer);
 
+enum { ASK_REASON_BYTES = 368 };
+
+/* Writes why a request has no result. The text may contain any bytes that a node has sent. */
+void ask_describe_failure(const struct raft_client_answer *answer, char text[ASK_REASON_BYTES]);
+
 /* Returns the bytes of a text, without its zero. */
 struct raft_span ask_span(const char *text);
 

@@ -98,7 +98,7 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
         latency_add(&bench->stats.latencies[kind], us);
     } else {
         bench->stats.failed++;
-        memcpy(bench->stats.why, answer.why, sizeof bench->stats.why);
+        ask_describe_failure(&answer, bench->stats.why);
     }
     pthread_mutex_unlock(&bench->lock);
     return is_done;

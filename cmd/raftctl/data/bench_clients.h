@@ -32,7 +32,7 @@ struct bench_plan {
 struct bench_stats {
     struct latency latencies[BENCH_KINDS]; /* of the requests that succeeded */
     uint64_t failed;
-    char why[160]; /* the reason of the last failure */
+    char why[ASK_REASON_BYTES]; /* the reason of the last failure */
 };
 
 struct bench;

@@ -173,6 +173,7 @@ static void print_json(const struct call *call, const struct result *result)
     }
     raft_json_add_number(json, "seconds", result->seconds);
     raft_json_add_count(json, "failed", result->stats.failed);
+    raft_json_add_string(json, "last_failure", result->stats.failed > 0 ? result->stats.why : NULL);
     raft_json_add_count(json, "unsent", result->unsent);
     for (uint32_t i = 0; i < BENCH_KINDS; i++) {
         const struct latency *latency = &result->stats.latencies[i];
@@ -224,8 +225,9 @@ static void print_result(const struct call *call, const struct result *result)
     }
     print_table(call, result);
     if (result->stats.failed > 0) {
-        printf("%" PRIu64 " requests failed, the last one: %s\n", result->stats.failed,
-               result->stats.why);
+        printf("%" PRIu64 " requests failed, the last one: ", result->stats.failed);
+        raft_text_print(stdout, result->stats.why);
+        printf("\n");
     }
     if (result->unsent > 0) {
         printf("%" PRIu64 " requests were due but not sent, because no client was free: raise "

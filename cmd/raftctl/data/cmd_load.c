@@ -3,6 +3,7 @@
  * load: writes entries at a steady rate, and prints once a second how it went.
  */
 #include <inttypes.h>
+#include <string.h>
 
 #include "data/ask.h"
 #include "data/workload.h"
@@ -40,6 +41,7 @@ struct load_tally {
     uint64_t failed;
     uint64_t unknown; /* of those that have failed: they may have been applied */
     uint64_t slowest_us;
+    char why[ASK_REASON_BYTES]; /* of the last failure */
 };
 
 static void write_entry(const struct call *call, const struct asking *asking, uint64_t number,
@@ -60,9 +62,12 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     uint64_t begun = workload_now_us();
     workload_send(&workload, number, buffer, sizeof buffer, &answer);
     uint64_t taken = workload_now_us() - begun;
-    bool is_done = answer.outcome == RAFT_CLIENT_OK;
-    tally->written += is_done ? 1 : 0;
-    tally->failed += is_done ? 0 : 1;
+    if (answer.outcome == RAFT_CLIENT_OK) {
+        tally->written++;
+    } else {
+        tally->failed++;
+        ask_describe_failure(&answer, tally->why);
+    }
     tally->unknown += answer.outcome == RAFT_CLIENT_UNKNOWN ? 1 : 0;
     tally->slowest_us = taken > tally->slowest_us ? taken : tally->slowest_us;
 }
@@ -76,6 +81,7 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
         raft_json_add_count(json, "written", tally->written);
         raft_json_add_count(json, "failed", tally->failed);
         raft_json_add_count(json, "unknown", tally->unknown);
+        raft_json_add_string(json, "last_failure", tally->failed > 0 ? tally->why : NULL);
         raft_json_add_number(json, "rate", rate);
         raft_json_add_number(json, "slowest_ms", (double)tally->slowest_us / 1000);
         print_object(json);
@@ -94,6 +100,12 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
 static void end_tally(const struct call *call, struct load_tally *tally, struct load_tally *sum)
 {
     print_tally(call, tally);
+    if (tally->failed > 0 && strcmp(tally->why, sum->why) != 0) { /* a new reason */
+        memcpy(sum->why, tally->why, sizeof sum->why);
+        if (!call->json) {
+            call_warn(call, "a write failed: %s", sum->why);
+        }
+    }
     sum->written += tally->written;
     sum->unknown += tally->unknown;
     *tally = (struct load_tally){.begun_us = workload_now_us()};
