@@ -151,11 +151,7 @@ static bool is_whole(const void *map, uint64_t pairs)
 
 static bool shrink(void *map, size_t bytes)
 {
-    if (raft_kv_map_shrink(map, bytes)) {
-        return true;
-    }
-    raft_kv_map_finish(map);
-    return false;
+    return raft_kv_map_shrink(map, bytes);
 }
 
 struct raft_app *raft_app_kv_create(void)

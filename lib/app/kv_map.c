@@ -55,15 +55,6 @@ void raft_kv_map_reserve(struct raft_kv_map *map, size_t pairs)
     map->buckets_count = pairs > BUCKETS_AT_FIRST ? pairs : BUCKETS_AT_FIRST;
 }
 
-void raft_kv_map_finish(struct raft_kv_map *map)
-{
-    (void)raft_kv_map_shrink(map, SIZE_MAX);
-    for (int i = 0; i < RAFT_KV_PARTS; i++) {
-        free(map->parts[i]);
-    }
-    *map = (struct raft_kv_map){.count = 0};
-}
-
 bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
 {
     for (size_t freed = 0; map->buckets_count > 0 && freed < bytes;) {
@@ -77,6 +68,10 @@ bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
             *bucket = pair->next;
             free(pair);
         }
+    }
+    for (int i = 0; i < RAFT_KV_PARTS && map->buckets_count == 0; i++) {
+        free(map->parts[i]);
+        map->parts[i] = NULL;
     }
     return map->buckets_count > 0;
 }

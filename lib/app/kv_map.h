@@ -40,12 +40,11 @@ struct raft_kv_visitor {
 };
 
 void raft_kv_map_init(struct raft_kv_map *map);
-void raft_kv_map_finish(struct raft_kv_map *map);
 
 /* Gives a new map at once the buckets that so many pairs need, so that it need not grow. */
 void raft_kv_map_reserve(struct raft_kv_map *map, size_t pairs);
 
-/* Frees about so many bytes of pairs; false if none is left. Then only finish may be called. */
+/* Destroys the map in steps: frees about so many bytes. False: all is freed. */
 bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes);
 
 /* Finds the value of a key, valid until the next change. False: no such key. */

@@ -28,7 +28,6 @@ bool raft_queue_topics_shrink(struct raft_queue_topics *topics, size_t bytes)
     if (freed >= bytes || raft_kv_map_shrink(&topics->names, bytes - freed)) {
         return true;
     }
-    raft_kv_map_finish(&topics->names);
     free(topics->all);
     return false;
 }

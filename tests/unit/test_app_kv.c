@@ -329,8 +329,8 @@ static void a_map_can_have_all_buckets_at_once(void **state)
         assert_int_equal(keys[i].count, MANY);
     }
     assert_memory_equal(keys[0].list, keys[1].list, sizeof keys[0].list);
-    raft_kv_map_finish(&maps[0]);
-    raft_kv_map_finish(&maps[1]);
+    assert_false(raft_kv_map_shrink(&maps[0], SIZE_MAX));
+    assert_false(raft_kv_map_shrink(&maps[1], SIZE_MAX));
 }
 
 /* The table does not shrink with the map. */
