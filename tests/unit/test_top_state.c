@@ -180,7 +180,6 @@ static void test_script_does_what_was_done(void **state)
         int code;
         const char *script;
     } cases[] = {
-        {"heal f2", 0, "heal --newest\n"},
         {"heal f1", 0, "heal f1\n"},
         {"heal f9", 4, "! heal f9\n"},
         {"queue create top3-48", 0, "queue create top3-$run\n"},
@@ -193,9 +192,39 @@ static void test_script_does_what_was_done(void **state)
     tf_cut(1, 2, 2);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         memset(&session, 0, sizeof session);
-        top_session_add(&session, cases[i].line, cases[i].code, &tf_model.view);
+        struct top_outcome end = {cases[i].line, true, .exit_code = cases[i].code};
+        top_session_add(&session, &end, &tf_model);
         assert_string_equal(session.text, cases[i].script);
     }
+}
+
+/* Runs "heal fID". With a change, the fault ends during that command. */
+static void expect_heal(uint64_t id, enum raft_shm_change change, const char *script)
+{
+    static struct top_session session;
+    char line[32];
+    snprintf(line, sizeof line, "heal f%u", (unsigned)id);
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND}, 0, line);
+    struct top_outcome end = {line, true, .result = {.seq = tf_seq, .has_seq = true}};
+    if (change != 0) {
+        tf_event(
+            (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .a = id, .data.change = change},
+            0, "");
+    }
+    memset(&session, 0, sizeof session);
+    top_session_add(&session, &end, &tf_model);
+    assert_string_equal(session.text, script);
+}
+
+/* For a fault that had ended, --newest would heal f2 instead. */
+static void test_only_the_healed_newest_fault_is_renamed(void **state)
+{
+    (void)state;
+    tf_cut(1, 2, 2);
+    expect_heal(1, RAFT_SHM_CHANGE_HEALED, "heal f1\n");
+    expect_heal(3, RAFT_SHM_CHANGE_HEALED, "heal --newest\n");
+    expect_heal(3, 0, "heal f3\n");
+    expect_heal(4, RAFT_SHM_CHANGE_EXPIRED, "heal f4\n");
 }
 
 static void test_save_replaces_no_file(void **state)
@@ -205,7 +234,7 @@ static void test_save_replaces_no_file(void **state)
     char text[256] = "";
     (void)state;
     assert_int_equal(close(mkstemp(path)), 0);
-    top_session_add(&session, "freeze", 0, &tf_model.view);
+    top_session_add(&session, &(struct top_outcome){"freeze", .has_ended = true}, &tf_model);
     int code = top_session_save(&session, "demo", path, text, sizeof text);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(code, 1);
@@ -227,6 +256,7 @@ int main(void)
         cmocka_unit_test_setup(test_result_stays_for_its_time, set_up),
         cmocka_unit_test_setup(test_queue_of_commands_is_bounded, set_up),
         cmocka_unit_test_setup(test_script_does_what_was_done, set_up),
+        cmocka_unit_test_setup(test_only_the_healed_newest_fault_is_renamed, set_up),
         cmocka_unit_test_setup(test_save_replaces_no_file, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -240,24 +240,33 @@ static void test_copy(void **state)
     top_frame_finish(&tf_frame);
 }
 
+/* The term rises by `elections` while the line runs. */
+static void run_line(struct top_session *session, const char *line, int code, raft_term elections)
+{
+    top_session_add(session, &(struct top_outcome){.command = line}, &tf_model);
+    tf_model.view.term += elections;
+    top_session_add(session, &(struct top_outcome){line, true, .exit_code = code}, &tf_model);
+}
+
 /* Lines of the dashboard become lines of a script. */
 static void test_session(void **state)
 {
     (void)state;
     static struct top_session session;
     tf_begin(3);
-    top_session_add(&session, "kill n3; start n3", 0, &tf_model.view);
-    top_session_add(&session, "wait stable", 130, &tf_model.view); /* ended by Esc */
-    tf_model.view.term++;
-    top_session_add(&session, "put 'a; b' $x#", 0, &tf_model.view);
-    top_session_add(&session, "get none", 1, &tf_model.view);
-    top_session_add(&session, "get 'a; b'", 1, &tf_model.view);
-    top_session_add(&session, "get a;b", 1, &tf_model.view);
-    top_session_add(&session, "put a 1; get b", 1, &tf_model.view);
-    assert_string_equal(session.text, "kill n3\nstart n3\nwait leader\nput 'a; b' \\$x\\#\n"
-                                      "! get none\n! get 'a; b'\n! get a;b\nput a 1\nget b\n");
+    run_line(&session, "kill n2", 0, 0);
+    run_line(&session, "kill n3; start n3", 0, 1); /* The election needs n3. */
+    run_line(&session, "wait stable", 130, 0);     /* ended by Esc */
+    run_line(&session, "put 'a; b' $x#", 0, 0);
+    run_line(&session, "get none", 1, 0);
+    run_line(&session, "get 'a; b'", 1, 0);
+    run_line(&session, "get a;b", 1, 0);
+    run_line(&session, "put a 1; get b", 1, 0);
+    assert_string_equal(session.text,
+                        "kill n2\nkill n3\nstart n3\nwait leader\nput 'a; b' \\$x\\#\n"
+                        "! get none\n! get 'a; b'\n! get a;b\nput a 1\nget b\n");
     for (int i = 0; i < 40000; i++) {
-        top_session_add(&session, "freeze", 0, &tf_model.view);
+        run_line(&session, "freeze", 0, 0);
     }
     assert_true(session.is_full && strlen(session.text) + 1 < sizeof session.text);
 }

@@ -54,6 +54,10 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) { /* of the whole cluster */
         note_freeze(model, event->a != 0, event->real);
     }
+    if (event->type == RAFT_SHM_EVENT_FAULT) {
+        model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->a : 0;
+        model->healed_seq = event->seq;
+    }
     uint64_t time = unfrozen_time(model, event->real);
     raft_timeline_note_lost(&model->timeline, model->lost);
     raft_timeline_event(&model->timeline, event, time);

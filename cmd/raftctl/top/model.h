@@ -87,10 +87,12 @@ struct top_model {
     struct top_rates rates;
     struct top_eventlog log;
     uint64_t stopped_seq[RAFT_NODES_MAX]; /* by slot: the event that stopped or paused the node */
-    struct raft_sides sides;              /* of the present partition */
-    bool has_load;                        /* the key W has started `raftctl load` */
-    bool has_steps;                       /* a step was taken, or a breakpoint was set */
-    bool has_checks;                      /* the source fills `checks` */
+    uint64_t healed_id;      /* of the fault that the last fault event has healed; 0 = none */
+    uint64_t healed_seq;     /* of that event */
+    struct raft_sides sides; /* of the present partition */
+    bool has_load;           /* the key W has started `raftctl load` */
+    bool has_steps;          /* a step was taken, or a breakpoint was set */
+    bool has_checks;         /* the source fills `checks` */
     struct raft_live_result checks[RAFT_LIVE_COUNT];
     char caption[TOP_CAPTION_BYTES]; /* a comment on the present state; "" = none */
     char failure[TOP_CAPTION_BYTES]; /* what a checker of the simulator has found; "" = nothing */

@@ -41,22 +41,17 @@ static void add_steps(struct top_session *session, const char *line, bool has_fa
     raft_text_append(session->text, sizeof session->text, "\n");
 }
 
-/* Returns "heal --newest" for a line that heals the newest fault by its id, as the key u does. The
- * fault will have another id when the script runs. Returns other lines unchanged. */
-static const char *rename_fault(const char *line, const struct raft_view *view)
+/* Returns "heal --newest" for a line that has healed the newest fault by its id, as the key u does.
+ * The fault will have another id when the script runs. Returns other lines unchanged. */
+static const char *rename_fault(const struct top_outcome *outcome, const struct top_model *model)
 {
-    static const char verb[] = "heal f";
-    uint64_t id = 0;
-    if (strncmp(line, verb, sizeof verb - 1) != 0 ||
-        !raft_text_number(line + sizeof verb - 1, &id)) {
-        return line;
-    }
+    char line[32];
+    snprintf(line, sizeof line, "heal f%llu", (unsigned long long)model->healed_id);
+    bool is_newest = strcmp(outcome->command, line) == 0 && model->healed_seq > outcome->result.seq;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        if (view->faults.list[i].id > id) {
-            return line;
-        }
+        is_newest &= model->view.faults.list[i].id <= model->healed_id;
     }
-    return "heal --newest";
+    return is_newest ? "heal --newest" : outcome->command;
 }
 
 /* In the queue app the key w creates a new topic each time. For such a line, adds one whose topic
@@ -78,33 +73,27 @@ static bool add_topic(struct top_session *session, const char *line)
     return true;
 }
 
-void top_session_add(struct top_session *session, const char *line, int exit_code,
-                     const struct raft_view *view)
+void top_session_add(struct top_session *session, const struct top_outcome *outcome,
+                     const struct top_model *model)
 {
+    const char *line = outcome->command;
     if (strlen(session->text) + ROOM_MIN > sizeof session->text) {
         session->is_full = true;
-        return;
-    }
-    if (exit_code >= EXIT_SIGNAL) {
-        return; /* Esc has ended it. */
-    }
-    if (session->count > 0 && view->term > session->term && view->leader != 0) {
-        raft_text_append(session->text, sizeof session->text, "wait leader\n");
-    }
-    if (exit_code != EXIT_DONE) {
-        add_steps(session, line, true);
-    } else if (!add_topic(session, line)) {
-        add_steps(session, rename_fault(line, view), false);
-    }
-    session->term = view->term;
-    session->count++;
-}
-
-void top_session_remark(struct top_session *session, const char *line)
-{
-    if (strlen(session->text) + ROOM_MIN <= sizeof session->text) {
+    } else if (!outcome->has_ended) {
+        if (session->count > 0 && model->view.term > session->term && model->view.leader != 0) {
+            raft_text_append(session->text, sizeof session->text, "wait leader\n");
+        }
+        session->term = model->view.term;
+    } else if (outcome->is_beside) {
         raft_text_append(session->text, sizeof session->text,
                          "# In the frozen cluster, beside the steps: %s\n", line);
+    } else if (outcome->exit_code < EXIT_SIGNAL) { /* Else Esc has ended it. */
+        if (outcome->exit_code != EXIT_DONE) {
+            add_steps(session, line, true);
+        } else if (!add_topic(session, line)) {
+            add_steps(session, rename_fault(outcome, model), false);
+        }
+        session->count++;
     }
 }
 

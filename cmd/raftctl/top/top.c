@@ -289,15 +289,11 @@ static void work_source(struct top *top)
     struct top_outcome outcome;
     while (top->source.work(top->source.context, &outcome)) {
         top_results_take(&top->model, read_clock(top), &outcome);
-        if (outcome.has_ended) {
-            top->update_ms = 0; /* Reads its changes at once, so that the key u can undo them. */
-            if (outcome.is_beside) {
-                top_session_remark(&top->session, outcome.command);
-            } else if (top->live) {
-                top_session_add(&top->session, outcome.command, outcome.exit_code,
-                                &top->model.view);
-            }
+        top->update_ms = outcome.has_ended ? 0 : top->update_ms; /* The key u needs its changes. */
+        if (outcome.has_ended && top->live) {                    /* The session needs its events. */
+            top->source.read(top->source.context, &top->needs, &top->model);
         }
+        top_session_add(&top->session, &outcome, &top->model);
         top->needs_redraw = true;
     }
 }
