@@ -2,6 +2,8 @@
  *
  * What the dashboard keeps between keys, what it says about a node, and the script that it saves.
  */
+#include <signal.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "top/actions.h"
@@ -243,6 +245,26 @@ static void test_save_replaces_no_file(void **state)
     assert_int_equal(unlink(path), -1);
 }
 
+/* After a failed write of a long text, fclose() has nothing left to fail on. */
+static void test_save_reports_a_failed_write(void **state)
+{
+    static struct top_session session = {.count = 1};
+    char path[] = "/tmp/raftctl-session-XXXXXX";
+    char text[256] = "";
+    struct rlimit former;
+    (void)state;
+    memset(session.text, 'x', sizeof session.text - 1);
+    assert_int_equal(close(mkstemp(path)), 0);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &former), 0);
+    assert_true(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){100, former.rlim_max}), 0);
+    int code = top_session_save(&session, "demo", path, text, sizeof text);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &former), 0);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(code, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +280,7 @@ int main(void)
         cmocka_unit_test_setup(test_script_does_what_was_done, set_up),
         cmocka_unit_test_setup(test_only_the_healed_newest_fault_is_renamed, set_up),
         cmocka_unit_test_setup(test_save_replaces_no_file, set_up),
+        cmocka_unit_test_setup(test_save_reports_a_failed_write, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -108,8 +108,8 @@ int top_session_save(const struct top_session *session, const char *cluster, con
     bool is_written = file != NULL;
     if (is_written) {
         fprintf(file, "# What was done in the dashboard of cluster %s.\n", cluster);
-        fputs(session->text, file);
-        is_written = fclose(file) == 0;
+        is_written = fputs(session->text, file) >= 0;
+        is_written &= fclose(file) == 0;
     }
     if (!is_written) {
         snprintf(message, message_bytes, "save: cannot write %s: %s", path, strerror(errno));
