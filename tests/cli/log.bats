@@ -140,6 +140,20 @@ await_stored() {
   done
 }
 
+@test "log --diff: an empty log is the beginning of every log" {
+  cluster_up 1
+  raftctl member add --learner
+  must_put colour blue
+  raftctl snapshot n1 --keep 1
+  raftctl link all loss=100%
+  raftctl member add --learner
+  run -0 raftctl log n1 --diff n3
+  assert_line --index 0 "n1 and n3 agree up to index 0; at 1:"
+  assert_line --index 2 "  n3: ends at 0"
+  run -0 raftctl log n3 --diff n3 --json
+  assert_equal "$(json '["equal"]' <<< "$output")" True
+}
+
 @test "log --diff compares long values to their end" {
   cluster_up 2
   raftctl down

@@ -181,54 +181,58 @@ static bool same_entry(const struct raft_json *a, const struct raft_json *b)
             strcmp(raft_json_string(a, "hash", ""), raft_json_string(b, "hash", "")) == 0);
 }
 
-static void print_side(const char *name, const struct raft_json *entry, int64_t last)
+static void print_side(raft_id id, const struct raft_json *entries, int64_t index)
 {
+    const struct raft_json *entry = entry_at(entries, index);
     if (entry == NULL) {
-        printf("  %s: ends at %" PRId64 "\n", name, last);
+        printf("  n%u: ends at %" PRId64 "\n", id, last_index(entries));
     } else {
-        printf("  %s: term %" PRId64 " %s %s\n", name, raft_json_integer(entry, "term", 0),
+        printf("  n%u: term %" PRId64 " %s %s\n", id, raft_json_integer(entry, "term", 0),
                raft_json_string(entry, "type", "?"), show_payload(entry));
     }
+}
+
+/* Prints the JSON of --diff. A negative differ_at means that nothing was compared. */
+static void print_json(struct raft_json *logs[2], bool has_conflict, int64_t differ_at)
+{
+    struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
+    if (differ_at < 0) {
+        raft_json_add_null(json, "conflict");
+        raft_json_add_null(json, "equal");
+    } else {
+        raft_json_add_bool(json, "conflict", has_conflict);
+        raft_json_add_bool(json, "equal", differ_at == 0);
+    }
+    raft_json_add_known(json, "differ_at", differ_at >= 0, differ_at);
+    raft_json_add_integer(json, "last", last_index(logs[0]));
+    raft_json_add_integer(json, "other_last", last_index(logs[1]));
+    print_object(json);
 }
 
 /* Compares the indexes that both logs have, and prints the result. EXIT_FALSE: an entry differs. */
 static int compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
 {
-    char names[2][16];
-    int64_t lasts[2];
-    for (int i = 0; i < 2; i++) {
-        snprintf(names[i], sizeof names[i], "n%u", ids[i]);
-        lasts[i] = last_index(logs[i]);
-    }
+    int64_t lasts[2] = {last_index(logs[0]), last_index(logs[1])};
     int64_t first_a = first_index(logs[0]);
     int64_t first_b = first_index(logs[1]);
     int64_t common = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
-    int64_t index = first_a > first_b ? first_a : first_b;
+    int64_t index = common == 0 ? 1 : first_a > first_b ? first_a : first_b;
     bool lacks_hash = false;
-    while (index <= common && index > 0 &&
-           same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
+    while (index <= common && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
         lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
         index++;
     }
-    bool has_conflict = index <= common && index > 0;
+    bool has_conflict = index <= common;
     bool equal = !has_conflict && lasts[0] == lasts[1];
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
-        raft_json_add_bool(json, "conflict", has_conflict);
-        raft_json_add_bool(json, "equal", equal);
-        raft_json_add_integer(json, "differ_at", equal ? 0 : index > 0 ? index : common + 1);
-        raft_json_add_integer(json, "last", lasts[0]);
-        raft_json_add_integer(json, "other_last", lasts[1]);
-        print_object(json);
+        print_json(logs, has_conflict, equal ? 0 : index);
     } else if (equal) {
-        printf("%s and %s have the same log, up to index %" PRId64 "\n", names[0], names[1],
-               lasts[0]);
+        printf("n%u and n%u have the same log, up to index %" PRId64 "\n", ids[0], ids[1], common);
     } else {
-        printf("%s and %s agree up to index %" PRId64 "; at %" PRId64 ":\n", names[0], names[1],
-               index > 0 ? index - 1 : common, index > 0 ? index : common + 1);
-        for (int i = 0; i < 2; i++) {
-            print_side(names[i], entry_at(logs[i], index), lasts[i]);
-        }
+        printf("n%u and n%u agree up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
+               index - 1, index);
+        print_side(ids[0], logs[0], index);
+        print_side(ids[1], logs[1], index);
         if (has_conflict && look_the_same(entry_at(logs[0], index), entry_at(logs[1], index))) {
             printf("  the payloads differ in a part that is not shown\n");
         }
@@ -245,14 +249,12 @@ static bool is_inferred(const struct call *call)
     return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE);
 }
 
-/* Whether a snapshot may have replaced the first entries of this log. */
-static bool may_be_compacted(const struct call *call, raft_id id, const struct raft_json *entries)
+/* Whether the node has neither entries nor a snapshot. Its log is the beginning of every log. */
+static bool is_empty(const struct call *call, raft_id id, const struct raft_json *entries)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    if (first_index(entries) > 0) {
-        return first_index(entries) > 1;
-    }
-    return node == NULL || !raft_view_knows(node, RAFT_KNOWN_FIRST) || node->node.first != 1;
+    return first_index(entries) == 0 && node != NULL && !is_inferred(call) &&
+           raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.written != 0 && node->node.last == 0;
 }
 
 static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
@@ -260,21 +262,18 @@ static bool can_compare(const struct call *call, const raft_id ids[2], struct ra
     bool overlap = first_index(logs[0]) > 0 && first_index(logs[1]) > 0 &&
                    first_index(logs[0]) <= last_index(logs[1]) &&
                    first_index(logs[1]) <= last_index(logs[0]);
-    return overlap || (!is_inferred(call) && !may_be_compacted(call, ids[0], logs[0]) &&
-                       !may_be_compacted(call, ids[1], logs[1]));
+    bool is_empty_a = is_empty(call, ids[0], logs[0]);
+    bool is_empty_b = is_empty(call, ids[1], logs[1]);
+    /* If no entry of the other log was read, it is not known where that log ends. */
+    return overlap || (is_empty_a && (is_empty_b || last_index(logs[1]) > 0)) ||
+           (is_empty_b && last_index(logs[0]) > 0);
 }
 
 static int report_not_compared(const struct call *call, const raft_id ids[2],
                                struct raft_json *logs[2])
 {
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
-        raft_json_add_null(json, "conflict");
-        raft_json_add_null(json, "equal");
-        raft_json_add_null(json, "differ_at");
-        raft_json_add_integer(json, "last", last_index(logs[0]));
-        raft_json_add_integer(json, "other_last", last_index(logs[1]));
-        print_object(json);
+        print_json(logs, false, -1);
         return EXIT_INCONCLUSIVE;
     }
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);
