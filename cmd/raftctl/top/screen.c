@@ -37,12 +37,11 @@ struct top_screen {
     SCREEN *terminal;
     FILE *input; /* stdin, or /dev/tty when stdin is something else */
     bool colour;
-    bool has_grey;             /* dim text is grey; else it has the attribute A_DIM */
-    bool redraws_all;          /* draw all cells of the next frame */
-    bool focus;                /* the terminal reports its focus (terminfo XT) */
-    bool mouse;                /* the reports of the mouse are on */
-    const char *sync;          /* synchronised output, NULL = not supported */
-    struct top_frame previous; /* the last frame */
+    bool has_grey;    /* dim text is grey; else it has the attribute A_DIM */
+    bool redraws_all; /* the next frame clears the terminal first */
+    bool focus;       /* the terminal reports its focus (terminfo XT) */
+    bool mouse;       /* the reports of the mouse are on */
+    const char *sync; /* synchronised output, NULL = not supported */
 };
 
 static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT, SIGSYS};
@@ -221,7 +220,6 @@ void top_screen_close(struct top_screen **screen)
     if (closed->input != stdin) {
         fclose(closed->input);
     }
-    top_frame_finish(&closed->previous);
     free(closed);
 }
 
@@ -259,19 +257,6 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
     mvadd_wch(y, x, &wide);
 }
 
-static bool is_same(const struct top_cell *one, const struct top_cell *other)
-{
-    return one && other && one->rune == other->rune && one->style == other->style;
-}
-
-static void keep_frame(struct top_screen *screen, const struct top_frame *frame)
-{
-    screen->redraws_all = false;
-    top_frame_reset(&screen->previous, frame->width, frame->height);
-    memcpy(screen->previous.cells, frame->cells,
-           (size_t)frame->width * (size_t)frame->height * sizeof *frame->cells);
-}
-
 static void put_sync(const struct top_screen *screen, int on)
 {
     if (screen->sync) {
@@ -288,31 +273,23 @@ void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
         resizeterm(height, width);
         screen->redraws_all = true;
     }
-    bool redraws_all = screen->redraws_all || screen->previous.width != frame->width ||
-                       screen->previous.height != frame->height;
-    if (redraws_all) {
-        erase();
-    }
+    erase(); /* ncurses sends only the cells that differ from what the terminal shows. */
     for (int y = 0; y < frame->height; y++) {
         for (int x = 0; x < frame->width; x++) {
-            const struct top_cell *cell = top_frame_at(frame, x, y);
-            if (redraws_all || !is_same(cell, top_frame_at(&screen->previous, x, y))) {
-                put_cell(screen, x, y, cell);
-            }
+            put_cell(screen, x, y, top_frame_at(frame, x, y));
         }
     }
     bool cursor = frame->cursor_x >= 0;
     curs_set(cursor ? 1 : 0);
     move(cursor ? frame->cursor_y : 0, cursor ? frame->cursor_x : 0);
-    if (redraws_all) {
+    if (screen->redraws_all) {
         clearok(curscr, TRUE);
     }
     put_sync(screen, 1);
-    wnoutrefresh(stdscr);
-    doupdate();
+    refresh();
     put_sync(screen, 0);
     fflush(stdout);
-    keep_frame(screen, frame);
+    screen->redraws_all = false;
 }
 
 bool top_screen_read(struct top_screen *screen, uint8_t *bytes, size_t room, size_t *count)
