@@ -255,7 +255,7 @@ static bool is_converged(const struct raft_view *view)
         if (node->process == RAFT_SHM_PROCESS_STARTING) {
             return false;
         }
-        if (node->process != RAFT_SHM_PROCESS_UP) {
+        if (!raft_view_is_up(node)) {
             continue;
         }
         if (raft_view_is_polled(leader)) {
@@ -306,7 +306,7 @@ static bool is_stable(struct raft_condition *condition, const struct raft_view *
 static bool is_frozen(const struct raft_view *view)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (view->nodes[i].process == RAFT_SHM_PROCESS_UP && !view->nodes[i].parked) {
+        if (raft_view_is_up(&view->nodes[i]) && !view->nodes[i].parked) {
             return false;
         }
     }
@@ -315,7 +315,7 @@ static bool is_frozen(const struct raft_view *view)
 
 static bool node_meets(const struct raft_condition_term *term, const struct raft_view_node *node)
 {
-    bool is_up = node->process == RAFT_SHM_PROCESS_UP && !node->is_silent;
+    bool is_up = raft_view_is_up(node) && !node->is_silent;
     if (term->kind == RAFT_CONDITION_UP) {
         return is_up;
     }
@@ -369,9 +369,8 @@ static bool is_decided(const struct raft_condition_term *term, const struct raft
     bool may_be_higher = false;
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        may_be_higher |=
-            node->is_silent || (node->process == RAFT_SHM_PROCESS_UP && raft_view_is_polled(node) &&
-                                !raft_view_knows(node, field));
+        may_be_higher |= node->is_silent || (raft_view_is_up(node) && raft_view_is_polled(node) &&
+                                             !raft_view_knows(node, field));
     }
     return !may_be_higher || ((term->seen || !term->is_relative) && highest >= wanted &&
                               raft_compare(highest, term->test, wanted) ==
@@ -415,7 +414,7 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     }
     for (uint32_t i = 0; i < target.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, target.ids[i]);
-        bool needs_fields = fields != 0 && (is_last || node->process == RAFT_SHM_PROCESS_UP);
+        bool needs_fields = fields != 0 && (is_last || raft_view_is_up(node));
         /* For a node that runs elsewhere, `up` means that it answers. */
         if ((needs_fields && !raft_view_knows(node, fields)) ||
             (node->is_silent && term->kind != RAFT_CONDITION_UP)) {

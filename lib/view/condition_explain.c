@@ -44,7 +44,7 @@ static void print_converged(const struct raft_view *view, FILE *file)
         const struct raft_view_node *node = &view->nodes[i];
         char text[RAFT_FIELD_TEXT_BYTES];
         fprintf(file, "; n%u %s", node->id, raft_view_process_name(node));
-        if (node->process == RAFT_SHM_PROCESS_UP) {
+        if (raft_view_is_up(node)) {
             fputs(raft_fields_format(" term {term} leader {leader} commit {commit} applied "
                                      "{applied} digest {digest}",
                                      view, node, text),

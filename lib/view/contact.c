@@ -48,7 +48,7 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t flags = raft_config_flags(config, node->id);
-        bool is_up = node->is_silent ? counts_silent : node->process == RAFT_SHM_PROCESS_UP;
+        bool is_up = node->is_silent ? counts_silent : raft_view_is_up(node);
         running += is_up && flags != 0;
         if (is_up && (flags & half) != 0) {
             up += !raft_view_lacks_vote(node);
@@ -127,8 +127,7 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                             (is_watched(view) ? voter->node.term != leader->node.term
                                               : voter->node.term > leader->node.term);
     /* Some servers show only the role leader, and some are silent for long after an election. */
-    bool may_follow = voter->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(voter) &&
-                      !voter->is_silent &&
+    bool may_follow = raft_view_is_up(voter) && raft_view_is_current(voter) && !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
     bool term_decides = has_sure_term(leader) && !is_watched(view);

@@ -231,8 +231,7 @@ static void print_process(const struct raft_field_cell *cell)
 /* Does a process run that has written its record? */
 static bool has_role(const struct raft_view_node *node)
 {
-    bool is_alive =
-        node->process == RAFT_SHM_PROCESS_UP || node->process == RAFT_SHM_PROCESS_PAUSED;
+    bool is_alive = raft_view_is_up(node) || node->process == RAFT_SHM_PROCESS_PAUSED;
     return is_alive && raft_view_is_current(node);
 }
 
@@ -280,7 +279,7 @@ static void print_log(const struct raft_field_cell *cell)
 static void print_heartbeat(const struct raft_field_cell *cell)
 {
     const struct raft_view_node *node = cell->node;
-    bool is_known = node->heartbeat_age_ms >= 0 && node->process == RAFT_SHM_PROCESS_UP;
+    bool is_known = node->heartbeat_age_ms >= 0 && raft_view_is_up(node);
     write_text(cell, is_known ? "%s%" PRId64 " ms" : "-", node->overdue ? "!" : "",
                node->heartbeat_age_ms);
 }

@@ -70,7 +70,7 @@ void raft_view_find_members(struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->member = raft_config_flags(&view->config, node->id);
-        bool is_up = node->process == RAFT_SHM_PROCESS_UP && !node->is_silent;
+        bool is_up = raft_view_is_up(node) && !node->is_silent;
         view->voters_up += is_up && (node->member & RAFT_MEMBER_VOTER) != 0 ? 1 : 0;
     }
     view->joint = raft_config_is_joint(&view->config);

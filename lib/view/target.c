@@ -229,7 +229,7 @@ static bool is_in(const struct raft_view *view, uint32_t i, const struct item *i
     case WORD_CANDIDATE:
         return raft_view_has_role(node, RAFT_ROLE_CANDIDATE);
     case WORD_UP:
-        return node->process == RAFT_SHM_PROCESS_UP && !node->is_silent;
+        return raft_view_is_up(node) && !node->is_silent;
     case WORD_DOWN:
         return raft_view_is_down(node);
     case WORD_PAUSED:

@@ -51,7 +51,7 @@ void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
 static bool has_answered(const struct raft_view_node *node)
 {
     uint32_t unknown = node->node.unknown;
-    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+    return raft_view_is_up(node) && raft_view_is_current(node) &&
            (unknown & RAFT_SHM_SILENT) == 0 &&
            ((unknown & RAFT_SHM_ANSWERED) != 0 || (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL);
 }
@@ -62,7 +62,7 @@ void raft_view_judge(struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->is_silent = !raft_view_can(view, RAFT_CAN_CONTROL) && !has_answered(node);
-        view->up += node->process == RAFT_SHM_PROCESS_UP && !node->is_silent ? 1 : 0;
+        view->up += raft_view_is_up(node) && !node->is_silent ? 1 : 0;
     }
     raft_view_find_members(view);
     find_leader(view);
@@ -93,7 +93,7 @@ bool raft_view_knows(const struct raft_view_node *node, uint32_t fields)
 
 bool raft_view_has_role(const struct raft_view_node *node, enum raft_role role)
 {
-    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+    return raft_view_is_up(node) && raft_view_is_current(node) &&
            raft_view_knows(node, RAFT_KNOWN_ROLE) && node->node.role == role;
 }
 
@@ -151,8 +151,7 @@ bool raft_view_is_voter(const struct raft_view_node *node)
 
 bool raft_view_lacks_vote(const struct raft_view_node *node)
 {
-    return node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
-           raft_shm_lacks_vote(&node->node);
+    return raft_view_is_up(node) && raft_view_is_current(node) && raft_shm_lacks_vote(&node->node);
 }
 
 static void read_nodes(const struct raft_shm *shm, struct raft_view *view)
@@ -268,8 +267,7 @@ static void find_highest(struct raft_view *view)
             view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
             view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
         }
-        bool may_lead = node->process == RAFT_SHM_PROCESS_UP &&
-                        !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
+        bool may_lead = raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
                         !(raft_view_is_polled(node) && raft_view_knows(node, RAFT_KNOWN_LEADER));
         /* A watched server may follow one that is not in the file. */
         bool may_follow_other = raft_view_is_polled(node) &&
@@ -294,7 +292,7 @@ static void note_if_not_following(struct raft_view *view, struct raft_view_node 
     bool refuses =
         node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_DIGEST);
     bool is_server = !raft_view_can(view, RAFT_CAN_CUT);
-    if (leader != NULL && node != leader && node->process == RAFT_SHM_PROCESS_UP &&
+    if (leader != NULL && node != leader && raft_view_is_up(node) &&
         node->cause.kind == RAFT_SHM_CAUSE_NONE &&
         (raft_view_follows(leader, node) ? refuses : is_server)) {
         bool is_known =
@@ -328,9 +326,9 @@ static void judge_nodes(struct raft_view *view)
         if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;
             node->heartbeat_age_ms = (int64_t)(age / 1000);
-            node->overdue = node->process == RAFT_SHM_PROCESS_UP && age > view->patience;
+            node->overdue = raft_view_is_up(node) && age > view->patience;
         }
-        if (view->leader != 0 && node->process == RAFT_SHM_PROCESS_UP &&
+        if (view->leader != 0 && raft_view_is_up(node) &&
             (node->lag != 0 || node->node.applied != node->node.commit)) {
             /* The next heartbeat carries the commit index there. */
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
@@ -358,7 +356,7 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
-        if (node->process != RAFT_SHM_PROCESS_UP || !raft_view_is_current(node)) {
+        if (!raft_view_is_up(node) || !raft_view_is_current(node)) {
             continue;
         }
         raft_shm_disk_read(shm, node->slot, &node->disk);
@@ -390,7 +388,7 @@ static void read_time(const struct raft_shm *shm, struct raft_view *view)
         bool runs = view->supervised || !raft_view_is_down(node); /* A freeze outlasts `down`. */
         view->frozen |= runs && is_frozen;
         node->frozen = runs && raft_shm_is_gated(shm, node->slot);
-        node->parked = node->process == RAFT_SHM_PROCESS_UP && raft_view_is_current(node) &&
+        node->parked = raft_view_is_up(node) && raft_view_is_current(node) &&
                        raft_shm_is_parked(shm, node->slot, &node->node);
     }
 }
@@ -419,7 +417,7 @@ static enum raft_health judge_health(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);
-        trouble |= node->process != RAFT_SHM_PROCESS_UP || node->overdue || node->stale_leader;
+        trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |=
             node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
     }

@@ -40,7 +40,7 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
         take_process(view, &list[i]);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (view->nodes[i].process == RAFT_SHM_PROCESS_UP) {
+        if (raft_view_is_up(&view->nodes[i])) {
             ask_node(&view->nodes[i]);
         }
     }

@@ -126,7 +126,7 @@ static int run_inspect(struct call *call)
     must(call_open_node(call, &id));
     const struct raft_view_node *node = raft_view_find(call->view, id);
     struct raft_json *json = make_json(call->view, node);
-    struct raft_json *self = node->process == RAFT_SHM_PROCESS_UP ? fetch_self(call, id) : NULL;
+    struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
     if (self != NULL) {
         raft_json_add(json, "self", self);
     } else {

@@ -112,8 +112,7 @@ static void explain_empty(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     char holds[64] = "";
-    if (node != NULL && node->process == RAFT_SHM_PROCESS_UP &&
-        !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
+    if (node != NULL && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
         say(call, "no entry of that range was read in the messages of n%u", id);
         return;
     }

@@ -25,7 +25,7 @@ struct logs {
 static bool can_answer(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return node == NULL || node->process == RAFT_SHM_PROCESS_UP ||
+    return node == NULL || raft_view_is_up(node) ||
            (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_MANAGE));
 }
 

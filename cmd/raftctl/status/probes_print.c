@@ -56,8 +56,7 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     uint64_t began = raft_clock_ms();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note =
-            node->process == RAFT_SHM_PROCESS_UP ? await_note(call, node, began) : NULL;
+        struct raft_json *note = raft_view_is_up(node) ? await_note(call, node, began) : NULL;
         struct raft_json *probes = raft_json_get(note, "probes");
         for (size_t k = 0; k < raft_json_count(probes); k++) {
             raft_json_add_id(raft_json_at(probes, k), "node", 'n', node->id);

@@ -14,7 +14,7 @@ int status_exit(const struct raft_view *view)
 
 static enum colour colour_of(const struct raft_view *view, const struct raft_view_node *node)
 {
-    if (node->process != RAFT_SHM_PROCESS_UP) {
+    if (!raft_view_is_up(node)) {
         return node->process == RAFT_SHM_PROCESS_PAUSED ? YELLOW : RED;
     }
     return node->id == view->leader ? GREEN : node->stale_leader || node->overdue ? YELLOW : PLAIN;

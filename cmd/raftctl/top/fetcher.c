@@ -113,7 +113,7 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
             remote->held_more = 0;
             remote->held_others = 0;
         }
-        if (node->process != RAFT_SHM_PROCESS_UP) {
+        if (!raft_view_is_up(node)) {
             close_request(remote);
         }
         if (needs->held && node->frozen) {
@@ -135,7 +135,7 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
     bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
     bool is_due = has_news || now_ms >= remote->requested_ms[what] + REPEAT_MS;
     char path[PATH_MAX];
-    if (remote->fd >= 0 || !is_due || node->process != RAFT_SHM_PROCESS_UP) {
+    if (remote->fd >= 0 || !is_due || !raft_view_is_up(node)) {
         return;
     }
     struct raft_json *request = raft_json_object();
@@ -319,7 +319,7 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     details->held_others = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_asked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
+        bool is_asked = node->frozen && raft_view_is_up(node);
         details->held_others += is_asked ? fetcher->remotes[node->slot].held_others : 0;
         details->held_more += is_asked ? fetcher->remotes[node->slot].held_more : 0;
     }
@@ -329,8 +329,8 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
             const struct raft_view_node *node = &view->nodes[i];
             const struct remote *remote = &fetcher->remotes[node->slot];
             const struct top_held *held = &remote->held[next[node->slot]];
-            bool has_more = node->frozen && node->process == RAFT_SHM_PROCESS_UP &&
-                            next[node->slot] < remote->held_count;
+            bool has_more =
+                node->frozen && raft_view_is_up(node) && next[node->slot] < remote->held_count;
             if (has_more && (first == NULL || held->message.arrived < first->message.arrived)) {
                 first = held;
             }

@@ -59,8 +59,8 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
     const struct raft_view_node *first = NULL;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool has_timer = node->process == RAFT_SHM_PROCESS_UP && node->has_record &&
-                         node->node.timer != 0 && node->node.timer != UINT64_MAX;
+        bool has_timer = raft_view_is_up(node) && node->has_record && node->node.timer != 0 &&
+                         node->node.timer != UINT64_MAX;
         first = has_timer && (!first || node->node.timer < first->node.timer) ? node : first;
     }
     if (first != NULL) {

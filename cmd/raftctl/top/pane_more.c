@@ -20,8 +20,8 @@ static void draw_link(const struct raft_view *view, raft_id from, raft_id to, in
     } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) {
         top_pen_field(pen, TOP_YELLOW | TOP_BOLD, "~", width);
     } else {
-        bool are_up = raft_view_find(view, from)->process == RAFT_SHM_PROCESS_UP &&
-                      raft_view_find(view, to)->process == RAFT_SHM_PROCESS_UP;
+        bool are_up = raft_view_is_up(raft_view_find(view, from)) &&
+                      raft_view_is_up(raft_view_find(view, to));
         bool is_known = are_up && raft_view_can(view, RAFT_CAN_CONTROL);
         top_pen_field(pen, TOP_DIM, is_known ? "ok" : "-", width);
     }

@@ -42,7 +42,7 @@ static void write_match(const struct raft_view *view, const struct raft_view_nod
 static void write_timer(const struct raft_view *view, const struct raft_view_node *node, char *text)
 {
     raft_time due = node->node.election_deadline;
-    bool runs = node->process == RAFT_SHM_PROCESS_UP && raft_view_knows(node, RAFT_KNOWN_TIMER);
+    bool runs = raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_TIMER);
     if (runs && due != 0 && due < UINT64_MAX / 2 && node->node.role != RAFT_ROLE_LEADER) {
         top_words_duration(due > view->now ? (due - view->now) / 1000 : 0, text,
                            RAFT_FIELD_TEXT_BYTES);
@@ -116,8 +116,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
         if (raft_text_number(text, &number)) {
             top_words_number(number, width, text, sizeof text);
         }
-        top_pen_field(pen, node->process == RAFT_SHM_PROCESS_UP ? TOP_PLAIN : TOP_DIM, text,
-                      -width - GAP);
+        top_pen_field(pen, raft_view_is_up(node) ? TOP_PLAIN : TOP_DIM, text, -width - GAP);
     }
 }
 

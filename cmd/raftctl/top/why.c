@@ -31,7 +31,7 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
     scene_node->term = node->node.term;
     scene_node->commit = node->node.commit;
     scene_node->role = node->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED
-                       : node->process != RAFT_SHM_PROCESS_UP   ? RAFT_SCENE_DOWN
+                       : !raft_view_is_up(node)                 ? RAFT_SCENE_DOWN
                        : node->id == model->view.leader         ? RAFT_SCENE_LEADER
                                                                 : RAFT_SCENE_FOLLOWER;
     for (uint32_t i = 0; i < log->count && model->view.frozen; i++) {

@@ -92,8 +92,7 @@ static void add_cuts(const struct top_model *model, const struct raft_view_node 
         add_peers(view, node->id, true, true, text, bytes);
         add_peers(view, node->id, true, false, text, bytes);
         add_peers(view, node->id, false, true, text, bytes);
-    } else if (node->process == RAFT_SHM_PROCESS_UP && reached < view->quorum &&
-               raft_view_knows_voters(view)) {
+    } else if (raft_view_is_up(node) && reached < view->quorum && raft_view_knows_voters(view)) {
         raft_text_append(text, bytes, COMMA "reaches %u of %u", reached, view->voters);
     }
 }
@@ -128,7 +127,7 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
                        size_t bytes)
 {
     char note[TOP_FRAME_WIDTH_MAX] = "";
-    if (node->process == RAFT_SHM_PROCESS_DOWN || node->process == RAFT_SHM_PROCESS_BACKOFF) {
+    if (raft_view_is_down(node)) {
         add_exit(node, note, sizeof note);
     } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
         raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
