@@ -279,16 +279,6 @@ static bool is_converged(const struct raft_view *view)
     return raft_view_is_polled(leader) || leader->node.last == leader->node.commit;
 }
 
-static bool is_healed(const struct raft_view *view)
-{
-    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        if (view->faults.list[i].id != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool is_stable(struct raft_condition *condition, const struct raft_view *view)
 {
     if (view->leader == 0) {
@@ -450,7 +440,7 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
     case RAFT_CONDITION_STABLE:
         return is_stable(condition, view);
     case RAFT_CONDITION_HEALED:
-        return is_healed(view);
+        return view->faults.used == 0;
     case RAFT_CONDITION_EVENT:
     case RAFT_CONDITION_BREAK:
     case RAFT_CONDITION_EXTENSION:

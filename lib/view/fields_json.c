@@ -121,7 +121,7 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
     bool has_match = raft_view_knows(cell->node, RAFT_KNOWN_MATCH);
     struct raft_json *peers = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < record->peers_count && i < RAFT_NODES_MAX; i++) {
-        struct raft_json *peer = raft_json_object();
+        struct raft_json *peer = raft_json_add_object(peers, NULL);
         enum raft_progress_state state = (enum raft_progress_state)record->peers[i].state;
         raft_time heard = record->peers[i].heard;
         raft_json_add_id(peer, "id", 'n', record->peers[i].id);
@@ -134,7 +134,6 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
                             (int64_t)(cell->view->now - heard) / 1000);
         double rtt = (double)record->peers[i].rtt_us / 1000;
         raft_json_add_number(peer, "rtt_ms", rtt != 0 ? rtt : NAN);
-        raft_json_add(peers, NULL, peer);
     }
 }
 

@@ -413,16 +413,13 @@ static bool has_diverged(const struct raft_view *view)
 static enum raft_health judge_health(const struct raft_view *view)
 {
     uint32_t alive = 0;
-    bool trouble = false;
+    bool trouble = view->faults.used != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |=
             node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
-    }
-    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        trouble |= view->faults.list[i].id != 0;
     }
     if (alive == 0) {
         return RAFT_HEALTH_DOWN;

@@ -253,6 +253,7 @@ static void a_condition_on_a_node_uses_that_node(void **state)
     nodes[4].node.substate = RAFT_SUBSTATE_PRE_VOTE;
     nodes[4].node.last = 12;
     view.faults.list[RAFT_FAULTS_MAX - 1] = (struct raft_fault){.id = 6, .kind = "cut"};
+    view.faults.used = UINT64_C(1) << (RAFT_FAULTS_MAX - 1);
     assert_int_equal(judge()->leader, 1);
     assert_int_equal(ask("paused n2;down n3;last n3=7;last n5>11;last all>=7"), 'y');
     assert_int_equal(ask("up n2 | down n2 | paused n3 | up n4 | down n4 | healed"), 'n');
