@@ -25,16 +25,6 @@ const struct command command_inspect = {
 
 enum { TIMEOUT_MS = 5000 };
 
-static struct raft_json *make_json(const struct raft_view *view, const struct raft_view_node *node)
-{
-    struct raft_json *json = raft_json_object();
-    raft_fields_add(json, view, node, false);
-    raft_json_add_string(json, "schema", "raftctl.inspect/1");
-    raft_json_add_string(json, "cluster", view->name);
-    raft_fields_add(json, view, node, true);
-    return json;
-}
-
 /* Asks the node for the fields that are not in the table; NULL if it does not answer. */
 static struct raft_json *fetch_self(struct call *call, raft_id id)
 {
@@ -125,7 +115,11 @@ static int run_inspect(struct call *call)
     raft_id id = 0;
     must(call_open_node(call, &id));
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    struct raft_json *json = make_json(call->view, node);
+    struct raft_json *json = raft_json_object();
+    raft_fields_add(json, call->view, node, false);
+    raft_json_add_string(json, "schema", "raftctl.inspect/1");
+    raft_json_add_string(json, "cluster", call->view->name);
+    raft_fields_add(json, call->view, node, true);
     struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
     if (self != NULL) {
         raft_json_add(json, "self", self);

@@ -43,13 +43,6 @@ static void offer_commands(struct completion *completion)
     }
 }
 
-static void offer_targets(struct completion *completion)
-{
-    for (uint32_t i = 0; i < target_words_count; i++) {
-        offer_word(completion, target_words[i], strlen(target_words[i]));
-    }
-}
-
 /* Offers kinds of partitions or targets, if the command of the line takes them. */
 static void offer_arguments(struct completion *completion, const char *line, bool is_first)
 {
@@ -63,7 +56,9 @@ static void offer_arguments(struct completion *completion, const char *line, boo
         return;
     }
     if (strcmp(kind, "targets") == 0 || strcmp(kind, "faults-and-targets") == 0) {
-        offer_targets(completion);
+        for (uint32_t i = 0; i < target_words_count; i++) {
+            offer_word(completion, target_words[i], strlen(target_words[i]));
+        }
     }
     for (int i = 0; strcmp(kind, "partitions") == 0 && i < RAFT_PARTITION_COUNT; i++) {
         const char *shape = raft_partition_name((enum raft_partition)i);

@@ -146,16 +146,11 @@ static bool matches_filter(const struct top_event *event, const char *filter)
            strcasestr(event->who, filter);
 }
 
-static uint64_t count_kept(const struct top_event_ring *ring)
-{
-    return ring->count < TOP_EVENTS_KEPT ? ring->count : TOP_EVENTS_KEPT;
-}
-
 /* Returns the newest event that matches the filter, *back events or more before the newest one. */
 static const struct top_event *find_next(const struct top_event_ring *ring, const char *filter,
                                          uint64_t *back)
 {
-    for (uint64_t kept = count_kept(ring); *back < kept; (*back)++) {
+    for (; *back < ring->count && *back < TOP_EVENTS_KEPT; (*back)++) {
         const struct top_event *event = &ring->events[(ring->count - 1 - *back) % TOP_EVENTS_KEPT];
         if (matches_filter(event, filter)) {
             return event;

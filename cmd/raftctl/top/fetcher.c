@@ -107,11 +107,8 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
         struct remote *remote = &fetcher->remotes[node->slot];
         if (remote->id != node->id) {
             close_request(remote);
-            remote->id = node->id;
-            remote->log.count = 0;
-            remote->held_count = 0;
-            remote->held_more = 0;
-            remote->held_others = 0;
+            free(remote->answer);
+            *remote = (struct remote){.id = node->id, .fd = -1};
         }
         if (!raft_view_is_up(node)) {
             close_request(remote);
@@ -148,7 +145,6 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
     raft_paths_node_socket(fetcher->paths, remote->id, path, sizeof path);
     if (raft_control_send(path, request, &remote->fd) == RAFT_OK) {
         remote->what = what;
-        remote->length = 0;
     }
     remote->requested_ms[what] = now_ms;
     remote->requested_seq[what] = view->seq;

@@ -148,9 +148,9 @@ static void open_page(struct top_model *model, enum top_act act)
     model->text.scroll = 0;
 }
 
-static bool lacks_node(const struct top_model *model, const struct top_key *key)
+static bool needs_node(const struct top_key *key)
 {
-    return key->command && strstr(key->command, "%n") && !top_model_selected(model);
+    return key->command && strstr(key->command, "%n");
 }
 
 static void run_action(struct top_model *model, const struct top_key *key, uint32_t pressed,
@@ -246,7 +246,7 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
         top_request_expand(model, row->command ? row->command : row->help, request->text,
                            sizeof request->text);
         top_request_refuse(model, request->text, "not run: --readonly disables this key");
-    } else if (row && !lacks_node(model, row)) {
+    } else if (row && (!needs_node(row) || top_model_selected(model))) {
         run_action(model, row, key, request);
     } else if (!row) {
         note_unused_key(model, key, "has no function here (? lists the keys)");
@@ -270,7 +270,7 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
         open_command(model, row);
     } else if (row) {
         top_request_command(model, row->command, request);
-    } else if (normal_row && (!normal_row->command || !strstr(normal_row->command, "%n"))) {
+    } else if (normal_row && !needs_node(normal_row)) {
         press_nodes(model, key, request);
     } else {
         note_unused_key(model, key, "has no effect on a message (Esc: back to the nodes)");

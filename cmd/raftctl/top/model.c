@@ -192,12 +192,8 @@ void top_model_choose_held(struct top_model *model, int64_t place)
 
 uint32_t top_model_place(const struct top_model *model, raft_id id)
 {
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        if (model->view.nodes[i].id == id) {
-            return i;
-        }
-    }
-    return 0;
+    const struct raft_view_node *node = raft_view_find(&model->view, id);
+    return node != NULL ? (uint32_t)(node - model->view.nodes) : 0;
 }
 
 bool top_model_is_tagged(const struct top_model *model, const struct raft_view_node *node)

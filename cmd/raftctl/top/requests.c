@@ -175,14 +175,12 @@ void top_request_key(struct top_model *model, const struct top_key *key,
 void top_request_break(const struct top_held *held, char *text, size_t bytes)
 {
     const struct raft_gate_message *message = &held->message;
-    char type[48] = "";
-    char peer[32] = "";
+    snprintf(text, bytes, "break add before-%s --node n%u",
+             message->is_outgoing ? "send" : "process", held->node);
     if (message->type != 0) {
-        snprintf(type, sizeof type, " --type %s", raft_break_type_name(message->type));
+        raft_text_append(text, bytes, " --type %s", raft_break_type_name(message->type));
     }
     if (message->peer != 0) {
-        snprintf(peer, sizeof peer, " --peer n%u", message->peer);
+        raft_text_append(text, bytes, " --peer n%u", message->peer);
     }
-    snprintf(text, bytes, "break add before-%s --node n%u%s%s",
-             message->is_outgoing ? "send" : "process", held->node, type, peer);
 }

@@ -129,30 +129,26 @@ static uint64_t choose_interval_ms(const struct top *top)
 
 /* -- keys -------------------------------------------------------------------------------------- */
 
-/* ":save FILE": the dashboard does this itself. */
-static void save_session(struct top *top, const char *line)
+/* ":save FILE": the dashboard does this itself. Returns an exit code. */
+static int save_session(struct top *top, const char *line, char message[TOP_TITLE_BYTES])
 {
-    char message[TOP_TITLE_BYTES] = "save which file? :save demo.raft";
     const char *path = line + strcspn(line, " ");
     path += strspn(path, " ");
-    int code = EXIT_USAGE;
-    if (path[0] != '\0') {
-        code = top_session_save(&top->session, top->model.name, path, message, sizeof message);
+    if (path[0] == '\0') {
+        snprintf(message, TOP_TITLE_BYTES, "save which file? :save demo.raft");
+        return EXIT_USAGE;
     }
-    top_model_ran(&top->model, read_clock(top), line);
-    top_model_result(&top->model, read_clock(top), code, false, message);
+    return top_session_save(&top->session, top->model.name, path, message, TOP_TITLE_BYTES);
 }
 
 static void run_line(struct top *top, const char *line)
 {
     char message[TOP_TITLE_BYTES] = "";
-    if (top->live && (strncmp(line, "save ", 5) == 0 || strcmp(line, "save") == 0)) {
-        save_session(top, line);
-        return;
-    }
-    if (!top->source.run(top->source.context, line, message, sizeof message)) {
+    bool saves = top->live && (strncmp(line, "save ", 5) == 0 || strcmp(line, "save") == 0);
+    if (saves || !top->source.run(top->source.context, line, message, sizeof message)) {
+        int code = saves ? save_session(top, line, message) : EXIT_USAGE;
         top_model_ran(&top->model, read_clock(top), line);
-        top_model_result(&top->model, read_clock(top), EXIT_USAGE, false, message);
+        top_model_result(&top->model, read_clock(top), code, false, message);
     }
 }
 
