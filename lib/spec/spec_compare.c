@@ -217,7 +217,7 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
             }
         }
         struct raft_endpoint endpoint = wanted->endpoint;
-        if (endpoint.port == 0 && (file->given & RAFT_SPEC_GIVEN_NODES) != 0) {
+        if (endpoint.port == 0 && (file->with_host >> i & 1) != 0) {
             endpoint.port = node->endpoint.port; /* Only the host is compared. */
         }
         if (is_elsewhere(&endpoint, &node->endpoint)) {

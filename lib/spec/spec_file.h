@@ -56,6 +56,7 @@ struct raft_spec_file {
     bool is_course;                                 /* it is a config.json */
     bool has_starts;                                /* a node has a start state */
     uint64_t without_http;                          /* bit i: spec.nodes[i] has no HTTP */
+    uint64_t with_host;                             /* bit i: the file names its host */
     struct raft_start_state starts[RAFT_NODES_MAX]; /* of spec.nodes[i] */
     /* A hash of the settings, whatever their spelling or format; never 0. Stored as spec.file. */
     uint64_t digest;

@@ -82,7 +82,9 @@ static void take_host(struct raft_fields *fields, const struct raft_tree *value)
                                : "a numeric IPv4 or IPv6 address, or localhost");
         return;
     }
-    memcpy(raft_spec_reading_of(fields)->node->endpoint.host, parsed.host, sizeof parsed.host);
+    struct raft_spec_reading *reading = raft_spec_reading_of(fields);
+    memcpy(reading->node->endpoint.host, parsed.host, sizeof parsed.host);
+    reading->file->with_host |= UINT64_C(1) << (reading->node - reading->file->spec.nodes);
 }
 
 /* Reads 8080, 127.0.0.1:8080, [::1]:8080 or none. */

@@ -167,6 +167,16 @@ static void the_first_difference_is_reported(void **state)
     }
 }
 
+static void a_host_is_compared_only_if_the_file_names_it(void **state)
+{
+    struct place *place = *state;
+    make(place, "nodes: [{host: 127.0.0.2}]\n");
+    read_text(place, &place->other, "nodes: [{id: 1}]\n");
+    assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+    read_text(place, &place->other, "nodes: [{host: 127.0.0.1}]\n");
+    assert_true(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
+}
+
 static void start_states_without_an_effect_are_reported(void **state)
 {
     struct place *place = *state;
@@ -333,6 +343,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(different_notations_of_one_cluster_are_equal, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(the_first_difference_is_reported, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(a_host_is_compared_only_if_the_file_names_it, enter_place,
+                                        leave_place),
         cmocka_unit_test_setup_teardown(start_states_without_an_effect_are_reported, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(settings_outside_the_digest_are_compared, enter_place,
