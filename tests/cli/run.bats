@@ -181,9 +181,8 @@ EOF
   raftctl run number.raft
 }
 
-@test "run does not count lines in an output that it has cut" {
+@test "run checks all of a long output" {
   cluster_up 1
   { yes a | head -c 1048575; printf b; } | raftctl put long -
-  run -1 raftctl -q run - <<< $'get long\nexpect a\nexpect 0 times c'
-  assert_line --index 0 --partial 'stdin:3: expect 0 times c: not known: only the first 1 MiB'
+  run -0 raftctl -q run - <<< $'get long\nexpect 1 times b\nexpect 0 times c'
 }

@@ -182,12 +182,14 @@ static void explains_the_error_in_a_script(void **state)
 }
 
 /* Whether the expectation holds for this output. */
+/* An output that ends in "..." counts as cut. */
 static bool holds(const char *line, const char *output, int exit)
 {
     char why[200] = "";
     struct raft_words words;
     struct script_variables variables = {0};
     struct script_seen seen = {.output = output, .bytes = strlen(output), .exit = exit};
+    seen.is_cut = seen.bytes >= 3 && strcmp(output + seen.bytes - 3, "...") == 0;
     assert_true(script_split(line, &variables, &words, why, sizeof why));
     bool result = script_expect(&words, &seen, why, sizeof why);
     raft_words_finish(&words);
@@ -215,6 +217,8 @@ static void checks_the_expected_output(void **state)
     assert_true(holds("expect 1 times ~^b", "ab\nba", 0));
     assert_true(holds("expect 0 times a", "b\n", 0));
     assert_true(holds("expect 0 times =", "", 0));
+    assert_false(holds("expect 0 times a", "b...", 0));
+    assert_true(holds("expect b", "b...", 0));
     for (int code = 0; code <= 255; code++) {
         assert_int_equal(holds("expect exit 6 255 0", "", code), code == 6 || code % 255 == 0);
     }

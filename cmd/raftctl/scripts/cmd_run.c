@@ -194,11 +194,10 @@ static void play_command(struct script_run *run, const struct script_line *line)
 static void play_expect(struct script_run *run, const struct script_line *line)
 {
     char why[300] = "";
-    struct script_seen seen = {
-        .output = run->child.output, .bytes = run->child.bytes, .exit = run->exit};
-    if (!script_expect(&run->words, NULL, why, sizeof why)) {
-        finish_line(run, line, why);
-    }
+    struct script_seen seen = {.output = run->child.output,
+                               .bytes = run->child.bytes,
+                               .is_cut = run->child.bytes == SCRIPT_OUTPUT_BYTES_MAX,
+                               .exit = run->exit};
     run->expectations++;
     finish_line(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
 }

@@ -95,6 +95,7 @@ bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *
 struct script_seen {
     const char *output;
     size_t bytes;
+    bool is_cut; /* there may be more output */
     int exit;
 };
 

@@ -11,7 +11,7 @@
 #include "command.h"
 #include "supervisor/spawn.h"
 
-enum { SCRIPT_OUTPUT_BYTES_MAX = 1 << 20 };
+enum { SCRIPT_OUTPUT_BYTES_MAX = 64 << 20 }; /* Only the used part takes memory. */
 
 struct script_child {
     int signals;  /* a signalfd */

@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "scripts/script.h"
-#include "scripts/script_child.h"
 
 /* TEXT, ~REGEX or =TEXT. */
 struct pattern {
@@ -129,10 +128,9 @@ static bool judge(const struct script_expectation *expectation, const struct scr
                  name_relation(expectation->pattern.kind), wanted);
     }
     free(text);
-    if (seen->bytes == SCRIPT_OUTPUT_BYTES_MAX && (expectation->counts || !holds)) {
-        snprintf(
-            message, message_bytes,
-            "not known: only the first 1 MiB of the output is kept; make the command print less");
+    if (seen->is_cut && (expectation->counts || !holds)) {
+        snprintf(message, message_bytes,
+                 "not known: only 64 MiB of the output are kept; make the command print less");
         return false;
     }
     return holds;
