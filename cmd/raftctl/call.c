@@ -18,6 +18,7 @@
 #include "command.h"
 #include "program/process.h"
 #include "spec/running.h"
+#include "supervisor/spawn.h"
 
 enum { MESSAGE_BYTES = 8192 }; /* a longer message is cut */
 
@@ -59,7 +60,9 @@ void call_warn(const struct call *call, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
-    if (!call->quiet && getenv("RAFTCTL_IN_RUN") == NULL) {
+    if (!call->quiet && getenv("RAFTCTL_IN_RUN") != NULL) {
+        raft_spawn_result_warn(text);
+    } else if (!call->quiet) {
         (void)complain(call, EXIT_DONE, "warning: %s", text);
     }
 }

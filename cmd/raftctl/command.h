@@ -140,8 +140,8 @@ int complain(const struct call *call, int code, const char *format, ...)
 /* Prints a notice to stderr unless -q or --json is given. */
 void say(const struct call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Prints a warning to stderr, also with --json. Prints nothing with -q, or in a script of `run`,
- * whose `expect` and `let` read stderr too. */
+/* Prints a warning to stderr, also with --json. Prints nothing with -q. In a script, `run` prints
+ * it, because `expect` and `let` read the command's stderr too. */
 void call_warn(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -213,15 +214,34 @@ int raft_spawn_result_open(void)
     return file;
 }
 
+/* Is KEPT_FD the file of raft_spawn_result_open()? */
+static bool has_result_file(void)
+{
+    char name[64] = "";
+    return readlink("/proc/self/fd/3", name, sizeof name - 1) > 0 &&
+           strcmp(name, "/memfd:raftctl-result (deleted)") == 0;
+}
+
 void raft_spawn_result_write(struct raft_spawn_result result)
 {
-    /* Writes only if KEPT_FD is the file of raft_spawn_result_open(). */
-    char name[64] = "";
-    if (readlink("/proc/self/fd/3", name, sizeof name - 1) > 0 &&
-        strcmp(name, "/memfd:raftctl-result (deleted)") == 0 &&
-        pwrite(KEPT_FD, &result, sizeof result, 0) < 0) {
+    if (has_result_file() && pwrite(KEPT_FD, &result, sizeof result, 0) < 0) {
         perror("raftctl: cannot pass on the result");
     }
+}
+
+void raft_spawn_result_warn(const char *text)
+{
+    const off_t first = sizeof(struct raft_spawn_result); /* The warnings follow the result. */
+    if (has_result_file() &&
+        lseek(KEPT_FD, MAX(lseek(KEPT_FD, 0, SEEK_END), first), SEEK_SET) > 0) {
+        dprintf(KEPT_FD, "%s\n", text);
+    }
+}
+
+void raft_spawn_result_warnings(int file, char *text, size_t bytes)
+{
+    ssize_t got = pread(file, text, bytes - 1, sizeof(struct raft_spawn_result));
+    text[got > 0 ? got : 0] = 0;
 }
 
 struct raft_spawn_result raft_spawn_result_take(int file)

@@ -69,6 +69,10 @@ int raft_spawn_result_open(void);
 void raft_spawn_result_write(struct raft_spawn_result result);
 struct raft_spawn_result raft_spawn_result_take(int file);
 
+/* The child adds a warning to that file. The parent reads them as lines, before the result. */
+void raft_spawn_result_warn(const char *text);
+void raft_spawn_result_warnings(int file, char *text, size_t bytes);
+
 /* Call it at the start of main. The first process of a container is PID 1: the kernel drops signals
  * that it has no handler for, and it must reap orphans. In that case the program continues in a
  * child, and PID 1 forwards signals and reaps. Any other process returns at once. */

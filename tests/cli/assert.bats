@@ -18,7 +18,9 @@ teardown() { cluster_down; }
   done
   run -0 raftctl wait 'not up n9'
   assert_output --partial "warning: not up n9 is true, but "
-  run -0 raftctl run - <<< $'assert not up n9\nexpect ='
+  run -0 raftctl run - <<< $'assert not up n9\nexpect =\nassert up n1'
+  assert_line --index 1 --partial "raftctl: run: stdin:1: warning: not up n9 is true, but "
+  assert_equal "${#lines[@]}" 4
   run -0 raftctl assert 'not down down' 'up n9 | up n1'
   assert_output ""
 }

@@ -159,6 +159,16 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
     return script_child_run(&run->child, argv, message, message_bytes);
 }
 
+static void print_warnings(const struct script_run *run, const struct script_line *line)
+{
+    char text[8192];
+    raft_spawn_result_warnings(run->child.result, text, sizeof text);
+    for (char *rest = text; !run->call->quiet && rest != NULL && rest[0] != 0;) {
+        complain(run->call, EXIT_DONE, "%s:%u: warning: %s", run->script.file, line->number,
+                 strsep(&rest, "\n"));
+    }
+}
+
 static void play_command(struct script_run *run, const struct script_line *line)
 {
     char why[300] = "";
@@ -169,6 +179,7 @@ static void play_command(struct script_run *run, const struct script_line *line)
         fflush(run->child.shown);
     }
     run->exit = run_child(run, line, why, sizeof why);
+    print_warnings(run, line);
     struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;
     run->commands++;
