@@ -90,7 +90,7 @@ enum raft_error raft_control_listen(const char *path, int *fd, char *message, si
     int reason = errno;
     snprintf(message, message_bytes, "cannot serve %s: %s", path, strerror(reason));
     raft_file_close(fd);
-    return reason == ENOSPC ? RAFT_FULL : RAFT_PERMISSION;
+    return reason == EISDIR ? RAFT_PERMISSION : raft_error_of_errno(reason);
 }
 
 enum raft_error raft_control_accept(int listener, int *fd)

@@ -11,6 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
+#include "spec/paths.h"
+
 /* Is the locked file still at its path? */
 static bool is_linked(int fd)
 {
@@ -23,15 +26,11 @@ enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t 
     for (;;) {
         *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
         if (*fd < 0) {
-            bool is_in_the_way = errno == ELOOP || errno == ENOTDIR || errno == EISDIR;
-            enum raft_error error = is_in_the_way ? RAFT_PERMISSION : raft_error_of_errno(errno);
-            snprintf(message, message_bytes, "cannot open %s: %s", path, strerror(errno));
-            return error;
+            return raft_paths_fail("open", path, message, message_bytes);
         }
         if (flock(*fd, LOCK_EX | LOCK_NB) != 0) {
             int cause = errno;
-            close(*fd);
-            *fd = -1;
+            raft_file_close(fd);
             if (cause == EWOULDBLOCK) {
                 snprintf(message, message_bytes, "%s is held by another supervisor", path);
                 return RAFT_BUSY;

@@ -152,6 +152,15 @@ void raft_paths_supervisor_log(const struct raft_paths *paths, char *path, size_
     snprintf(path, bytes, "%s/supervisor.log", paths->data);
 }
 
+enum raft_error raft_paths_fail(const char *verb, const char *path, char *message,
+                                size_t message_bytes)
+{
+    bool is_in_the_way = errno == ELOOP || errno == ENOTDIR || errno == EISDIR;
+    enum raft_error error = is_in_the_way ? RAFT_PERMISSION : raft_error_of_errno(errno);
+    snprintf(message, message_bytes, "cannot %s %s: %s", verb, path, strerror(errno));
+    return error;
+}
+
 enum raft_error raft_paths_choose(const char *name, char *chosen, size_t bytes, char *message,
                                   size_t message_bytes)
 {
@@ -427,8 +436,7 @@ static enum raft_error secure_directory(const char *path, bool is_shared, char *
         error = RAFT_PERMISSION;
     } else if (!(is_link && is_shared) && (status.st_mode & forbidden) != 0 &&
                fchmod(fd, status.st_mode & 07777 & ~forbidden) != 0) {
-        snprintf(message, bytes, "cannot set the mode of %s: %s", path, strerror(errno));
-        error = RAFT_PERMISSION;
+        error = raft_paths_fail("set the mode of", path, message, bytes);
     }
     raft_file_close(&fd);
     return error;

@@ -88,4 +88,9 @@ void raft_paths_supervisor_log(const struct raft_paths *paths, char *path, size_
 enum raft_error raft_paths_choose(const char *name, char *chosen, size_t bytes, char *message,
                                   size_t message_bytes) RAFT_MUST_USE;
 
+/* Writes "cannot VERB PATH: " and errno, and returns its kind of error. A link or another kind of
+ * file in the way counts as RAFT_PERMISSION. */
+enum raft_error raft_paths_fail(const char *verb, const char *path, char *message,
+                                size_t message_bytes);
+
 #endif

@@ -18,6 +18,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "serializer/base64.h"
+#include "spec/paths.h"
 #include "spec/program.h"
 #include "spec/reserve.h"
 
@@ -434,8 +435,7 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
         is_fine = write_file(words, i, path);
     }
     if (!is_fine) {
-        return raft_text_fail(message, message_bytes, RAFT_PERMISSION, "cannot make %s: %s", path,
-                              strerror(errno));
+        return raft_paths_fail("make", path, message, message_bytes);
     }
     for (int k = 0, tries = 0; words->spec->program[0] != 0 && k < RAFT_SPEC_SERVER_PORTS; k++) {
         uint16_t port = words->node->server.ports[k];

@@ -100,9 +100,7 @@ enum raft_error raft_running_write(const struct raft_paths *paths,
             return RAFT_OK;
         }
     }
-    int cause = errno;
-    snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(cause));
-    return raft_error_of_errno(cause);
+    return raft_paths_fail("write", path, message, message_bytes);
 }
 
 void raft_running_forget(const struct raft_paths *paths)

@@ -251,8 +251,7 @@ enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, ra
     raft_paths_node_new(&supervisor->paths, id, path, sizeof path);
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
-        snprintf(message, message_bytes, "cannot make %s: %s", path, strerror(errno));
-        return errno == ENOSPC ? RAFT_FULL : RAFT_PERMISSION;
+        return raft_paths_fail("make", path, message, message_bytes);
     }
     close(fd);
     return RAFT_OK;

@@ -17,6 +17,7 @@
 
 #include "base/assert.h"
 #include "base/process.h"
+#include "spec/paths.h"
 
 enum { KEPT_FD = 3 };    /* the number of `kept` in the child of raft_spawn_self() */
 enum { WAIT_PIDFD = 3 }; /* P_PIDFD of waitid(), which glibc has since 2.36 */
@@ -87,8 +88,7 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
     ASSERT(spawn->sockets_count <= RAFT_SPAWN_SOCKETS_MAX);
     int log = open(spawn->log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (log < 0) {
-        snprintf(message, message_bytes, "cannot write %s: %s", spawn->log, strerror(errno));
-        return RAFT_PERMISSION;
+        return raft_paths_fail("write", spawn->log, message, message_bytes);
     }
     if (pipe2(ready, O_CLOEXEC) != 0) {
         snprintf(message, message_bytes, "no pipe: %s", strerror(errno));

@@ -74,10 +74,23 @@ static void sockets_keep_their_order(void **state)
     }
 }
 
+static void a_log_that_cannot_be_opened_has_its_own_error(void **state)
+{
+    struct raft_spawn how = {.log = "/proc/self/none/log"};
+    struct raft_process process;
+    char message[256] = "";
+    (void)state;
+    assert_int_equal(raft_spawn_child(&how, &process, message, sizeof message), RAFT_NOT_FOUND);
+    assert_string_equal(message, "cannot write /proc/self/none/log: No such file or directory");
+    how.log = "/"; /* A folder is in the way. */
+    assert_int_equal(raft_spawn_child(&how, &process, message, sizeof message), RAFT_PERMISSION);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sockets_keep_their_order),
+        cmocka_unit_test(a_log_that_cannot_be_opened_has_its_own_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
