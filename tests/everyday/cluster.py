@@ -29,7 +29,7 @@ class Wrong(Exception):
 
 
 class Cluster:
-    def __init__(self, folder, programs, app, nodes, transport, seed):
+    def __init__(self, folder, programs, app, seed):
         self.folder, self.programs, self.app, self.seed = folder, programs, app, seed
         self.home = os.path.join(folder, 'home')
         with open(os.path.join(folder, 'machine'), 'w+b') as file:
@@ -41,13 +41,17 @@ class Cluster:
             RAFTCTL_HOME=self.home, RAFTCTL_SEED=str(seed), EVERYDAY_MACHINE=os.path.join(folder, 'machine'),
             LD_PRELOAD=os.path.join(programs, 'everyday_machine.so'),
             ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0:quarantine_size_mb=8')
-        self.raftctl('up', str(nodes), '-d', '--app', app, '--transport', transport)
-        if app == 'queue':
+        self.clients = None
+
+    def start(self, nodes, transport):
+        """The cluster and its clients start."""
+        self.raftctl('up', str(nodes), '-d', '--app', self.app, '--transport', transport)
+        if self.app == 'queue':
             self.raftctl('queue', 'create', 'mine')  # for use()
         self.seen = 0  # the newest event that was checked
         self.pids = self.read_pids()
         self.clients = subprocess.Popen(
-            [os.path.join(programs, 'everyday'), self.path('cluster.json'), app, str(seed)],
+            [os.path.join(self.programs, 'everyday'), self.path('cluster.json'), self.app, str(self.seed)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env=self.environment)
         self.await_clients()
 
@@ -267,6 +271,7 @@ class Cluster:
 
     def close(self):
         self.set_disk('', 0)
-        self.clients.kill()
-        self.clients.wait()
+        if self.clients:
+            self.clients.kill()
+            self.clients.wait()
         self.try_raftctl('down', '--all', '--wipe', '--yes')
