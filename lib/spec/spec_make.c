@@ -78,9 +78,6 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     if (options->program != NULL) {
         snprintf(spec->program, sizeof spec->program, "%s", options->program);
     }
-    if (options->program != NULL && options->file != NULL && options->file->has_starts) {
-        fprintf(stderr, "%s\n", RAFT_STARTS_IGNORED);
-    }
     if (options->program_folder != NULL) {
         snprintf(spec->program_folder, sizeof spec->program_folder, "%s", options->program_folder);
     }

@@ -126,6 +126,12 @@ teardown() { cluster_down; }
   run -4 raftctl status
 }
 
+@test "up warns that a program gets no start states" {
+  echo 'nodes: [{start: {term: 1}}]' > "$RAFTCTL_HOME/starts.yaml"
+  run -1 raftctl up -d -f "$RAFTCTL_HOME/starts.yaml" -- false
+  assert_line --partial "warning: the start states are ignored"
+}
+
 @test "up says which node did not start, though the others lead" {
   cluster_up 3
   must_put key value

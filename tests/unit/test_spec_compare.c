@@ -183,15 +183,7 @@ static void start_states_without_an_effect_are_reported(void **state)
     struct raft_spec_options options = {.name = "demo", .file = &place->made, .program = "env"};
     read_text(place, &place->made, "nodes: [{start: {log: [1], next_index: [1]}}, {}]\n");
     assert_non_null(strstr(place->made.notices, "nodes[0].start: next_index and match_index are"));
-    int former = dup(STDERR_FILENO);
-    FILE *printed = tmpfile();
-    assert_int_equal(dup2(fileno(printed), STDERR_FILENO), STDERR_FILENO);
-    enum raft_error error = raft_spec_fill(&options, &place->spec, place->message, 512);
-    assert_int_equal(dup2(former, STDERR_FILENO), STDERR_FILENO);
-    assert_int_equal(error, RAFT_OK);
-    assert_true(pread(fileno(printed), place->text, 255, 0) > 0);
-    assert_int_equal(fclose(printed) | close(former), 0);
-    assert_non_null(strstr(place->text, "start states are ignored"));
+    assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_OK);
     assert_false(raft_spec_file_differs(&place->made, &place->spec, place->text, 256));
     read_text(place, &place->made, "program: env\nnodes: [{}, {start: {log: [1]}}]\n");
     assert_non_null(strstr(place->made.notices, "start states are ignored"));

@@ -82,6 +82,9 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         .program = up->program[0] != 0 ? up->program : NULL,
         .program_folder = up->folder[0] != 0 ? up->folder : NULL,
         .sockets = &up->sockets};
+    if (options.program != NULL && up->file != NULL && up->file->has_starts) {
+        call_warn(call, RAFT_STARTS_IGNORED);
+    }
     enum raft_error error = raft_spec_make(&options, &spec, message, message_bytes);
     raft_paths_spec(&call->paths, path, sizeof path);
     raft_paths_start(&call->paths, start, sizeof start);
