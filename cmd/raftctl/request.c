@@ -57,10 +57,8 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
 static int explain_timeout(const struct call *call, uint32_t timeout_ms)
 {
     uint32_t pid = call->view != NULL ? call->view->cluster.supervisor_pid : 0;
-    char state = 0;
-    uint64_t ticks = 0;
-    bool is_stopped = pid != 0 && raft_process_read_state(pid, &state, &ticks) && state == 'T' &&
-                      ticks == call->view->cluster.supervisor_start_ticks;
+    bool is_stopped =
+        pid != 0 && raft_process_state(pid, call->view->cluster.supervisor_start_ticks) == 'T';
     return is_stopped ? complain(call, EXIT_TIMEOUT,
                                  "the supervisor is stopped and cannot answer (kill -CONT %u lets "
                                  "it go on)",
@@ -256,7 +254,6 @@ void print_change(const struct call *call, const struct raft_json *answer,
 /* Starts a supervisor for live nodes without one. */
 static int restart_supervisor(struct call *call)
 {
-    char exe[PATH_MAX];
     char message[256] = "";
     if (call->shm != NULL) {
         call_refresh(call);
@@ -264,14 +261,10 @@ static int restart_supervisor(struct call *call)
     if (call->view == NULL || call->view->health == RAFT_HEALTH_DOWN) {
         return call_stopped(call);
     }
-    if (!raft_process_program(exe, sizeof exe)) {
-        return complain(call, EXIT_SUPERVISOR_LOST,
-                        "cannot find the path of this program in /proc/self/exe");
-    }
     say(call, "the supervisor of cluster %s is gone: starting one that adopts its nodes",
         call->paths.name);
     enum raft_error error = raft_supervisor_spawn(
-        &call->paths, exe, &(struct raft_supervisor_start){0}, message, sizeof message);
+        &call->paths, NULL, &(struct raft_supervisor_start){0}, message, sizeof message);
     if (error != RAFT_OK && error != RAFT_BUSY) {
         return complain(call, EXIT_SUPERVISOR_LOST,
                         "cannot start a supervisor for cluster %s: %s (its log: %s/supervisor.log)",

@@ -132,7 +132,7 @@ bool raft_running_is_hidden(const struct raft_paths *paths)
     char path[PATH_MAX];
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
-    /* Opened for writing, so that closing it wakes raft_running_await(). */
+    /* Opened for writing, so that closing it wakes await_holder(). */
     return is_locked(path, O_RDWR) && raft_processes_find(paths, list) == 0 &&
            !is_shared_with_original(paths, path);
 }
@@ -194,10 +194,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     if (is_shared_with_original(paths, path)) {
         (void)unlink(path); /* removes only this folder's hard link */
     }
-    enum raft_error error = raft_lock_take(path, lock, message, message_bytes);
-    while (error == RAFT_BUSY && raft_running_await(paths)) { /* A supervisor has ended. */
-        error = raft_lock_take(path, lock, message, message_bytes);
-    }
+    enum raft_error error = raft_running_lock(paths, lock, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
@@ -228,11 +225,11 @@ static bool has_ready_supervisor(const struct raft_paths *paths)
            raft_process_state(running.pid, running.start_ticks) != 0;
 }
 
-bool raft_running_await(const struct raft_paths *paths)
+/* Waits for the holder of the lock at this path. True: the lock is free. False: the holder is a
+ * supervisor that is ready, or the wait failed or timed out. */
+static bool await_holder(const struct raft_paths *paths, const char *path)
 {
-    char path[PATH_MAX];
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
-    raft_paths_lock(paths, path, sizeof path);
     /* Opened for reading: closing it causes no IN_CLOSE_WRITE event. */
     int lock = open(path, O_RDONLY | O_CLOEXEC);
     bool is_watched = inotify_add_watch(watched.fd, paths->data, IN_CLOSE_WRITE | IN_MOVED_TO) >= 0;
@@ -249,6 +246,18 @@ bool raft_running_await(const struct raft_paths *paths)
     raft_file_close(&lock);
     raft_file_close(&watched.fd);
     return is_free;
+}
+
+enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, char *message,
+                                  size_t message_bytes)
+{
+    char path[PATH_MAX];
+    enum raft_error error;
+    raft_paths_lock(paths, path, sizeof path);
+    do {
+        error = raft_lock_take(path, lock, message, message_bytes);
+    } while (error == RAFT_BUSY && await_holder(paths, path));
+    return error;
 }
 
 static bool read_numbers(const char *line, const char *key, uint64_t *first, uint64_t *second)
@@ -318,8 +327,6 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
 /* Finds the recorded table at its path, or else among the supervisor's descriptors. */
 static bool find_recorded_table(const struct raft_paths *paths, struct raft_running *running)
 {
-    char state = 0;
-    uint64_t ticks = 0;
     struct stat data;
     struct stat table;
     snprintf(running->table, sizeof running->table, "%.*s/table", PATH_MAX - 8, running->run);
@@ -329,8 +336,7 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
         return true;
     }
     running->table[0] = 0;
-    return raft_process_read_state((pid_t)running->pid, &state, &ticks) &&
-           ticks == running->start_ticks &&
+    return raft_process_state(running->pid, running->start_ticks) != 0 &&
            find_table_descriptor((pid_t)running->pid, running->table, sizeof running->table);
 }
 

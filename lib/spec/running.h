@@ -50,9 +50,9 @@ enum raft_error raft_running_write(const struct raft_paths *paths,
 /* Removes data/running. */
 void raft_running_forget(const struct raft_paths *paths);
 
-/* Waits for the holder of data/lock, which may be starting or ending. True: the lock is free, try
- * again. False: the holder is a supervisor that is ready, or the wait failed or timed out. */
-bool raft_running_await(const struct raft_paths *paths);
+/* Takes data/lock. Waits for a holder that is starting or ending. RAFT_BUSY: it is still held. */
+enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, char *message,
+                                  size_t message_bytes) RAFT_MUST_USE;
 
 /* Is the cluster supervised by a process that /proc does not show? Another container or another
  * machine may use the same folder. Only for a cluster that seems not to run. */

@@ -75,12 +75,9 @@ const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, c
 /* Is it a word that selects nodes (view/target.h), or the "not" of a condition? */
 static bool is_reserved(const char *text)
 {
-    static const char *const words[] = {
 #define X(name, text) text,
-        RAFT_TARGET_WORDS(X)
+    static const char *const words[] = { RAFT_TARGET_WORDS(X) "not" };
 #undef X
-            "not"
-    };
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(words[i], text) == 0) {
             return true;

@@ -29,12 +29,9 @@ static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, 
         return true;
     }
     *mask = 0;
-    for (char *word = text, *next = text; next != NULL; word = next) {
+    while (text != NULL) {
         const struct raft_spec_node *node;
-        next = strchr(word, ',');
-        if (next != NULL) {
-            *next++ = 0;
-        }
+        const char *word = strsep(&text, ",");
         if (!read_node(spec, word, &node)) {
             return false;
         }

@@ -73,10 +73,8 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     child->exit_signal = record.exit_signal;
     memcpy(child->failure, record.failure, sizeof child->failure - 1);
     if (open_process(supervisor, child, &record)) {
-        char state = 0;
-        uint64_t ticks;
-        raft_process_read_state(child->process.pid, &state, &ticks); /* 'T' = stopped */
-        child->state = state == 'T' ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
+        bool is_stopped = raft_process_state(child->process.pid, child->process.start_ticks) == 'T';
+        child->state = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
         child->ready_since = raft_clock_ms();
         child->end_asked = !child->desired_up;
         raft_child_unmark_new(supervisor, child->id);

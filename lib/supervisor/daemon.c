@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/process.h"
 #include "base/text.h"
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
@@ -37,13 +38,17 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     char *argv[] = {"raftctl",   "supervise", "--cluster", name, "--ready-fd", ready,
                     "--sockets", sockets,     NULL,        NULL, NULL};
     size_t words = 8; /* The rest of argv has room for two flags and the final NULL. */
-    struct raft_spawn how = {.program = raftctl,
+    char self[PATH_MAX];
+    struct raft_spawn how = {.program = raftctl != NULL ? raftctl : self,
                              .argv = argv,
                              .log = log,
                              .sockets = start->sockets,
                              .sockets_count = start->sockets_count};
     struct raft_process process;
-    enum raft_error error;
+    if (raftctl == NULL && !raft_process_program(self, sizeof self)) {
+        return raft_text_fail(message, message_bytes, RAFT_IO,
+                              "cannot find the path of this program in /proc/self/exe");
+    }
     if (start->start_all) {
         argv[words++] = "--start-all";
     }
@@ -54,7 +59,7 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     snprintf(sockets, sizeof sockets, "%u", start->sockets_count);
     snprintf(ready, sizeof ready, "%d", RAFT_SPAWN_READY_FD);
     raft_paths_supervisor_log(paths, log, sizeof log);
-    error = raft_spawn_daemon(&how, &process, message, message_bytes);
+    enum raft_error error = raft_spawn_daemon(&how, &process, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }

@@ -46,7 +46,8 @@ struct raft_supervisor_start {
 };
 
 /* Starts a supervisor as a daemon in a session of its own, with supervisor.log as its output, and
- * waits until it is ready. RAFT_BUSY: the cluster has a supervisor already. */
+ * waits until it is ready. raftctl NULL = this program. RAFT_BUSY: there is a supervisor already.
+ */
 enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char *raftctl,
                                       const struct raft_supervisor_start *start, char *message,
                                       size_t message_bytes) RAFT_MUST_USE;

@@ -147,15 +147,9 @@ static enum raft_error mark_new(const struct raft_supervisor *supervisor, char *
 static enum raft_error lock_data(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     const struct raft_paths *paths = &supervisor->paths;
-    char path[PATH_MAX];
     enum raft_error error = raft_paths_make_data(paths, message, bytes);
-    raft_paths_lock(paths, path, sizeof path);
-    if (error != RAFT_OK) {
-        return error;
-    }
-    error = raft_lock_take(path, &supervisor->lock, message, bytes);
-    while (error == RAFT_BUSY && raft_running_await(paths)) {
-        error = raft_lock_take(path, &supervisor->lock, message, bytes);
+    if (error == RAFT_OK) {
+        error = raft_running_lock(paths, &supervisor->lock, message, bytes);
     }
     if (error == RAFT_OK && raft_running_check_stores(paths, message, bytes) != RAFT_OK) {
         error = RAFT_PERMISSION; /* RAFT_BUSY would mean another supervisor. */
@@ -308,10 +302,9 @@ static void write_running_file(struct raft_supervisor *supervisor)
 {
     struct raft_running *running = &supervisor->running;
     char message[PATH_MAX + 64];
-    char state;
     raft_data_write_path(&supervisor->paths);
-    running->pid = (uint32_t)getpid();
-    raft_process_read_state(getpid(), &state, &running->start_ticks);
+    running->pid = supervisor->record.supervisor_pid;
+    running->start_ticks = supervisor->record.supervisor_start_ticks;
     supervisor->paths.running = running;
     if (raft_running_write(&supervisor->paths, running, message, sizeof message) != RAFT_OK) {
         fprintf(stderr, "supervisor: %s\n", message);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/process.h"
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "spec/processes.h"
@@ -51,11 +50,9 @@ static bool try_down(struct call *call, uint32_t grace)
 /* Removes the run files of a dead supervisor, by starting and ending a new one. */
 static void clear_run_files(struct call *call)
 {
-    char exe[PATH_MAX];
     char message[256];
     const struct raft_supervisor_start none = {.start_all = false};
-    if (!raft_process_program(exe, sizeof exe) ||
-        raft_supervisor_spawn(&call->paths, exe, &none, message, sizeof message) != RAFT_OK ||
+    if (raft_supervisor_spawn(&call->paths, NULL, &none, message, sizeof message) != RAFT_OK ||
         !try_down(call, GRACE_MS)) {
         say(call, "run files are left in %s: the next up replaces them", call->paths.run);
     }

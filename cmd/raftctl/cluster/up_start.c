@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/file.h"
-#include "base/process.h"
 #include "cluster/lab.h"
 #include "program/names.h"
 #include "shm/event_text.h"
@@ -63,19 +62,15 @@ void up_start_supervisor(struct up *up, bool is_frozen)
 {
     struct call *call = up->call;
     const struct raft_spec_sockets *sockets = &up->sockets;
-    char exe[PATH_MAX];
     char message[512] = "";
     raft_shm_close(&call->shm);
     up_lock_data(up);
-    if (!raft_process_program(exe, sizeof exe)) {
-        fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
-    }
     const struct raft_supervisor_start start = {.start_all = true,
                                                 .frozen = is_frozen,
                                                 .sockets = sockets->fds,
                                                 .sockets_count = sockets->count};
     enum raft_error error =
-        raft_supervisor_spawn(&call->paths, exe, &start, message, sizeof message);
+        raft_supervisor_spawn(&call->paths, NULL, &start, message, sizeof message);
     if (error == RAFT_BUSY) { /* Another `up` was faster, maybe with another run directory. */
         up_remove_empty(call);
     } else if (error != RAFT_OK) {
