@@ -81,9 +81,9 @@ static void print_faults(struct call *call)
     }
 }
 
-const char *const target_words[] = {"all",       "leader",   "followers", "follower",
-                                    "candidate", "minority", "majority",  "up",
-                                    "down",      "paused",   "voters",    "learners"};
+#define X(name, text) text,
+const char *const target_words[] = {RAFT_TARGET_WORDS(X)};
+#undef X
 const uint32_t target_words_count = sizeof target_words / sizeof target_words[0];
 
 static void print_targets(struct call *call)

@@ -25,12 +25,6 @@ static const char *find_default(void)
     return NULL;
 }
 
-const char *cluster_file_path(const struct call *call)
-{
-    const char *path = options_text(&call->options, "file", NULL);
-    return path != NULL ? path : find_default();
-}
-
 const char *cluster_file_like(const struct call *call)
 {
     static char whole[PATH_MAX];
@@ -38,7 +32,7 @@ const char *cluster_file_like(const struct call *call)
     char path[PATH_MAX];
     const char *like = options_text(&call->options, "like", NULL);
     if (like == NULL) {
-        return cluster_file_path(call);
+        return options_text(&call->options, "file", find_default());
     }
     if (options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--like names a cluster file too: give it or --file, not both");

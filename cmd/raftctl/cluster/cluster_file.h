@@ -11,9 +11,6 @@
 
 #define CLUSTER_FILE_DEFAULT "raftctl.yaml"
 
-/* The path: that of -f, else of ./raftctl.yaml; NULL if there is none. */
-const char *cluster_file_path(const struct call *call);
-
 /* Reads the file and prints its notices. With has_hosts its nodes may be on other hosts. An error
  * is fatal: exit code 2, or 126 without permission. The result is valid until another file is read.
  */
@@ -28,7 +25,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes);
     ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|zookeeper",                                 \
                 "an installed recipe: etcd, consul, nats or zookeeper")
 
-/* Returns the path of the recipe that --like names; without that option, cluster_file_path(). */
+/* Returns the path of the recipe of --like, else that of -f, else ./raftctl.yaml; NULL = none. */
 const char *cluster_file_like(const struct call *call);
 
 #endif

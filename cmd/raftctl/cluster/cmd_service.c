@@ -40,6 +40,8 @@ static const struct option_row kill_options[] = {
     {.kind = OPTION_END},
 };
 
+#define ANY_TARGETS .completes = "targets", .completes_rest = "targets", .args_max = -1
+
 const struct command command_start = {
     .name = "start",
     .group = GROUP_NODES,
@@ -49,11 +51,9 @@ const struct command command_start = {
                "other node has. It names the entries and asks first. Clients may have got\n"
                "results of them, so the cluster stays marked as edited.",
     .options = start_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
-    .args_max = -1,
     .run = run_start,
 };
 
@@ -64,11 +64,9 @@ const struct command command_stop = {
     .usage = "TARGET..",
     .details = "Sends SIGTERM, and SIGKILL after the grace period. A leader hands over first.",
     .options = stop_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
-    .args_max = -1,
     .run = run_stop,
 };
 
@@ -79,11 +77,9 @@ const struct command command_restart = {
     .usage = "TARGET..",
     .details = "Nodes keep the environment of the `up` that started the cluster.",
     .options = stop_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
-    .args_max = -1,
     .run = run_restart,
 };
 
@@ -94,11 +90,9 @@ const struct command command_kill = {
     .usage = "TARGET..",
     .details = "Signals may be written as for kill(1): kill -9 n3, kill -TERM n3.",
     .options = kill_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS | COMMAND_SIGNALS,
     .args_min = 1,
-    .args_max = -1,
     .run = run_kill,
 };
 
@@ -108,11 +102,9 @@ const struct command command_pause = {
     .summary = "pause nodes (SIGSTOP)",
     .usage = "TARGET..",
     .options = change_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
-    .args_max = -1,
     .run = run_pause,
 };
 
@@ -122,10 +114,8 @@ const struct command command_resume = {
     .summary = "continue paused nodes",
     .usage = "TARGET..",
     .options = change_options,
-    .completes = "targets",
-    .completes_rest = "targets",
+    ANY_TARGETS,
     .flags = COMMAND_TARGETS,
-    .args_max = -1,
     .run = run_resume,
 };
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/process.h"
+#include "supervisor/spawn.h"
 
 bool find_node_program(const char *name, char *path, size_t bytes)
 {
@@ -53,18 +54,12 @@ int run_for_line(char *const *argv, char *line, size_t bytes)
 {
     int output = -1;
     int status = 0;
-    size_t used = 0;
+    line[0] = 0;
     pid_t pid = start(argv[0], argv, &output);
-    for (bool has_more = pid > 0; has_more;) {
-        ssize_t got = read(output, line + used, bytes - 1 - used);
-        has_more = got > 0;
-        used += has_more ? (size_t)got : 0;
-    }
-    line[used] = 0;
-    line[strcspn(line, "\n")] = 0;
     if (pid == 0) {
         return -1;
     }
+    raft_spawn_read_ready(output, -1, line, bytes);
     close(output);
     return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
