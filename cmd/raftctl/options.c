@@ -24,7 +24,7 @@ enum { LONG_BASE = 256 }; /* getopt's value of row i is LONG_BASE + i */
 static void make_tables(const struct options *options, bool stop_at_argument,
                         struct getopt_tables *tables);
 static char **hide_numbers(int argc, char *const *argv);
-static bool set_value(struct options *options, uint32_t i, const char *text, char *message,
+static bool set_value(struct option_value *value, const char *text, char *message,
                       size_t message_bytes);
 static bool explain_bad_option(struct options *options, int result, const char *word, char *message,
                                size_t message_bytes);
@@ -37,22 +37,14 @@ void options_add(struct options *options, const struct option_row *rows)
     }
 }
 
-/* Returns the index of the option with this letter, or -1. */
-static int find_letter(const struct options *options, int letter)
+/* Returns the option that getopt has found: `code` is its letter, or LONG_BASE + its index. */
+static struct option_value *find_code(struct options *options, int code)
 {
-    for (uint32_t i = 0; i < options->count; i++) {
-        if (options->values[i].row->letter == letter) {
-            return (int)i;
-        }
+    int i = code >= LONG_BASE ? code - LONG_BASE : 0;
+    while (code < LONG_BASE && options->values[i].row->letter != code) {
+        i++;
     }
-    return -1;
-}
-
-/* Returns the option that getopt has found without its value. */
-static struct option_value *find_missing(struct options *options)
-{
-    return &options
-                ->values[optopt >= LONG_BASE ? optopt - LONG_BASE : find_letter(options, optopt)];
+    return &options->values[i];
 }
 
 bool options_parse(struct options *options, int argc, char *const *argv, bool stop_at_argument,
@@ -76,17 +68,16 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
         }
         if (result == 1) { /* an argument, see make_tables() */
             options->argv[options->argc++] = word;
-        } else if (result == ':' && find_missing(options)->row->bare != NULL) {
-            struct option_value *value = find_missing(options);
+        } else if (result == ':' && find_code(options, optopt)->row->bare != NULL) {
+            struct option_value *value = find_code(options, optopt);
             value->given = true;
             value->text = value->row->bare;
         } else if (result == '?' || result == ':') {
             ok = explain_bad_option(options, result, word, message, message_bytes);
         } else {
-            int i = result >= LONG_BASE ? result - LONG_BASE : find_letter(options, result);
             bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
             const char *text = is_value_separate ? word : optarg;
-            ok = set_value(options, (uint32_t)i, text, message, message_bytes);
+            ok = set_value(find_code(options, result), text, message, message_bytes);
         }
     }
     options->plain = options->argc;
@@ -108,7 +99,7 @@ bool options_environment(struct options *options, char *message, size_t message_
             continue;
         }
         char why[200];
-        if (!set_value(options, i, text, why, sizeof why)) {
+        if (!set_value(value, text, why, sizeof why)) {
             snprintf(message, message_bytes, "%s in the environment: %s", value->row->env, why);
             return false;
         }
@@ -294,10 +285,9 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
     return true;
 }
 
-static bool set_value(struct options *options, uint32_t i, const char *text, char *message,
+static bool set_value(struct option_value *value, const char *text, char *message,
                       size_t message_bytes)
 {
-    struct option_value *value = &options->values[i];
     const struct option_row *row = value->row;
     if (value->given && row->repeated != OPTION_REPLACED && strcmp(value->text, text) != 0 &&
         !join_or_refuse(value, &text, message, message_bytes)) {
@@ -361,11 +351,11 @@ static bool explain_bad_option(struct options *options, int result, const char *
 {
     const char *nearest = find_nearest(options, word);
     if (result == ':') {
-        const struct option_row *row = find_missing(options)->row;
+        const struct option_row *row = find_code(options, optopt)->row;
         snprintf(message, message_bytes, "--%s needs a value (%s)", row->name, row->metavar);
     } else if (optopt >= LONG_BASE) {
         snprintf(message, message_bytes, "--%s takes no value",
-                 options->values[optopt - LONG_BASE].row->name);
+                 find_code(options, optopt)->row->name);
     } else if (optopt != 0) {
         options->has_unknown = true;
         snprintf(message, message_bytes, "unknown option -%c", optopt);

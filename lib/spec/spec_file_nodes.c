@@ -115,12 +115,9 @@ static void note_start(struct raft_fields *fields, const struct raft_tree *value
 #define NODE(member)   RAFT_FIELD_MEMBER(raft_spec_node, member)
 #define SERVER_PORT(i) 0, 0, NODE(server.ports[i]), 1, UINT16_MAX, .wanted = PORT_WANTED
 
-static const char *const members[] = {
 #define X(name, text) text,
-    RAFT_SPEC_MEMBERS(X)
+static const char *const members[] = {RAFT_SPEC_MEMBERS(X) NULL};
 #undef X
-        NULL,
-};
 
 const char *raft_spec_member_name(enum raft_spec_member member)
 {

@@ -165,12 +165,9 @@ static void take_log(struct raft_fields *fields, const struct raft_tree *value)
 #define START(member) RAFT_FIELD_MEMBER(raft_start_state, member)
 #define PEER(member)  RAFT_FIELD_MEMBER(raft_start_peer, member)
 
-static const char *const roles[] = {
 #define X(name, text) text,
-    RAFT_START_ROLES(X)
+static const char *const roles[] = {RAFT_START_ROLES(X) NULL};
 #undef X
-        NULL,
-};
 
 const char *raft_start_role_name(enum raft_start_role role)
 {

@@ -71,9 +71,6 @@ struct raft_json *raft_request_member(struct raft_supervisor *supervisor,
     bool is_add = strcmp(op, "add") == 0;
     bool is_touch = strcmp(op, "touch") == 0;
     bool is_expel = strcmp(op, "expel") == 0;
-    if (supervisor->leaving) {
-        return raft_control_error(EXIT_FALSE, "cluster %s is going down", supervisor->spec.name);
-    }
     if (!is_add && !is_touch && !is_expel && strcmp(op, "settle") != 0) {
         return raft_control_error(EXIT_USAGE, "member: no such request");
     }

@@ -48,8 +48,7 @@ void raft_members_announce(const struct raft_supervisor *supervisor)
     }
 }
 
-/* -- adding --------------------------------------------------------------------------------------
- */
+/* -- adding ------------------------------------------------------------------------------------*/
 
 static int compare_ids(const void *left, const void *right)
 {
@@ -151,21 +150,16 @@ static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
     raft_json_free(&note);
 }
 
-/* -- removing ------------------------------------------------------------------------------------
- */
+/* -- removing ----------------------------------------------------------------------------------*/
 
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes)
 {
     struct raft_spec spec = supervisor->spec;
-    struct raft_spec_node *node = NULL;
-    for (uint32_t i = 0; i < spec.nodes_count; i++) {
-        node = spec.nodes[i].id == id ? &spec.nodes[i] : node;
-    }
-    if (node == NULL || node->member == RAFT_SPEC_GONE) {
+    if (raft_members_find(supervisor, id) == RAFT_SPEC_GONE) {
         return RAFT_OK;
     }
-    node->member = RAFT_SPEC_GONE;
+    spec.nodes[raft_spec_find(&spec, id) - spec.nodes].member = RAFT_SPEC_GONE;
     enum raft_error error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     if (error == RAFT_OK) {
         supervisor->next_members_poll = 0;
@@ -222,8 +216,7 @@ static void remove_gone(struct raft_supervisor *supervisor)
     }
 }
 
-/* -- following the nodes -------------------------------------------------------------------------
- */
+/* -- following the nodes -----------------------------------------------------------------------*/
 
 /* Reads the record of a running node whose host answers. */
 static bool read_record(const struct raft_supervisor *supervisor, const struct raft_child *child,

@@ -69,6 +69,12 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     if (verb == end) {
         return raft_control_error(EXIT_USAGE, "no verb \"%.40s\"", name);
     }
+    bool needs_nodes = verb->begin == begin_nodes || verb->begin == raft_request_time ||
+                       verb->begin == raft_request_member;
+    if (needs_nodes && supervisor->leaving) {
+        return raft_control_error(EXIT_FALSE, "%s: cluster %s is going down", name,
+                                  supervisor->spec.name);
+    }
     *request = (struct raft_client_request){
         .verb = verb->name, .goal = verb->goal, .signal = verb->signal};
     raft_supervisor_follow_rename(supervisor);
@@ -215,10 +221,6 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
     }
     if (timeout < 0 || (request->signal == SIGKILL && !read_signal(request, json))) {
         return raft_control_error(EXIT_USAGE, "%s: no such signal or timeout", request->verb);
-    }
-    if (supervisor->leaving) {
-        return raft_control_error(EXIT_FALSE, "%s: cluster %s is going down", request->verb,
-                                  supervisor->spec.name);
     }
     request->restart = strcmp(request->verb, "restart") == 0;
     char why[2 * RAFT_CHILD_TEXT];

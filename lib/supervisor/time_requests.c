@@ -116,10 +116,6 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
-    if (supervisor->leaving) {
-        return raft_control_error(EXIT_FALSE, "%s: cluster %s is going down", request->verb,
-                                  supervisor->spec.name);
-    }
     if (!is_freeze && slots != 0 && raft_shm_is_frozen(supervisor->shm)) {
         return raft_control_error(EXIT_FALSE, "thaw: the whole cluster is frozen; raftctl thaw "
                                               "without a node lets it go on");

@@ -67,30 +67,26 @@ static struct raft_json *make_request(const struct call *call, const char *op, r
     return request;
 }
 
-/* Sends one step of a change to the supervisor. */
+/* Sends one step of a change to the supervisor. Its answer replaces *answer. */
 static int send_step(struct member_run *run, struct raft_json *request, struct raft_json **answer)
 {
+    raft_json_free(answer);
     return send_to_supervisor(run->call, request, member_left_ms(run->deadline) + GRACE_MS, answer);
 }
 
 /* Waits until the supervisor has seen this node in the wanted state. */
 static int await_state(struct member_run *run, raft_id id, const char *want)
 {
-    struct raft_json *answer = NULL;
     struct raft_json *request = make_request(run->call, "settle", id);
     raft_json_add_string(request, "want", want);
     raft_json_add_integer(request, "timeout_ms", member_left_ms(run->deadline));
-    int code = send_step(run, request, &answer);
-    raft_json_free(&answer);
-    return code;
+    return send_step(run, request, &run->call->answer);
 }
 
 /* Removes a node that is in no configuration, and waits until it is gone. */
 static int remove_unconfigured(struct member_run *run, raft_id id)
 {
-    struct raft_json *answer = NULL;
-    int code = send_step(run, make_request(run->call, "expel", id), &answer);
-    raft_json_free(&answer);
+    int code = send_step(run, make_request(run->call, "expel", id), &run->call->answer);
     return code == EXIT_DONE ? await_state(run, id, "gone") : code;
 }
 
