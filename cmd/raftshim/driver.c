@@ -30,7 +30,7 @@ static uint32_t turns;
 static char denied[sizeof channel->denied]; /* the last refused file or call; see deny() */
 static char optional_denied[sizeof denied]; /* the last one with is_optional */
 
-static void copy_text(char *to, size_t room, const char *text)
+void copy_text(char *to, size_t room, const char *text)
 {
     size_t bytes = strlen(text) < room ? strlen(text) : room - 1;
     memcpy(to, text, bytes);

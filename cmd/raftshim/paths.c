@@ -1,22 +1,29 @@
 /* SPDX-License-Identifier: MIT
  *
  * Calls with a path, and the dates of files. The program sees its folder under a fixed name and may
- * write only there: a file elsewhere would outlive the run, and all workers would share it. The
- * check does not follow symbolic links.
+ * write only there: a file elsewhere would outlive the run, and all workers would share it.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include "shim.h"
 
-/* AT: the descriptor of the folder in which the next argument begins. */
-enum path_use { AT = 1, READS, WRITES, OPENS /* The flags follow the path. */ };
+enum path_use {
+    AT = 1, /* the descriptor at which the next argument begins */
+    FLAGS,  /* may have AT_SYMLINK_NOFOLLOW */
+    ITSELF, /* The call has no path, and changes the file of the descriptor. */
+    READS,
+    WRITES, /* changes the file to which a link leads */
+    NAMES,  /* changes a link itself */
+    OPENS   /* The flags follow the path. */
+};
 
 /* Older headers lack the numbers of these calls. */
 enum { FCHMODAT2 = 452, SETXATTRAT = 463, REMOVEXATTRAT = 466 };
 
-/* For each call, the use of the arguments that are paths. */
-static const uint8_t uses[][4] = {
+/* For each call, the use of its arguments. The target of a new symbolic link counts as read. A new
+ * hard link changes its file, and gives it a name that would look like one of the folder. */
+static const uint8_t uses[][5] = {
     [SYS_open] = {OPENS},
     [SYS_openat] = {AT, OPENS},
     [SYS_stat] = {READS},
@@ -38,34 +45,38 @@ static const uint8_t uses[][4] = {
     [SYS_truncate] = {WRITES},
     [SYS_utime] = {WRITES},
     [SYS_utimes] = {WRITES},
-    [SYS_mkdir] = {WRITES},
-    [SYS_rmdir] = {WRITES},
-    [SYS_mknod] = {WRITES},
-    [SYS_unlink] = {WRITES},
+    [SYS_mkdir] = {NAMES},
+    [SYS_rmdir] = {NAMES},
+    [SYS_mknod] = {NAMES},
+    [SYS_unlink] = {NAMES},
     [SYS_chmod] = {WRITES},
     [SYS_chown] = {WRITES},
-    [SYS_lchown] = {WRITES},
+    [SYS_lchown] = {NAMES},
     [SYS_setxattr] = {WRITES},
-    [SYS_lsetxattr] = {WRITES},
+    [SYS_lsetxattr] = {NAMES},
     [SYS_removexattr] = {WRITES},
-    [SYS_lremovexattr] = {WRITES},
-    [SYS_utimensat] = {AT, WRITES},
+    [SYS_lremovexattr] = {NAMES},
+    [SYS_utimensat] = {AT, WRITES, 0, FLAGS},
     [SYS_futimesat] = {AT, WRITES},
-    [SYS_mkdirat] = {AT, WRITES},
-    [SYS_mknodat] = {AT, WRITES},
-    [SYS_unlinkat] = {AT, WRITES},
+    [SYS_mkdirat] = {AT, NAMES},
+    [SYS_mknodat] = {AT, NAMES},
+    [SYS_unlinkat] = {AT, NAMES},
     [SYS_fchmodat] = {AT, WRITES},
-    [SYS_fchownat] = {AT, WRITES},
-    [FCHMODAT2] = {AT, WRITES},
-    [SETXATTRAT] = {AT, WRITES},
-    [REMOVEXATTRAT] = {AT, WRITES},
-    [SYS_rename] = {WRITES, WRITES},
-    [SYS_renameat] = {AT, WRITES, AT, WRITES},
-    [SYS_renameat2] = {AT, WRITES, AT, WRITES},
-    [SYS_link] = {READS, WRITES},
-    [SYS_linkat] = {AT, READS, AT, WRITES},
-    [SYS_symlink] = {0, WRITES},
-    [SYS_symlinkat] = {0, AT, WRITES},
+    [SYS_fchownat] = {AT, WRITES, 0, 0, FLAGS},
+    [FCHMODAT2] = {AT, WRITES, 0, FLAGS},
+    [SETXATTRAT] = {AT, WRITES, FLAGS},
+    [REMOVEXATTRAT] = {AT, WRITES, FLAGS},
+    [SYS_rename] = {NAMES, NAMES},
+    [SYS_renameat] = {AT, NAMES, AT, NAMES},
+    [SYS_renameat2] = {AT, NAMES, AT, NAMES},
+    [SYS_link] = {WRITES, NAMES},
+    [SYS_linkat] = {AT, WRITES, AT, NAMES},
+    [SYS_symlink] = {READS, NAMES},
+    [SYS_symlinkat] = {READS, AT, NAMES},
+    [SYS_fchmod] = {AT, ITSELF},
+    [SYS_fchown] = {AT, ITSELF},
+    [SYS_fsetxattr] = {AT, ITSELF},
+    [SYS_fremovexattr] = {AT, ITSELF},
 };
 
 /* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the
@@ -194,17 +205,42 @@ static long open_fake_file(const char *path)
     return NOT_OURS;
 }
 
-/* Is this folder in that of the node? A removed one counts too: nothing can be written there. */
-static bool is_in_folder(int at)
+/* Writes the real path of a descriptor's file to `real`; "" if there is none. */
+static void find_real_path(long fd, char real[PATH_MAX])
 {
-    char real[PATH_MAX] = "";
-    long working = at != AT_FDCWD ? REAL(open, ".", O_PATH) : -1;
-    bool is_gone = (working >= 0 && REAL(fchdir, at) < 0) || REAL(getcwd, real, sizeof real) < 0;
-    if (working >= 0) {
-        REAL(fchdir, working);
-        REAL(close, working);
+    char link[32] = "/proc/self/fd/";
+    for (long unit = 1000000000; unit > 0 && fd >= 0; unit /= 10) {
+        link[strlen(link)] = fd >= unit || unit == 1 ? "0123456789"[fd / unit % 10] : '\0';
     }
-    return is_gone || skip_prefix(real, folder) != NULL;
+    long bytes = REAL(readlink, link, real, PATH_MAX - 1);
+    real[bytes > 0 ? bytes : 0] = 0;
+}
+
+/* The same for a path. For a missing file it finds the last existing folder on the way to it. */
+static void follow_path(int at, const char *path, int flags, char real[PATH_MAX])
+{
+    char name[2 * PATH_MAX] = "./";
+    long fd = -1;
+    copy_text(*path == '/' ? name : name + 2, PATH_MAX, path);
+    while (*name != 0 && (fd = REAL(openat, at, name, O_PATH | flags)) < 0) {
+        long bytes = fd == -ENOENT ? REAL(readlinkat, at, name, real, PATH_MAX - 1) : 0;
+        char *last = name + strlen(name) - 1;
+        while (last > name && last[-1] != '/') {
+            last--;
+        }
+        /* Cuts off the last part. If that is a link to a missing file, its target replaces it. */
+        real[bytes > 0 ? bytes : 0] = 0;
+        copy_text(*real == '/' ? name : last, PATH_MAX, real);
+    }
+    find_real_path(fd, real);
+    REAL(close, fd);
+}
+
+/* Pipes and files in memory are nowhere, so they are not outside. */
+static bool is_outside(const char *real)
+{
+    return *real == '/' && skip_prefix(real, folder) == NULL &&
+           skip_prefix(real, "/memfd:") == NULL;
 }
 
 /* Handles the path in the argument `a`: hides it, emulates it, or replaces it by the real path.
@@ -213,8 +249,9 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
                          char buffer[PATH_MAX])
 {
     char *path = a->p;
-    long bytes = (long)strlen(path);
-    bool writes = use == WRITES || (use == OPENS && (a[1].n & (O_ACCMODE | O_CREAT)) != 0);
+    char real[PATH_MAX];
+    int flags = use == OPENS ? a[1].i : use == NAMES ? O_NOFOLLOW : 0;
+    bool writes = use == WRITES || use == NAMES || (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
     if (strcmp(path, "/proc/self/exe") == 0) {
         a->p = program_path;
         bool is_read = number == SYS_readlink || number == SYS_readlinkat;
@@ -239,10 +276,16 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
         }
     }
     a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
-    bool is_inside =
-        (a->p == buffer || (*path != '/' && is_in_folder(at))) && !contains(path, bytes, "../");
-    if (writes && !is_inside && strcmp(path, "/dev/null") != 0) {
-        if (contains(path, bytes, "__pycache__")) {
+    if (!writes && (is_life || (*path == '/' && a->p != buffer))) {
+        return NOT_OURS;
+    }
+    /* A read depends on the folder if its path begins there, wherever it leads. */
+    const char *checked = writes ? a->p : *path == '/' ? folder : ".";
+    follow_path(at, checked, (flags & (O_NOFOLLOW | O_EXCL)) != 0 ? O_NOFOLLOW : 0, real);
+    bool is_inside = !is_outside(real);
+    bool opens_null = (use == OPENS || number == SYS_creat) && strcmp(real, "/dev/null") == 0;
+    if (writes && !is_inside && !opens_null) {
+        if (contains(path, (long)strlen(path), "__pycache__")) {
             return -EROFS;
         }
         if ((number == SYS_mkdir || number == SYS_mkdirat) && REAL(access, a->p, 0) == 0) {
@@ -258,6 +301,29 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
         yield_to_driver(now); /* The template ends here, because each life finds other files. */
     }
     return NOT_OURS;
+}
+
+/* Does resolve_path() for each path of a call, and checks a descriptor whose file it changes. */
+static long resolve_paths(long number, union shim_word *a, char buffers[2][PATH_MAX])
+{
+    long result = NOT_OURS;
+    bool follows = true;
+    for (size_t i = 0; i < sizeof *uses; i++) {
+        follows &= uses[number][i] != FLAGS || (a[i].i & AT_SYMLINK_NOFOLLOW) == 0;
+    }
+    for (size_t i = 0, paths = 0; i < sizeof *uses && result == NOT_OURS; i++) {
+        enum path_use use = uses[number][i];
+        int at = i > 0 && uses[number][i - 1] == AT ? a[i - 1].fd : AT_FDCWD;
+        if (use >= READS && a[i].p != NULL && *(char *)a[i].p != 0) {
+            result = resolve_path(number, a + i, follows ? use : NAMES, at, buffers[paths++]);
+        } else if (use == ITSELF || use == WRITES) { /* An empty path means the descriptor. */
+            find_real_path(at, buffers[paths]);
+            if (is_outside(buffers[paths])) {
+                end_life(RAFT_VIRTUAL_FILES, 0, buffers[paths]);
+            }
+        }
+    }
+    return result;
 }
 
 /* Old regular files keep the date of their last change: caches of compiled code depend on it. */
@@ -276,7 +342,6 @@ static void fix_stat(struct stat *about)
 long path_call(long number, union shim_word *a)
 {
     char buffers[2][PATH_MAX];
-    int paths = 0;
     switch (number) {
     case SYS_getcwd: return get_folder(a);
     case SYS_write:
@@ -287,16 +352,12 @@ long path_call(long number, union shim_word *a)
     case SYS_ftruncate: before_file_change(); break;
     default: break;
     }
-    for (int i = 0; i < 4 && (size_t)number < sizeof uses / sizeof *uses; i++) {
-        if (uses[number][i] > AT && a[i].p != NULL && *(char *)a[i].p != 0) {
-            int at = i > 0 && uses[number][i - 1] == AT ? a[i - 1].fd : AT_FDCWD;
-            long result = resolve_path(number, a + i, uses[number][i], at, buffers[paths++ % 2]);
-            if (result != NOT_OURS) {
-                return result;
-            }
-        }
+    long result =
+        (size_t)number < sizeof uses / sizeof *uses ? resolve_paths(number, a, buffers) : NOT_OURS;
+    if (result != NOT_OURS) {
+        return result;
     }
-    long result = call_kernel(number, a);
+    result = call_kernel(number, a);
     if (result == -ENOSPC) { /* The crash that follows would look like the program's fault. */
         end_life(RAFT_VIRTUAL_SYSTEM, ENOSPC, folder);
     }

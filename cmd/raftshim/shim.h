@@ -73,6 +73,7 @@ extern long last_line; /* the time of the last line in or out */
 extern bool is_life;   /* false: the template is starting */
 extern long own_pid;   /* what the program sees */
 void driver_begin(void);
+void copy_text(char *to, size_t room, const char *text); /* cuts a long text */
 void yield_to_driver(long due); /* ends the turn or the start; returns in the next turn */
 void before_file_change(void);
 /* Notes that a file or call is refused although it works outside of virtual time. Returns -error.

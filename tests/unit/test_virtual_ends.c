@@ -98,6 +98,53 @@ static void each_change_outside_the_folder_is_refused(void **state)
     (void)state;
 }
 
+static void links_and_descriptors_do_not_hide_a_change_outside(void **state)
+{
+#ifdef __x86_64__
+    static const struct {
+        int number;
+        bool is_refused;
+        const char *arguments;
+    } calls[] = {{SYS_symlink, false, ".. up"},
+                 {SYS_symlink, false, "up/x missing"},
+                 {SYS_symlink, false, "missing second"},
+                 {SYS_symlink, false, RAFT_VIRTUAL_FOLDER "/own inner"},
+                 {SYS_creat, true, "up/x 0600"},
+                 {SYS_creat, true, "second 0600"},
+                 {SYS_mkdir, true, "up/x/ 0700"},
+                 {SYS_chmod, true, "up 0700"},
+                 {SYS_chmod, true, ".. 0700"},
+                 {SYS_link, true, "../x y"},
+                 {SYS_open, true, "../x 01000"}, /* O_TRUNC */
+                 {SYS_fchmod, true, "@.. 0700"},
+                 {SYS_fchown, true, "@.. -1 -1"},
+                 {SYS_fsetxattr, true, "@.. user.x"},
+                 {SYS_fremovexattr, true, "@.. user.x"},
+                 {SYS_utimensat, true, "@.. 0"},
+                 {SYS_utimensat, true, "@. up 0 0"},
+                 {SYS_utimensat, false, "@. up 0 0x100"}, /* AT_SYMLINK_NOFOLLOW */
+                 {SYS_creat, false, "inner 0600"},
+                 {SYS_fchmod, false, "@own 0600"},
+                 {SYS_fchmod, false, "1 0600"},
+                 {SYS_mkdir, false, "sub 0700"},
+                 {SYS_creat, false, "sub/../own 0600"},
+                 {SYS_rename, false, "second third"},
+                 {SYS_unlink, false, "up"}};
+    char line[64];
+    begin(WORDS(probe));
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
+        snprintf(line, sizeof line, "syscall %d %s", calls[i].number, calls[i].arguments);
+        bool is_done = strcmp(order(line), "done\n") == 0;
+        if (calls[i].is_refused ? end.cause != RAFT_VIRTUAL_FILES : !is_done) {
+            fail_msg("%s: cause %d, \"%s\"", line, end.cause, end.text);
+        }
+        raft_virtual_kill(cluster, 0);
+        start(0, 1, 0);
+    }
+#endif
+    (void)state;
+}
+
 static pid_t find_child(pid_t parent, int number)
 {
     char path[64];
@@ -245,6 +292,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_end_has_its_cause_and_the_next_run_works),
         TEST(each_change_outside_the_folder_is_refused),
+        TEST(links_and_descriptors_do_not_hide_a_change_outside),
         TEST(a_kill_from_outside_is_no_crash),
         TEST(a_bad_start_is_explained),
         TEST(a_wrapper_is_run_once),
