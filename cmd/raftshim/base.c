@@ -4,6 +4,8 @@
  */
 #include "shim.h"
 
+#define ADDRESSES_END (1L << 47)
+
 uint64_t data_random;
 uint64_t thread_random;
 
@@ -81,8 +83,11 @@ long whole_pages(long bytes)
 long next_address(long bytes)
 {
     static long next = 0x610000000000;
-    next += whole_pages(bytes);
-    return next - whole_pages(bytes);
+    long at = next;
+    if (bytes > 0 && bytes < ADDRESSES_END - next) { /* A failed request must not use them up. */
+        next += whole_pages(bytes);
+    }
+    return at;
 }
 
 void *allocate(long bytes)

@@ -380,6 +380,7 @@ static long set_timer(struct shim_file *f, int flags, struct itimerspec timer, v
     get_timer(f, old);
     f->count = 0;
     f->interval = deadline_of(&timer.it_interval, false, 0) - now;
+    f->interval = f->interval < NEVER / 4 ? f->interval : NEVER / 4; /* It is added to `due`. */
     f->due = is_on ? deadline_of(&timer.it_value, flags & TFD_TIMER_ABSTIME, f->clock) : NEVER;
     wake_file_waiters();
     return 0;
@@ -430,6 +431,10 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     case SYS_write:
     case SYS_sendto: return write_file(f, &(struct iovec){a[1].p, a[2].bytes}, 1);
     case SYS_writev: return write_file(f, a[1].p, a[2].i);
+    case SYS_sendmsg: /* Our streams cannot pass descriptors. */
+        return message->msg_controllen == 0
+                   ? write_file(f, message->msg_iov, (long)message->msg_iovlen)
+                   : NOT_OURS;
     case SYS_ioctl:
     case SYS_fcntl: return control_file(f, number, a);
     case SYS_close: return release_fd(a[0].fd), NOT_OURS;

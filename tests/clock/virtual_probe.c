@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
@@ -18,6 +19,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/select.h>
 #include <sys/socket.h>
@@ -179,6 +181,18 @@ static void check_time_left(void)
     EXPECT(left.it_value.tv_sec + left.it_value.tv_nsec, 0);
 }
 
+static void check_largest_numbers(void)
+{
+    const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
+    int timer = timerfd_create(CLOCK_MONOTONIC, 0);
+    EXPECT(timerfd_settime(timer, 0, &(struct itimerspec){{LONG_MAX, 0}, {0, 1}}, NULL), 0);
+    EXPECT(read_count(timer), 1);
+    EXPECT(poll_one(timer), 0);
+    EXPECT(mmap(NULL, LONG_MAX, PROT_READ, flags, -1, 0), -ENOMEM);
+    void *page = mmap(NULL, 1, PROT_READ, flags, -1, 0);
+    EXPECT(mremap(page, 1, 1 << 16, MREMAP_MAYMOVE) != MAP_FAILED, 1);
+}
+
 static void check_pipe(void)
 {
     int ends[2] = {-1, -1};
@@ -224,7 +238,8 @@ static void check_socket_pair(void)
     EXPECT(recv(ends[1], text, 7, 0), 0);
     EXPECT(send(ends[0], "a", 1, MSG_NOSIGNAL), -EPIPE);
     EXPECT(recv(ends[0], text, 7, 0), -EAGAIN);
-    EXPECT(send(ends[1], "de", 2, 0), 2);
+    message.msg_iov->iov_len = 2;
+    EXPECT(sendmsg(ends[1], &message, 0), 2);
     EXPECT(shutdown(ends[0], SHUT_RD), 0);
     EXPECT(recv(ends[0], text, 7, 0), 2);
     EXPECT(recv(ends[0], text, 7, 0), 0);
@@ -364,6 +379,7 @@ static void obey(const char *line)
         check_time_left();
         check_epoll();
         check_counters();
+        check_largest_numbers();
         puts("checked");
     } else if (is("say", line)) {
         puts(text);
