@@ -18,7 +18,6 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "program/keys.h"
-#include "program/meaning.h"
 
 enum { PROBE_ID = 1000000007 }; /* the first probe; larger than any msg_id of a program */
 enum { SECOND_PROBE_ID = PROBE_ID + 1 };
@@ -99,7 +98,7 @@ static struct raft_json *read_kept(const struct raft_adapter *adapter)
     struct raft_json *request = NULL;
     if (adapter->folder != NULL) {
         (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
-        text[raft_file_read(path, text, sizeof adapter->probe->kept)] = 0;
+        raft_file_read(path, text, sizeof adapter->probe->kept);
     }
     size_t bytes = strcspn(text, "\n");
     return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : NULL;

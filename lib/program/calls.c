@@ -192,12 +192,6 @@ void raft_calls_add_filter(struct raft_tracee *thread)
 
 #else
 
-const struct raft_calls *raft_calls_find(long number)
-{
-    (void)number;
-    return 0;
-}
-
 bool raft_calls_filter(bool is_light)
 {
     (void)is_light;

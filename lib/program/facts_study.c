@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "program/facts_state.h"
 #include "program/keys.h"
-#include "program/meaning.h"
 
 #define BIT RAFT_PROGRAM_BIT
 

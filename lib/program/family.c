@@ -5,13 +5,11 @@
 #include "program/family.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "base/file.h"
 
@@ -57,10 +55,17 @@ struct process_list {
 };
 
 /* Reads a number from a line of /proc/PID/status. */
-static uint64_t read_field(const char *status, const char *name)
+static uint64_t read_field(const char *status, const char *name, int base)
 {
     const char *line = strstr(status, name);
-    return line == NULL ? 0 : strtoull(line + strlen(name), NULL, 10);
+    return line == NULL ? 0 : strtoull(line + strlen(name), NULL, base);
+}
+
+uint64_t raft_family_read_number(const char *path, const char *name, int base)
+{
+    char text[STATUS_BYTES];
+    raft_file_read(path, text, sizeof text);
+    return read_field(text, name, base);
 }
 
 /* Returns whether a thread sleeps (S) or is dead (Z, X). If so, adds its children to the search. */
@@ -77,8 +82,8 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
     if (state == NULL || strchr("SZX", state[8]) == NULL) {
         return false;
     }
-    search->work += 1 + read_field(text, "\nvoluntary_ctxt_switches:") +
-                    read_field(text, "\nnonvoluntary_ctxt_switches:");
+    search->work += 1 + read_field(text, "\nvoluntary_ctxt_switches:", 10) +
+                    read_field(text, "\nnonvoluntary_ctxt_switches:", 10);
     snprintf(path, sizeof path, "/proc/%d/task/%s/children", pid, thread);
     raft_file_read(path, text, sizeof text);
     for (pid_t child; (child = next_pid(&list)) > 0 && search->count < PROCESSES_MAX;) {

@@ -6,7 +6,6 @@
 #define RAFT_PROGRAM_FAMILY_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -18,5 +17,8 @@ void raft_family_kill(pid_t leader);
 /* Returns whether each thread of the process and its descendants sleeps. *work changes when one of
  * them has run since. */
 bool raft_family_sleeps(pid_t pid, uint64_t *work);
+
+/* Reads the number that follows `name` in a file of /proc; 0 if there is none. */
+uint64_t raft_family_read_number(const char *path, const char *name, int base);
 
 #endif

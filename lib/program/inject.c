@@ -58,13 +58,11 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
     if (page >= -ERRNO_MAX && page <= 0) {
         return 0;
     }
-    const unsigned long long protect[] = {(unsigned long long)page + RAFT_INSIDE_CLOCK,
-                                          bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
-    unsigned long long arguments[6] = {0};
-    memcpy(arguments, protect, sizeof protect);
+    const unsigned long long protect[6] = {(unsigned long long)page + RAFT_INSIDE_CLOCK,
+                                           bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
     raft_tracee_force(thread, (uintptr_t)page, syscall_instruction, sizeof syscall_instruction);
-    return raft_tracee_call(thread, (uintptr_t)page, SYS_mprotect, arguments) == 0 ? (uintptr_t)page
-                                                                                   : 0;
+    return raft_tracee_call(thread, (uintptr_t)page, SYS_mprotect, protect) == 0 ? (uintptr_t)page
+                                                                                 : 0;
 }
 
 /* The symbol table of the vDSO. The traced program has the same vDSO as this process. */
@@ -77,7 +75,6 @@ struct symbols {
 static bool find_symbols(struct symbols *symbols)
 {
     const char *image = (const char *)getauxval(AT_SYSINFO_EHDR);
-    memset(symbols, 0, sizeof *symbols);
     if (image == NULL) {
         return false;
     }

@@ -110,12 +110,4 @@ bool raft_inside_code(struct raft_inside_code *code)
     return code->size <= RAFT_INSIDE_CLOCK - RAFT_INSIDE_CODE;
 }
 
-#else
-
-bool raft_inside_code(struct raft_inside_code *code)
-{
-    (void)code;
-    return false;
-}
-
 #endif

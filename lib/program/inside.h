@@ -88,7 +88,7 @@ struct raft_inside_code {
     size_t time;
 };
 
-/* False: this build has no such code. */
+/* Exists only on x86-64. False: the code does not fit into its page. */
 bool raft_inside_code(struct raft_inside_code *code);
 
 #endif

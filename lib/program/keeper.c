@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * raft_keeper_start() forks the keeper. run_keeper() forks the program and then calls serve(), the
- * keeper's main loop. The keeper blocks all signals and takes them with sigwaitinfo().
+ * keeper's main loop. The keeper blocks signals and takes them with sigwaitinfo().
  */
 #include "program/keeper.h"
 
@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/process.h"
 #include "program/calls.h"
 #include "program/family.h"
@@ -22,14 +23,13 @@
 
 /* In the program's process before its exec: the failure pipe, and room for temporary copies. */
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
+enum { SOCKET_FD = STDIN_FILENO, END_FD = STDOUT_FILENO }; /* in the keeper */
 enum { EVENTS_MAX = 64 }; /* After so many wait statuses, the keeper looks for requests. */
 /* The keeper waits STOP_MS for all threads to stop. A thread that stops later, such as one that
  * waits for a slow disk, gets the clock then. */
 enum { STOP_MS = 1000, STOP_STEP_NS = 10000000 };
 
 struct keeper {
-    bool has_end_file; /* options->end_file is open as the keeper's stdout */
-    int socket;
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
     sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request, which is taken first */
@@ -119,10 +119,10 @@ static void start_program(struct keeper *keeper, const struct raft_program_optio
     }
 }
 
-static void send_event(const struct keeper *keeper, enum raft_keeper_event event, int value)
+static void send_event(enum raft_keeper_event event, int value)
 {
     struct raft_keeper_message message = {.event = event, .value = value};
-    (void)send(keeper->socket, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
+    (void)send(SOCKET_FD, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
 }
 
 /* Handles pending wait statuses. Returns their number; -1: the program has ended. */
@@ -173,11 +173,11 @@ static bool take_requests(const struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
     ssize_t got;
-    while ((got = recv(keeper->socket, &time, sizeof time, MSG_DONTWAIT)) > 0) {
+    while ((got = recv(SOCKET_FD, &time, sizeof time, MSG_DONTWAIT)) > 0) {
         if (keeper->tracer != NULL && !set_time(keeper, &time, end_status)) {
             return false;
         }
-        send_event(keeper, RAFT_KEEPER_READY, 0);
+        send_event(RAFT_KEEPER_READY, 0);
     }
     return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
@@ -191,25 +191,23 @@ _Noreturn static void serve(struct keeper *keeper)
     sigemptyset(&keeper->signals);
     sigaddset(&keeper->signals, SIGCHLD);
     sigaddset(&keeper->signals, SIGUSR1);
-    fcntl(keeper->socket, F_SETSIG, SIGUSR1);
-    fcntl(keeper->socket, F_SETOWN, getpid());
-    fcntl(keeper->socket, F_SETFL, O_ASYNC);
+    fcntl(SOCKET_FD, F_SETSIG, SIGUSR1);
+    fcntl(SOCKET_FD, F_SETOWN, getpid());
+    fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
     while ((events = reap_events(keeper, &end_status)) >= 0 &&
            (woken_by == SIGCHLD || take_requests(keeper, &end_status))) {
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
-    if (keeper->has_end_file) {
-        (void)!write(STDOUT_FILENO, "\n", 1);
-    }
-    send_event(keeper, RAFT_KEEPER_ENDED, end_status);
+    (void)!write(END_FD, "\n", 1); /* It is closed if there is no end_file. */
+    send_event(RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }
 
 _Noreturn static void run_keeper(const struct raft_program_options *options, int socket,
                                  int failure)
 {
-    struct keeper keeper = {.socket = STDIN_FILENO};
+    struct keeper keeper = {.program = 0};
     sigset_t all;
     sigfillset(&all);
     sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */
@@ -218,43 +216,35 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
     setsid();                 /* So kill -9 of our process group does not reach the keeper. */
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     start_program(&keeper, options, failure);
-    /* The socket becomes stdin, and end_file stdout. stderr stays for reports of sanitizers. */
-    if (dup2(socket, STDIN_FILENO) < 0) {
+    /* stderr stays for reports of sanitizers. */
+    if (dup2(socket, SOCKET_FD) < 0) {
         _exit(126);
     }
-    close(STDOUT_FILENO);
-    keeper.has_end_file = options->end_file > 0 && dup2(options->end_file, STDOUT_FILENO) >= 0;
+    close(END_FD);
+    dup2(options->end_file > 0 ? options->end_file : -1, END_FD);
     raft_process_close(STDERR_FILENO + 1, INT_MAX);
-    send_event(&keeper, RAFT_KEEPER_STARTED, keeper.program);
+    send_event(RAFT_KEEPER_STARTED, keeper.program);
     serve(&keeper);
 }
 
 pid_t raft_keeper_start(const struct raft_program_options *options, int *socket, int *failure)
 {
-    int sockets[2];
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) {
-        return -1;
-    }
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        close(sockets[0]);
-        close(sockets[1]);
-        return -1;
-    }
-    pid_t keeper = fork();
+    int sockets[2] = {-1, -1};
+    int ends[2] = {-1, -1};
+    bool is_open = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) == 0 &&
+                   pipe2(ends, O_CLOEXEC) == 0;
+    pid_t keeper = is_open ? fork() : -1;
     if (keeper == 0) {
         close(sockets[0]);
         close(ends[0]);
         run_keeper(options, sockets[1], ends[1]);
     }
-    int number = errno;
-    close(sockets[1]);
-    close(ends[1]);
+    raft_file_close(&sockets[1]);
+    raft_file_close(&ends[1]);
     if (keeper < 0) {
-        close(sockets[0]);
-        close(ends[0]);
+        raft_file_close(&sockets[0]);
+        raft_file_close(&ends[0]);
     }
-    errno = number;
     *socket = sockets[0];
     *failure = ends[0];
     return keeper;

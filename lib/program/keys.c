@@ -7,13 +7,11 @@
 #include "program/keys.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "program/meaning.h"
 
 /* The scores of a key: its name is GIVEN in program_fields, is that of the PAPER (the first usual
  * name), is USUAL or is SIMILAR. Each level of nesting less than DEPTH_MAX adds OUTER. So the
@@ -309,7 +307,7 @@ const char *raft_program_find_key(const struct raft_json *body,
     return key != NULL ? key->name : "";
 }
 
-/* See meaning.h. Tries each of the first PLACES elements of the entries as their term. */
+/* Tries each of the first PLACES elements of the entries as their term. */
 size_t raft_program_find_term_place(const struct raft_json *list,
                                     const struct raft_program_names *names,
                                     struct raft_program_message *message)

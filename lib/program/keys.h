@@ -51,8 +51,32 @@ bool raft_program_keys_has_leader(const struct raft_program_keys *keys);
 void raft_program_keys_note_unread(const struct raft_program_keys *keys,
                                    struct raft_program_message *message);
 
+/* Returns the key of a field as the program writes it; "" = none. Skips nested objects. */
+const char *raft_program_find_key(const struct raft_json *body,
+                                  const struct raft_program_names *names,
+                                  enum raft_program_field field);
+
+/* For entries that are arrays, such as [3, "x"]: returns the position of the term in them. The
+ * terms must not fall, and must lie between the previous entry's term and the message's term.
+ * Returns SIZE_MAX if no position fits, or several with different numbers. If entry_term names a
+ * position, only that one is tried. Sets message->term_place. */
+size_t raft_program_find_term_place(const struct raft_json *list,
+                                    const struct raft_program_names *names,
+                                    struct raft_program_message *message);
+
 /* Matches a name with shell patterns that are separated by blanks. The first pattern that fits
  * decides: the result is true, unless that pattern begins with "!". */
 bool raft_program_matches(const char *patterns, const char *simple);
+
+/* -- types.c ----------------------------------------------------------------------------------- */
+
+/* Lists the keys of the body. Rust writes an enum as {"payload": {"VoteRequest": {..}}}, often with
+ * one type for all messages. "VoteRequest" then replaces message->type, unless that is known. */
+void raft_program_list_body(struct raft_program_message *message,
+                            const struct raft_program_names *names, struct raft_program_keys *keys);
+
+/* Returns RAFT_PROGRAM_FIELD_COUNT if it is no message of Raft. */
+enum raft_program_field raft_program_find_type(const struct raft_program_message *message,
+                                               const struct raft_program_keys *keys);
 
 #endif

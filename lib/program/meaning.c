@@ -4,8 +4,6 @@
  * finds the key of each field; this file reads the values: single fields, then entries, then whole
  * messages. A field that cannot be read is marked in message->missing.
  */
-#include "program/meaning.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +12,6 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "program/keys.h"
-#include "program/types.h"
 
 #define BIT RAFT_PROGRAM_BIT
 

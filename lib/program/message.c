@@ -7,7 +7,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "program/meaning.h"
 #include "raft/known.h"
 
 enum { SHOWN_BYTES = 80 }; /* of a wrong line */

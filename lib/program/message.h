@@ -65,6 +65,13 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
                                   size_t why_bytes) RAFT_MUST_USE;
 void raft_program_message_finish(struct raft_program_message *message);
 
+/* Sets message->meaning from message->json; it may be called again for the same message. `type` is
+ * the type to read it as, such as RAFT_PROGRAM_REQUEST_VOTE_REPLY. With RAFT_PROGRAM_FIELD_COUNT
+ * the type is found from the message's name or keys. */
+void raft_program_find_meaning(struct raft_program_message *message,
+                               const struct raft_program_names *names,
+                               enum raft_program_field type);
+
 /* Reads an integer, also one such as 7.0: some libraries write each number as a double. Returns -1
  * if it is missing, negative or no integer. */
 int64_t raft_program_read_number(const struct raft_json *body, const char *key);

@@ -17,7 +17,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/process.h"
 #include "program/family.h"
 #include "program/keeper.h"
@@ -223,26 +222,22 @@ void raft_program_end(struct raft_program **program)
     free(old);
 }
 
-/* Reads the number that follows `name` in a file of /proc; 0 if there is none. */
-static long read_number(const char *path, const char *name)
-{
-    char text[4096];
-    const char *line = raft_file_read(path, text, sizeof text) ? strstr(text, name) : NULL;
-    return line == NULL ? 0 : strtol(line + strlen(name), NULL, 10);
-}
-
 static void explain_refusal(const struct raft_keeper_failure *why, char *text, size_t bytes)
 {
-    long scope = read_number("/proc/sys/kernel/yama/ptrace_scope", "");
-    if (why->number == ENOSYS) {
+    int scope = (int)raft_family_read_number("/proc/sys/kernel/yama/ptrace_scope", "", 10);
+    if (!is_clock_refused(why)) {
+        snprintf(text, bytes,
+                 "Freeze is off: its self-test cannot start the program sleep from PATH: %s.",
+                 strerror(why->number));
+    } else if (why->number == ENOSYS) {
         snprintf(text, bytes, "Freeze is off: it needs a processor of type x86-64.");
     } else if (why->step == RAFT_KEEPER_FILTER) {
         snprintf(text, bytes, "Freeze is off: this kernel has no seccomp filters.");
-    } else if (read_number("/proc/self/status", "\nTracerPid:\t") != 0) {
+    } else if (raft_family_read_number("/proc/self/status", "\nTracerPid:", 10) != 0) {
         snprintf(text, bytes, "Freeze is off: raftctl runs under a debugger.");
     } else if (scope >= 2) {
         snprintf(text, bytes,
-                 "Freeze is off: this machine forbids tracing (kernel.yama.ptrace_scope is %ld).",
+                 "Freeze is off: this machine forbids tracing (kernel.yama.ptrace_scope is %d).",
                  scope);
     } else {
         snprintf(text, bytes,
@@ -269,14 +264,8 @@ bool raft_program_test(char *why, size_t why_bytes)
     int code = -1;
     int signal;
     close(null);
-    if (program == NULL && is_clock_refused(&failure)) {
-        explain_refusal(&failure, why, why_bytes);
-        return false;
-    }
     if (program == NULL) {
-        snprintf(why, why_bytes,
-                 "Freeze is off: its self-test cannot start the program sleep from PATH: %s.",
-                 strerror(failure.number));
+        explain_refusal(&failure, why, why_bytes);
         return false;
     }
     if (raft_program_rest(program, TEST_MS) && raft_program_set_time(program, &later)) {

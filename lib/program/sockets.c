@@ -9,7 +9,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -19,6 +18,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
+#include "program/family.h"
 
 #if defined(__x86_64__)
 #define OWN_ARCH AUDIT_ARCH_X86_64
@@ -104,7 +104,7 @@ static const char *find_refusal(void)
 static void *run_job(void *context)
 {
     struct job *job = context;
-    job->refusal = find_refusal();
+    job->refusal = job->refusal != NULL ? job->refusal : find_refusal();
     if (job->refusal == NULL && (job->calls = set_filter()) < 0) {
         job->refusal = errno == EBUSY ? "another program already watches the system calls here"
                                       : "they need seccomp filters, on x86-64 or arm64";
@@ -123,9 +123,7 @@ int raft_sockets_watch(void (*start)(void *context), void *context, char *why, s
         pthread_join(thread, NULL);
     } else {
         job.refusal = "no thread can be started (see ulimit -u)";
-        if (start != NULL) {
-            start(context);
-        }
+        run_job(&job); /* After a refusal it sets no filter. */
     }
     if (job.calls < 0) {
         snprintf(why, why_bytes, "Network faults are off: %s.", job.refusal);
@@ -179,8 +177,7 @@ int raft_sockets_copy(const struct raft_sockets_call *call)
     }
     /* An older kernel has pidfds only for processes: finds the process of the thread. */
     snprintf(path, sizeof path, "/proc/%d/status", call->thread);
-    const char *process = raft_file_read(path, text, sizeof text) ? strstr(text, "\nTgid:") : NULL;
-    pid_t pid = process != NULL ? (pid_t)strtol(process + strlen("\nTgid:"), NULL, 10) : 0;
+    pid_t pid = (pid_t)raft_family_read_number(path, "\nTgid:", 10);
     int copy = copy_descriptor(raft_process_open(pid != 0 ? pid : call->thread), fd);
     if (copy < 0 && (errno == EBADF || errno == ESRCH)) {
         /* This way fails also for a valid descriptor, if the main thread has ended. */

@@ -19,9 +19,11 @@ enum { RATE_SHIFT = 32, INFO_BYTES = 1024 };
 
 #define SET_TICKS _IOW('T', 0, uint64_t) /* TFD_IOC_SET_TICKS */
 
-static uint64_t ns_of(const struct timespec *time)
+uint64_t raft_timers_read_clock(int id)
 {
-    return (uint64_t)time->tv_sec * SECOND + (uint64_t)time->tv_nsec;
+    struct timespec now = {.tv_sec = 0};
+    clock_gettime(id, &now);
+    return (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
 }
 
 static struct timespec timespec_of(uint64_t ns)
@@ -44,39 +46,35 @@ uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64
     return left < RAFT_TIMERS_NEVER ? (uint64_t)left : RAFT_TIMERS_NEVER;
 }
 
-/* Converts a timer to real time, for the kernel. */
-static struct itimerspec convert(const struct raft_timer_fd *timer, const struct raft_inside *clock)
+/* Converts a timer to real time, for the kernel. absolute_clock: see raft_timers_set(). */
+static struct itimerspec convert(const struct raft_timer_fd *timer, const struct raft_inside *clock,
+                                 int absolute_clock)
 {
     uint64_t left = raft_timers_left(clock, raft_clock_read(CLOCK_BOOTTIME), timer->next);
+    uint64_t origin = absolute_clock >= 0 ? raft_timers_read_clock(absolute_clock) : 0;
     uint64_t interval = timer->interval;
     if (clock->rate != 0) {
         interval =
             (uint64_t)(((raft_inside_wide)interval * REAL_TIME + clock->rate / 2) / clock->rate);
     }
-    return (struct itimerspec){.it_value = timespec_of(left > 0 ? left : 1), /* 0: off */
+    return (struct itimerspec){.it_value = timespec_of(origin + (left > 0 ? left : 1)), /* 0: off */
                                .it_interval = timespec_of(interval)};
 }
 
-void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
-                     const struct raft_inside *clock, struct itimerspec *value)
+struct itimerspec raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
+                                  const struct raft_inside *clock, int absolute_clock)
 {
     /* Uses the place of the same timer, else the first free one. */
     struct raft_timer_fd *place = &timers->all[0]; /* replaced if the table is full */
     for (int i = RAFT_TIMERS_MAX - 1; i >= 0; i--) {
         place = timers->all[i].pid == 0 ? &timers->all[i] : place;
-    }
-    for (int i = 0; i < RAFT_TIMERS_MAX; i++) {
         if (timers->all[i].pid == timer->pid && timers->all[i].fd == timer->fd) {
             place = &timers->all[i];
+            break;
         }
     }
     *place = *timer;
-    *value = convert(timer, clock);
-}
-
-void raft_timers_add(struct timespec *time, uint64_t ns)
-{
-    *time = timespec_of(ns_of(time) + ns);
+    return convert(timer, clock, absolute_clock);
 }
 
 void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid)
@@ -160,7 +158,7 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
         timer->pid = 0;
         return;
     }
-    struct itimerspec value = convert(timer, clock);
+    struct itimerspec value = convert(timer, clock, -1);
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);
     if (ticks > 0) { /* timerfd_settime() has cleared the unread expirations: restores them. */

@@ -28,13 +28,16 @@ struct raft_timer_fds {
     struct raft_timer_fd all[RAFT_TIMERS_MAX];
 };
 
+/* Unlike raft_clock_read() it may fail, and then returns 0: the program chooses the clock. */
+uint64_t raft_timers_read_clock(int id);
+
 /* Returns the real ns until the program's clock shows this. RAFT_TIMERS_NEVER: it is stopped. */
 uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64_t shown);
 
-/* Remembers a timer that a program sets. *value becomes what the kernel must get for it. */
-void raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
-                     const struct raft_inside *clock, struct itimerspec *value);
-void raft_timers_add(struct timespec *time, uint64_t ns);
+/* Remembers a timer that a program sets, and returns what the kernel must get for it.
+ * absolute_clock: the kernel's clock of an absolute timer; -1: it is relative. */
+struct itimerspec raft_timers_set(struct raft_timer_fds *timers, const struct raft_timer_fd *timer,
+                                  const struct raft_inside *clock, int absolute_clock);
 void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid);
 
 /* Sets timers->all[number] again after the clock has changed from `former` to `clock`. `thread`

@@ -59,9 +59,11 @@ static struct raft_tracee *find_or_add(struct raft_tracer *tracer, pid_t tid)
     return thread;
 }
 
-static size_t index_of(const struct raft_tracer *tracer, const struct raft_tracee *thread)
+static void enter_call(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
-    return (size_t)(thread - tracer->threads);
+    size_t place = (size_t)(thread - tracer->threads);
+    bool needs_exit = raft_waits_enter(thread, &tracer->clock, &tracer->timers, place);
+    raft_tracee_resume(thread, needs_exit ? PTRACE_SYSCALL : PTRACE_CONT, 0);
 }
 
 struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program)
@@ -123,13 +125,12 @@ static uintptr_t cpu_time_address(const struct raft_tracee *thread)
 static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
 {
     struct raft_inside_used used;
-    struct timespec now;
     clockid_t id;
-    if (clock_getcpuclockid(thread->pid, &id) != 0 || clock_gettime(id, &now) != 0 ||
+    if (clock_getcpuclockid(thread->pid, &id) != 0 ||
         !raft_tracee_read(thread, cpu_time_address(thread), &used, sizeof used)) {
         return;
     }
-    uint64_t real = (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+    uint64_t real = raft_timers_read_clock(id);
     if (real > used.real) { /* A child of vfork() has less, and the memory of its parent. */
         used = (struct raft_inside_used){.real = real, .shown = raft_inside_used(used, rate, real)};
         raft_tracee_write(thread, cpu_time_address(thread), &used, sizeof used);
@@ -199,7 +200,7 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
         note_stop(tracer, thread, WSTOPSIG(status));
         return;
     case PTRACE_EVENT_SECCOMP:
-        raft_waits_enter(thread, &tracer->clock, &tracer->timers, index_of(tracer, thread));
+        enter_call(tracer, thread);
         return;
     case PTRACE_EVENT_EXEC:
         note_exec(tracer, thread);
@@ -219,7 +220,7 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
             return;
         }
         if (thread->is_watched && raft_waits_is_entry(thread)) {
-            raft_waits_enter(thread, &tracer->clock, &tracer->timers, index_of(tracer, thread));
+            enter_call(tracer, thread);
             return;
         }
         raft_waits_leave(thread, &tracer->clock);

@@ -10,7 +10,6 @@
 #define RAFT_PROGRAM_TRACER_H
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 #include "program/process.h"

@@ -3,10 +3,10 @@
  * Finds the type of a message in three steps: by the names of program_fields, by the usual names in
  * `kinds`, and last by the keys that the message has.
  */
-#include "program/types.h"
-
 #include <stdio.h>
 #include <string.h>
+
+#include "program/keys.h"
 
 #define BIT RAFT_PROGRAM_BIT
 

@@ -16,11 +16,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ptrace.h>
 #include <sys/syscall.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "program/calls.h"
+#include "program/family.h"
 
 enum {
     VDSO_BYTES = 16384,
@@ -48,14 +49,6 @@ struct wait {
     bool is_absolute;
     int clock;
 };
-
-/* Unlike raft_clock_read() it may fail: the program chooses the clock. */
-static uint64_t read_clock(int id)
-{
-    struct timespec now = {.tv_sec = 0};
-    clock_gettime(id, &now);
-    return (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
-}
 
 /* Converts seconds and their fraction to ns. False: invalid, so the kernel refuses them. */
 static bool convert_to_ns(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
@@ -163,27 +156,10 @@ static void change_timeout(struct raft_tracee *thread, const struct raft_calls *
         uint64_t ms = (left + NS_PER_MS - 1) / NS_PER_MS;
         change_argument(thread, call->timeout, ms < INT_MAX ? ms : INT_MAX);
     } else {
-        write_time(thread, call, data, left + (wait->is_absolute ? read_clock(wait->clock) : 0));
+        write_time(thread, call, data,
+                   left + (wait->is_absolute ? raft_timers_read_clock(wait->clock) : 0));
         change_argument(thread, call->timeout, data);
     }
-}
-
-static void set_timer(struct raft_tracee *thread, const struct raft_inside *clock,
-                      struct raft_timer_fds *timers, const struct wait *wait, uintptr_t data)
-{
-    raft_tracee_registers registers;
-    struct itimerspec value;
-    raft_tracee_get(thread, &registers);
-    const struct raft_timer_fd timer = {.pid = thread->pid,
-                                        .fd = (int)registers.rdi,
-                                        .next = thread->deadline,
-                                        .interval = wait->interval};
-    raft_timers_set(timers, &timer, clock, &value);
-    if (wait->is_absolute) {
-        raft_timers_add(&value.it_value, read_clock(wait->clock));
-    }
-    raft_tracee_write(thread, data, &value, sizeof value);
-    change_argument(thread, TIMER_VALUE, data);
 }
 
 /* Emulates a system call that reads the time. */
@@ -205,7 +181,7 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
     if (!raft_inside_offset(clock, is_gettime ? (int)registers->rdi : CLOCK_REALTIME, &ahead)) {
         return;
     }
-    uint64_t now = raft_inside_shown(clock, read_clock(CLOCK_BOOTTIME)) + ahead;
+    uint64_t now = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)) + ahead;
     uint64_t parts = registers->orig_rax == SYS_gettimeofday ? NS_PER_US : 1;
     const uint64_t answer[2] = {now / SECOND, now % SECOND / parts};
     bool is_written = to == 0 || raft_tracee_write(thread, to, answer,
@@ -244,7 +220,7 @@ bool raft_waits_is_entry(const struct raft_tracee *thread)
     return (long)registers.rax == -ENOSYS && raft_calls_is_light(&registers);
 }
 
-void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
+bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
                       struct raft_timer_fds *timers, size_t place)
 {
     raft_tracee_registers registers;
@@ -255,41 +231,43 @@ void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     thread->is_again = false;
     raft_tracee_get(thread, &registers);
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
-    if (thread->page == 0 || call == NULL || call->kind == RAFT_CALLS_READ) {
-        if (thread->page != 0 && call != NULL) {
-            emulate_clock_read(thread, clock, &registers);
-        }
-        raft_tracee_resume(thread, PTRACE_CONT, 0);
-        return;
+    if (thread->page == 0 || call == NULL) {
+        return false;
+    }
+    if (call->kind == RAFT_CALLS_READ) {
+        emulate_clock_read(thread, clock, &registers);
+        return false;
     }
     /* A watched thread with both filters comes here twice; then `changed` is set already. */
     if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
-        raft_tracee_resume(thread, PTRACE_CONT, 0);
-        return;
+        return false;
     }
-    uint64_t real = read_clock(CLOCK_BOOTTIME);
+    uint64_t real = raft_clock_read(CLOCK_BOOTTIME);
     if (!is_again) {
         note_deadline(thread, clock, &wait, real);
         thread->wait = registers;
     }
     uint64_t left = raft_timers_left(clock, real, thread->deadline);
     if (call->kind == RAFT_CALLS_TIMER) {
-        set_timer(thread, clock, timers, &wait, data);
+        const struct raft_timer_fd timer = {thread->pid, (int)registers.rdi, thread->deadline,
+                                            wait.interval};
+        struct itimerspec value =
+            raft_timers_set(timers, &timer, clock, wait.is_absolute ? wait.clock : -1);
+        raft_tracee_write(thread, data, &value, sizeof value);
+        change_argument(thread, TIMER_VALUE, data);
     } else if (call->kind == RAFT_CALLS_POSIX_TIMER) {
         uint64_t shown = raft_inside_shown(clock, real);
         left = thread->deadline > shown ? thread->deadline - shown : 0;
         write_time(thread, call, data, wait.interval);
-        write_time(thread, call, data + sizeof(struct timespec), read_clock(wait.clock) + left);
+        write_time(thread, call, data + sizeof(struct timespec),
+                   raft_timers_read_clock(wait.clock) + left);
         change_argument(thread, TIMER_VALUE, data);
     } else if (wait.is_absolute ||
                (left != wait.ns && (clock->rate != 0 || !is_short_sleep(call, &wait)))) {
         change_timeout(thread, call, &wait, left, data);
-    } else {
-        raft_tracee_resume(thread, PTRACE_CONT, 0);
-        return;
     }
-    raft_tracee_resume(thread, PTRACE_SYSCALL, 0);
+    return thread->changed >= 0;
 }
 
 static bool is_interrupted(const raft_tracee_registers *registers)
@@ -330,7 +308,7 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
     int rest = find_remainder(&registers);
     if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
-        uint64_t shown = raft_inside_shown(clock, read_clock(CLOCK_BOOTTIME));
+        uint64_t shown = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME));
         write_time(thread, call, *raft_tracee_argument(&registers, rest),
                    thread->deadline > shown ? thread->deadline - shown : 0);
     }
@@ -378,13 +356,9 @@ void raft_waits_restart(struct raft_tracee *thread)
 
 static bool has_handler(const struct raft_tracee *thread, int signal)
 {
-    static const char caught[] = "\nSigCgt:\t";
     char path[64];
-    char status[STATUS_BYTES];
     snprintf(path, sizeof path, "/proc/%d/status", thread->tid);
-    raft_file_read(path, status, sizeof status);
-    const char *mask = strstr(status, caught);
-    return mask != NULL && (strtoull(mask + strlen(caught), NULL, 16) >> (signal - 1) & 1) != 0;
+    return (raft_family_read_number(path, "\nSigCgt:", 16) >> (signal - 1) & 1) != 0;
 }
 
 void raft_waits_signal(struct raft_tracee *thread, int signal)

@@ -15,9 +15,9 @@
 /* Has a thread with is_watched stopped at the entry of a wait that the light filter lets pass? */
 bool raft_waits_is_entry(const struct raft_tracee *thread);
 
-/* Handles the entry of such a wait, or of a call that the filter has stopped, and resumes the
- * thread. place: the index of its timeout in inside.h. */
-void raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
+/* Handles the entry of such a wait, or of a call that the filter has stopped. place: the index of
+ * the thread's timeout in inside.h. Returns whether the thread must stop at the call's exit. */
+bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *clock,
                       struct raft_timer_fds *timers, size_t place);
 
 /* Handles the exit of a call: restores its argument and corrects the remaining time. */
