@@ -173,7 +173,7 @@ void probes_write_note(void)
     struct raft_json *note = raft_json_object();
     struct raft_json *list = raft_json_add_array(note, "probes");
     const char *cause = "";
-    uint64_t read_ms = raft_clock_ms(); /* No reading is older. */
+    uint64_t read_ms = raft_clock_ms(); /* No reading is older. Without probes it is null. */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     identity_add_to_note(note);
     members_add_to_note(note);
@@ -204,7 +204,7 @@ void probes_write_note(void)
     }
     raft_json_add_string(note, "cause", cause);
     raft_json_add_string(note, "other_leader", raft_probe_other_leader(reading));
-    raft_json_add_count(note, "read_ms", read_ms);
+    raft_json_add_known(note, "read_ms", probes.recipe.probes_count > 0, (int64_t)read_ms);
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */

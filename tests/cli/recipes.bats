@@ -79,6 +79,7 @@ END
   run -0 raftctl config
   assert_line "raftctl.yaml: a recipe for 3 servers with 1 probe, put, get; reads are linearizable"
   assert_line --regexp "^n1, probe of line 2: role=[a-z]+, term=[0-9]+$"
+  refute_output --partial "no new answer"
 }
 
 # Each node serves its own folder.
@@ -97,6 +98,8 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   write_recipe
   run -0 raftctl up 2 -d -f web.yaml
   assert_line "the roles are not known, because there is no probe (man raftctl-servers)"
+  run -0 raftctl config web.yaml
+  refute_output --partial "no new answer"
   local address
   address=$(raftctl port n2)
   # shellcheck disable=SC2016 # it is text
