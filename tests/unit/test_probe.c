@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/text.h"
 #include "probe/ask.h"
 
 static void expect(const char *rule, const char *answer, const char *wanted)
@@ -117,6 +118,7 @@ struct mock {
     bool resets;   /* the connection after each reply */
     bool hangs_up; /* closes the connection after a reply */
     int requests;
+    char request[1024]; /* the last one */
     bool is_done;
     struct raft_probe_answer answer;
     char text[64];
@@ -161,9 +163,11 @@ static int close_mock(void **state)
 
 static void serve(struct mock *mock)
 {
-    char request[1024];
-    bool has_request = read(mock->connection, request, sizeof request) > 0;
-    const char *reply = has_request ? mock->replies[mock->requests++] : "";
+    ssize_t got = read(mock->connection, mock->request, sizeof mock->request - 1);
+    const char *reply = got > 0 ? mock->replies[mock->requests++] : "";
+    if (got > 0) {
+        mock->request[got] = 0;
+    }
     if (reply != NULL &&
         (write(mock->connection, reply, strlen(reply)) <= 0 || mock->resets || mock->hangs_up)) {
         const struct linger linger = {.l_onoff = mock->resets};
@@ -195,6 +199,20 @@ static void run(struct mock *mock, struct raft_probe_request request)
         }
         raft_probe_poll(mock->probe, false);
     }
+}
+
+static void test_a_request_arrives_as_it_was_given(void **state)
+{
+    static const char line[] = "POST /a/./b/../%2e%2e?c=/.. HTTP/1.1\r\n";
+    struct mock *mock = *state;
+    raft_text_append(mock->url, sizeof mock->url, "%s", "a/./b/../%2e%2e?c=/..");
+    mock->replies[0] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+    run(mock, (struct raft_probe_request){
+                  .method = "POST", .headers = {"X-A: 1", "X-B: 2"}, .is_json = true});
+    assert_memory_equal(mock->request, line, strlen(line));
+    assert_non_null(strstr(mock->request, "\r\nX-A: 1\r\nX-B: 2\r\n"));
+    assert_non_null(strstr(mock->request, "\r\nContent-Type: application/json\r\n"));
+    assert_non_null(strstr(mock->request, "\r\nContent-Length: 0\r\n"));
 }
 
 static void test_a_write_is_not_repeated(void **state)
@@ -313,6 +331,8 @@ int main(void)
         cmocka_unit_test(test_lists_and_conditions),
         cmocka_unit_test(test_a_value_is_whole_or_missing),
         cmocka_unit_test(test_a_slow_search_ends),
+        cmocka_unit_test_setup_teardown(test_a_request_arrives_as_it_was_given, open_mock,
+                                        close_mock),
         cmocka_unit_test_setup_teardown(test_a_write_is_not_repeated, open_mock, close_mock),
         cmocka_unit_test_setup_teardown(test_a_part_of_a_header_is_no_answer, open_mock,
                                         close_mock),
