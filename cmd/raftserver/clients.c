@@ -145,17 +145,14 @@ static bool matches(int step, enum raft_recipe_rule rule, struct raft_probe_answ
 
 static void take_setup(void *context, struct raft_probe_answer *answer)
 {
-    char text[2 * TEXT_BYTES] = "";
+    char text[2 * TEXT_BYTES] = "setup has failed, but counts as done because ok matches: ";
     bool is_done = matches(SETUP, RAFT_RECIPE_OK, answer); /* An error may say "already exists". */
     (void)context;
     is_setting_up = false;
     probes.is_set_up |= is_done;
     if (is_done ? !answer->is_success : !probes.is_set_up && raft_clock_ms() >= setup_event_ms) {
         setup_event_ms = UINT64_MAX;
-        raft_text_format(text, sizeof text, "%s",
-                         is_done ? "setup has failed, but counts as done because ok matches: "
-                                 : "");
-        describe_answer(SETUP, answer, false, text + strlen(text));
+        describe_answer(SETUP, answer, false, is_done ? text + strlen(text) : text);
         adapter_tell(&adapter.common, 0, text);
     }
 }

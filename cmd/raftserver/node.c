@@ -28,6 +28,14 @@ enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has
 struct server server;
 static bool is_terminated; /* the program has got SIGTERM */
 
+void server_tell_change(uint32_t change, uint64_t a, const char *text)
+{
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER, .node = adapter.common.id, .a = a, .data.change = change};
+    (void)snprintf(event.text, sizeof event.text, "%s", text);
+    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+}
+
 /* Adds `ready` to the relay's epoll set, or removes it. A turn then checks both with one call. */
 static void link_ready(int operation)
 {
@@ -35,6 +43,12 @@ static void link_ready(int operation)
     if (server.relay != NULL) { /* It fails if nothing changes. */
         (void)epoll_ctl(raft_relay_fd(server.relay), operation, server.ready, &event);
     }
+}
+
+/* Runs the relay. Returns whether the program had made a socket call. */
+static bool poll_relay(void)
+{
+    return server.relay != NULL && (raft_relay_poll(server.relay) & RAFT_RELAY_CALLED) != 0;
 }
 
 void server_wait(int ms)
@@ -45,7 +59,7 @@ void server_wait(int ms)
     link_ready(EPOLL_CTL_DEL); /* The probes are not served here. */
     (void)poll(fds, 2, ms);    /* The caller checks what has happened. */
     link_ready(EPOLL_CTL_ADD);
-    (void)server_poll_relay();
+    (void)poll_relay();
 }
 
 /* Writes a log line in JSON as "msg: error", which is shorter. Returns the end of the text. */
@@ -110,13 +124,8 @@ bool server_read_output(char *why, size_t why_bytes)
 void server_rest(void)
 {
     if (adapter.lines.program != NULL && adapter_is_frozen()) {
-        raft_program_serve(adapter.lines.program, STEP_MS, server_poll_relay);
+        raft_program_serve(adapter.lines.program, STEP_MS, poll_relay);
     }
-}
-
-bool server_poll_relay(void)
-{
-    return server.relay != NULL && (raft_relay_poll(server.relay) & RAFT_RELAY_CALLED) != 0;
 }
 
 static bool is_other_stopping(void)

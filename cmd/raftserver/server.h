@@ -29,8 +29,8 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
 /* Returns the working folder of the program. */
 const char *server_folder(void);
 
-/* node.c: runs the relay. Returns whether the program had made a socket call. */
-bool server_poll_relay(void);
+/* node.c: writes an event CLUSTER with a RAFT_SHM_CHANGE_* and the field a (shm/event.h). */
+void server_tell_change(uint32_t change, uint64_t a, const char *text);
 /* While no loop runs: waits for the program or the relay (-1 = no limit), and runs the relay. */
 void server_wait(int ms);
 /* Logs what the program has printed. Returns whether it has ended; `why` then says how. */

@@ -4,27 +4,17 @@
  * this in the records of all nodes. `raftctl timeline` and `report` read only events, so this file
  * writes an event when that state begins or ends.
  */
-#include <stdio.h>
-
 #include "base/clock.h"
 #include "probes.h"
 #include "view/view.h"
 
 enum { PATIENCE_MS = 1000 }; /* Each node is probed at its own moment. */
 
-static void write_event(uint32_t change)
-{
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_CLUSTER, .node = adapter.common.id, .data.change = change};
-    (void)snprintf(
-        event.text, sizeof event.text, "%s",
-        change == RAFT_SHM_CHANGE_STALE
-            ? "it says that it leads, but no majority is seen to follow it"
-        : change == RAFT_SHM_CHANGE_UNSURE
-            ? "it says that it leads, but it is not known whether its followers are a majority"
-            : "a majority follows it again");
-    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
-}
+static const char *const texts[] = {
+    [RAFT_SHM_CHANGE_STALE] = "it says that it leads, but no majority is seen to follow it",
+    [RAFT_SHM_CHANGE_UNSURE] =
+        "it says that it leads, but it is not known whether its followers are a majority",
+    [RAFT_SHM_CHANGE_FOLLOWED] = "a majority follows it again"};
 
 /* Returns the RAFT_SHM_CHANGE_* that describes this node as a leader; 0 = none fits. */
 static uint32_t find_leader_state(void)
@@ -62,6 +52,6 @@ void stale_check(const struct raft_node_status *told)
         (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
         written = change;
         since_ms = 0;
-        write_event(change);
+        server_tell_change(change, 0, texts[change]);
     }
 }

@@ -128,16 +128,12 @@ void voters_report(void)
     }
     had_others = has_others(source);
     told = nodes;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .node = adapter.common.id,
-                                   .a = had_others,
-                                   .data.change = RAFT_SHM_CHANGE_VOTERS};
     const char *names = has_list     ? source->values[RAFT_RECIPE_VOTERS]
                         : had_others ? "some that raftctl does not run"
                                      : "only nodes of this cluster";
     char shown[RAFT_PROBE_VALUE_BYTES];
+    char text[RAFT_SHM_TEXT];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
-    raft_text_append(event.text, sizeof event.text, "its voters: %s", shown);
-    raft_text_mark_cut(event.text, sizeof event.text);
-    (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+    raft_text_format(text, sizeof text, "its voters: %s", shown);
+    server_tell_change(RAFT_SHM_CHANGE_VOTERS, had_others, text);
 }

@@ -69,9 +69,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     static raft_term term;    /* the last one that was read */
     static raft_index commit; /* of the last answer; if it goes back, a restart was not seen */
     static bool is_away;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .node = adapter.common.id,
-                                   .data.change = RAFT_SHM_CHANGE_ANEW};
+    char text[RAFT_SHM_TEXT];
     bool has_term = has_state(now->unknown) && (now->unknown & RAFT_KNOWN_TERM) == 0;
     bool is_lower = has_term && now->core.term < term;
     bool has_commit = has_state(now->unknown) && (now->unknown & RAFT_KNOWN_COMMIT) == 0;
@@ -79,12 +77,12 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     bool is_back = has_state(now->unknown) && is_away && term != 0;
     note_leader(now, read_ms, is_behind || is_back);
     if (is_behind || (is_back && !has_other_majority())) {
-        (void)snprintf(event.text, sizeof event.text,
+        (void)snprintf(text, sizeof text,
                        "%s: the cluster may be restored or new, so the checks begin anew",
                        is_lower   ? "its term went back"
                        : !is_away ? "its commit index went back"
                                   : "no majority answered");
-        (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+        server_tell_change(RAFT_SHM_CHANGE_ANEW, 0, text);
     }
     is_away = !has_state(now->unknown);
     commit = has_commit ? now->core.commit : 0;

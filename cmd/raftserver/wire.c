@@ -24,7 +24,6 @@
 #include "probes.h"
 #include "raft/known.h"
 #include "shm/cause.h"
-#include "shm/event_text.h"
 
 /* The probes overrule the messages when they have differed so long. A reading may be old, but a
  * higher term cannot be: then only the messages of the former term need time to arrive. */
@@ -67,15 +66,11 @@ static void read_unknown(void)
 /* From here on the probes give the facts. The event tells readers where the earlier ones end. */
 static void change_to_probes(void)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .node = adapter.common.id,
-                                   .data.change = RAFT_SHM_CHANGE_PROBED};
     read_unknown();
     probes.has_wire_facts = false;
     if (wire.unknown != 0) {
-        event.a = wire.unknown;
-        raft_shm_event_set_text(&event, "its state is read by probes, not from messages");
-        (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+        server_tell_change(RAFT_SHM_CHANGE_PROBED, wire.unknown,
+                           "its state is read by probes, not from messages");
     }
 }
 
