@@ -6,7 +6,6 @@
  */
 #include "recorder/elections.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

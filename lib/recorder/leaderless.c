@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,8 +118,7 @@ __attribute__((format(printf, 2, 3))) static void add_reason(struct raft_leaderl
     va_list list;
     va_start(list, format);
     if (gap->count < RAFT_LEADERLESS_REASONS) {
-        (void)vsnprintf(gap->reasons[gap->count], RAFT_LEADERLESS_TEXT, format, list);
-        raft_text_mark_cut(gap->reasons[gap->count++], RAFT_LEADERLESS_TEXT);
+        raft_text_vformat(gap->reasons[gap->count++], RAFT_LEADERLESS_TEXT, format, list);
     }
     va_end(list);
 }

@@ -65,10 +65,8 @@ static bool explain_foundings(const struct raft_view *view, struct raft_reason *
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_is_up(&view->nodes[i]) && raft_view_has_other_founding(&view->nodes[i])) {
-            *reason =
-                (struct raft_reason){.kind = RAFT_REASON_STARTING,
-                                     .text = "The nodes have the data of different foundings.",
-                                     .more = "See WHEN A NODE NEEDS YOU in raftctl-hosts(7)."};
+            SAY("The nodes have the data of different foundings.");
+            MORE("See WHEN A NODE NEEDS YOU in raftctl-hosts(7).");
             return true;
         }
     }
@@ -101,24 +99,21 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     }
     bool lacks_voters = leaders > 0 && raft_view_has_unknown_voters(view);
     if (answering > 0 && answering < view->quorum && !lacks_voters) {
-        *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING};
-        (void)snprintf(reason->text, sizeof reason->text,
-                       "It is not known who leads: only %u of %u nodes %s a usable answer.",
-                       answering, view->nodes_count, answering == 1 ? "gives" : "give");
+        SAY("It is not known who leads: only %u of %u nodes %s a usable answer.", answering,
+            view->nodes_count, answering == 1 ? "gives" : "give");
         return true;
     }
     if (raft_view_can(view, RAFT_CAN_CUT)) { /* Only servers with ports lack this ability. */
         return false;
     }
-    *reason = (struct raft_reason){.kind = RAFT_REASON_STARTING,
-                                   .more = "raftctl config shows what the probes read."};
-    (void)snprintf(reason->text, sizeof reason->text, "It is not known who leads: %s.",
-                   names_other                 ? "the named leader matches no node"
-                   : leaders > 1               ? "several nodes say that they lead"
-                   : names_silent_leader(view) ? "the named leader does not answer"
-                   : answering == 0            ? "no node gives a usable answer"
-                   : lacks_voters              ? "the voters are not known"
-                                               : "no probe shows it");
+    const char *why = names_other                 ? "the named leader matches no node"
+                      : leaders > 1               ? "several nodes say that they lead"
+                      : names_silent_leader(view) ? "the named leader does not answer"
+                      : answering == 0            ? "no node gives a usable answer"
+                      : lacks_voters              ? "the voters are not known"
+                                                  : "no probe shows it";
+    SAY("It is not known who leads: %s.", why);
+    MORE("raftctl config shows what the probes read.");
     return true;
 }
 
@@ -128,21 +123,18 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {
         return false;
     }
+    reason->kind = RAFT_REASON_STARTING;
     if (explain_foundings(present->view, reason) || explain_probes(present->view, reason)) {
         return true;
     }
     if (are_all_silent(present->view)) {
-        *reason = (struct raft_reason){
-            .kind = RAFT_REASON_STARTING,
-            .text = "No message has passed between the nodes since their start.",
-            .more = "Your program must send request_vote when its election timer runs out."};
+        SAY("No message has passed between the nodes since their start.");
+        MORE("Your program must send request_vote when its election timer runs out.");
         return true;
     }
-    *reason =
-        (struct raft_reason){.kind = RAFT_REASON_STARTING,
-                             .text = "It is not known who leads.",
-                             .more = "Does your program send request_vote? If it has other names, "
-                                     "give them as program_fields in a cluster file."};
+    SAY("It is not known who leads.");
+    MORE("Does your program send request_vote? If it has other names, give them as program_fields "
+         "in a cluster file.");
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
         const struct raft_view_node *node = &present->view->nodes[i];
         if (raft_view_has_role(node, RAFT_ROLE_LEADER) && !node->stale_leader) {

@@ -18,16 +18,11 @@ static explain_function explain_lost_data, explain_down, explain_unable_majority
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
-    static explain_function *const explain[] = {explain_lost_data,       explain_down,
-                                                explain_unable_majority, explain_cut,
-                                                explain_voters,          explain_other_trouble};
     *reason = (struct raft_reason){.kind = RAFT_REASON_NONE};
-    for (size_t i = 0; i < sizeof explain / sizeof explain[0] && view->nodes_count > 0; i++) {
-        if (explain[i](view, reason)) {
-            return true;
-        }
-    }
-    return false;
+    return view->nodes_count > 0 &&
+           (explain_lost_data(view, reason) || explain_down(view, reason) ||
+            explain_unable_majority(view, reason) || explain_cut(view, reason) ||
+            explain_voters(view, reason) || explain_other_trouble(view, reason));
 }
 
 bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reason)
@@ -165,7 +160,10 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
             worst = node;
         }
     }
-    for (uint32_t i = 0; i < view->nodes_count && worst != NULL; i++) {
+    if (worst == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool is_same = node->cause.kind == worst->cause.kind &&
                        (node->cause.kind < RAFT_SHM_CAUSE_SILENT ||
@@ -173,9 +171,6 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
         if (raft_view_is_up(node) && is_same && ++count <= 3) {
             raft_text_append(names, sizeof names, "%sn%u", count > 1 ? ", " : "", node->id);
         }
-    }
-    if (worst == NULL) {
-        return false;
     }
     set_advice(reason, worst->cause.more);
     reason->node = worst->id;
@@ -300,9 +295,8 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
                           raft_faults_is_cut(&view->faults, view->now, other->id, node->id);
         }
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
-        running +=
-            votes && raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node) ? 1
-                                                                                               : 0;
+        bool runs = raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node);
+        running += votes && runs ? 1 : 0;
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
         if (can_lead && reaches_majority(view, node)) {
             return false;

@@ -241,15 +241,14 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 /* -- what the nodes do --------------------------------------------------------------------------*/
 
 /* is_applied: the present scene has the change already, so it is only stored. */
-static void add_change(struct raft_recording *recording, const struct raft_recording_change *change,
+static void add_change(struct raft_recording *recording, struct raft_recording_change *change,
                        bool is_applied)
 {
-    struct raft_recording_change copy = *change;
-    copy.time = recording->now;
+    change->time = recording->now;
     if (is_applied) {
-        raft_recording_insert(recording, recording->count, &copy);
+        raft_recording_insert(recording, recording->count, change);
     } else {
-        raft_recording_change(recording, &copy);
+        raft_recording_change(recording, change);
     }
 }
 
@@ -258,8 +257,7 @@ void raft_recording_add_log_diff(struct raft_recording *recording,
                                  const struct raft_scene_node *to, bool is_applied)
 {
     raft_index common = raft_scene_common(&from->log, &to->log, to->log.last);
-    struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_SNAPSHOT, .node = to->id, .a = to->log.base, .b = to->log.base_term};
+    struct raft_recording_change change = {.kind = RAFT_RECORDING_SNAPSHOT, .node = to->id};
     raft_index first_known = to->log.count > 0 ? to->log.runs[0].first : to->log.last + 1;
     if (common + 1 < first_known) { /* A snapshot stands for the entries with unknown terms. */
         change.a = first_known - 1;
@@ -332,8 +330,7 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (node != NULL) {
-        const struct raft_recording_info *info =
-            &recording->infos[raft_scene_place(&recording->present, node)];
+        const struct raft_recording_info *info = raft_recording_info(recording, id);
         unknown &= info->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
         unknown |= info->lacks_role ? RAFT_KNOWN_ROLE : 0;
         unknown |= info->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;

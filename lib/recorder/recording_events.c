@@ -68,15 +68,10 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     }
 }
 
-static const struct raft_scene_node *find_node(struct raft_recording *recording, raft_id id)
-{
-    return raft_scene_find(&recording->present, id);
-}
-
 void raft_recording_set_node(struct raft_recording *recording, raft_id id,
                              enum raft_scene_role role, raft_term term, raft_id vote)
 {
-    const struct raft_scene_node *node = find_node(recording, id);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     struct raft_recording_info *info = raft_recording_info(recording, id);
     info->is_pre_voting &= role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_PAUSED;
     bool is_pre = info->is_pre_voting && role == RAFT_SCENE_CANDIDATE;
@@ -91,7 +86,7 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
 static void set_role(struct raft_recording *recording, raft_id id, enum raft_scene_role role,
                      raft_term term)
 {
-    const struct raft_scene_node *node = find_node(recording, id);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     bool is_new_term = term > node->term;
     if (is_new_term || role != node->role) {
         raft_facts_end_step_of(recording, id);
@@ -102,7 +97,7 @@ static void set_role(struct raft_recording *recording, raft_id id, enum raft_sce
 
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term)
 {
-    const struct raft_scene_node *node = find_node(recording, id);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                     .node = id,
                                     .term = node->term,
@@ -132,7 +127,7 @@ static enum raft_scene_role role_of(uint64_t role)
 
 static void take_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     enum raft_scene_role role = role_of(raft_shm_role_of(event));
     raft_term term = raft_shm_term_of(event) > node->term ? raft_shm_term_of(event) : node->term;
@@ -165,7 +160,7 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
 static void take_role_without_reason(struct raft_recording *recording,
                                      const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
@@ -208,7 +203,7 @@ static void take_role_without_reason(struct raft_recording *recording,
  * the role, because earlier events may be overwritten. */
 static void take_state(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
@@ -238,7 +233,7 @@ static void take_state(struct raft_recording *recording, const struct raft_shm_e
 /* Records a start, a pause or the end of a process, if it changes the node's role in the scene. */
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen &&
                             raft_scene_knows(node, RAFT_KNOWN_TIMER);

@@ -304,10 +304,11 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
     }
 }
 
-/* Ends the flights that are overdue. Here and in hold_all() the time 0 keeps the time of the last
- * record. Otherwise the time of this read would become the time of a step. */
-static void end_overdue(struct raft_recording *recording, const struct raft_view *view,
-                        uint64_t now)
+/* Ends the flights that are overdue. In a frozen cluster none is, and all are held. The time 0
+ * keeps the time of the last record. Otherwise the time of this read would become the time of a
+ * step. */
+static void update_flights(struct raft_recording *recording, const struct raft_view *view,
+                           uint64_t now)
 {
     for (size_t i = 0; i < recording->flights_count;) {
         struct raft_recording_flight *flight = &recording->flights[i];
@@ -315,17 +316,11 @@ static void end_overdue(struct raft_recording *recording, const struct raft_view
             bool is_lost = raft_flows_is_dropped(&flight->wait, &flight->message, view);
             raft_recording_set_fate(recording, i,
                                     is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_UNSEEN, 0);
+        } else if (view->frozen) {
+            raft_recording_set_fate(recording, i++, RAFT_RECORDING_HELD, 0);
         } else {
             i++;
         }
-    }
-}
-
-/* Marks all messages in flight as held, for a frozen cluster. */
-static void hold_all(struct raft_recording_table *table)
-{
-    for (size_t i = 0; raft_recording_in_flight(table->recording, i) != NULL; i++) {
-        raft_recording_set_fate(table->recording, i, RAFT_RECORDING_HELD, 0);
     }
 }
 
@@ -339,13 +334,6 @@ static uint32_t find_earlier_mask(const struct raft_recording_table *table, raft
         }
     }
     return present;
-}
-
-/* If records were overwritten, role and log are unknown until a later one shows them. */
-static uint32_t find_overwritten_mask(const struct raft_recording_table *table)
-{
-    return (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
-           (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
 }
 
 /* Has the recording got a record from the ring of this node, or will it get one? */
@@ -377,7 +365,9 @@ static uint32_t find_unreported_mask(struct raft_recording_table *table,
 /* Tells the recording which fields of each node are unknown, before it gets the pending events. */
 static void update_masks(struct raft_recording_table *table, const struct raft_view *view)
 {
-    uint32_t lost = find_overwritten_mask(table);
+    /* If records were overwritten, role and log are unknown until a later one shows them. */
+    uint32_t lost = (table->messages.cursor.lost > 0 ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0) |
+                    (table->events_cursor.lost > 0 ? RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM : 0);
     uint32_t any_mask = 0; /* the masks of all nodes, joined */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
@@ -453,10 +443,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
-    end_overdue(table->recording, view, now);
-    if (view->frozen) {
-        hold_all(table);
-    }
+    update_flights(table->recording, view, now);
     /* The view was read before the events, so its members may be older than the recorded ones. */
     bool is_current = view->config_index > table->recording->config_index ||
                       view->seq + 1 >= table->events_cursor.next;

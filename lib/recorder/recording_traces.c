@@ -16,11 +16,6 @@
 /* A timeout within this time after the command `campaign` counts as caused by the command. */
 #define COMMAND_NS UINT64_C(1000000000)
 
-static const struct raft_scene_node *find_node(struct raft_recording *recording, raft_id id)
-{
-    return raft_scene_find(&recording->present, id);
-}
-
 /* The field `last` of a stored answer says whether it is in a step. */
 enum { HELD_BACK = 0, RECORDED = 1 };
 
@@ -31,7 +26,7 @@ static void take_request(struct raft_recording *recording, const struct raft_shm
                          bool is_pre)
 {
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    const struct raft_scene_node *node = find_node(recording, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_fact fact = info->timeout; /* has the cause */
     fact.kind = RAFT_FACT_ASK;
     fact.is_pre = is_pre;
@@ -94,7 +89,7 @@ static bool is_same_answer(const struct raft_fact *before, const struct raft_fac
 static bool record_answers(struct raft_recording *recording, const struct raft_fact *answer,
                            bool is_news)
 {
-    const struct raft_scene_node *candidate = find_node(recording, answer->peer);
+    const struct raft_scene_node *candidate = raft_scene_find(&recording->present, answer->peer);
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
             &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
@@ -119,8 +114,8 @@ static bool record_answers(struct raft_recording *recording, const struct raft_f
 static void take_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id id = raft_shm_peer_of(event); /* of the candidate */
-    const struct raft_scene_node *node = find_node(recording, event->node);
-    const struct raft_scene_node *candidate = find_node(recording, id);
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
+    const struct raft_scene_node *candidate = raft_scene_find(&recording->present, id);
     bool is_yes = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED;
     struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,
                              .is_pre = raft_shm_is_pre_vote(event),
@@ -177,7 +172,7 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
 /* Records that an answer has reached the candidate. Reports a split vote once in each term. */
 static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_term term = find_node(recording, event->node)->term;
+    raft_term term = raft_scene_find(&recording->present, event->node)->term;
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
     if (raft_shm_is_pre_vote(event)) {
         return;
@@ -196,7 +191,7 @@ static void take_win(struct raft_recording *recording, const struct raft_shm_eve
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_WON,
                                    .node = event->node,
-                                   .term = find_node(recording, event->node)->term,
+                                   .term = raft_scene_find(&recording->present, event->node)->term,
                                    .votes = event->c,
                                    .voters = event->d};
     raft_facts_add(recording, &fact);

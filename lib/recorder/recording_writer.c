@@ -171,8 +171,7 @@ static void write_sides(struct raft_recording_writer *writer)
     for (uint32_t i = 0; i < scene->count && raft_scene_side(scene, 0) != all; i++) {
         uint64_t side = raft_scene_side(scene, i);
         if (side != 0) {
-            struct raft_json *list = raft_json_add_array(sides, NULL);
-            add_places(list, side);
+            add_places(raft_json_add_array(sides, NULL), side);
         }
     }
     writer->sides_at = 0;
@@ -197,19 +196,17 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     const struct raft_scene *scene = writer->scene;
     struct raft_json *event = add_event(writer, time, "frozen");
     struct raft_json *nodes = raft_json_array();
-    uint32_t count = 0;
     bool is_all = true;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         if (node->is_frozen) {
             raft_json_add_count(nodes, NULL, i + 1);
-            count++;
         }
         /* The scene has the nodes that join later too. */
         is_all &=
             node->is_frozen || (node->role == RAFT_SCENE_DOWN && !node->votes && !node->learns);
     }
-    raft_json_add_count(event, NULL, is_all && count > 0 ? 1 : 0);
+    raft_json_add_count(event, NULL, is_all && raft_json_count(nodes) > 0 ? 1 : 0);
     raft_json_add(event, NULL, nodes);
 }
 

@@ -4,7 +4,6 @@
  */
 #include "recorder/scene.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 const char *raft_scene_role_name(enum raft_scene_role role)

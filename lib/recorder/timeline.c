@@ -123,17 +123,6 @@ static bool is_candidate(const struct raft_timeline_node *node)
            last_state(node) == RAFT_TIMELINE_CANDIDATE;
 }
 
-static void make_room(struct raft_timeline_node *node)
-{
-    if (node->count == RAFT_TIMELINE_SPANS) {
-        node->count /= 2;
-        memmove(node->spans, node->spans + node->count, node->count * sizeof *node->spans);
-        node->has_forgotten = true;
-    }
-    node->spans =
-        raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
-}
-
 /* A state that lasted for no time is replaced, except that of a leader that goes down at once. */
 static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_timeline_state state,
                      raft_term term)
@@ -145,7 +134,13 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
     if (node->count > 0 && last_state(node) == state && last_term(node) == term) {
         return;
     }
-    make_room(node);
+    if (node->count == RAFT_TIMELINE_SPANS) {
+        node->count /= 2;
+        memmove(node->spans, node->spans + node->count, node->count * sizeof *node->spans);
+        node->has_forgotten = true;
+    }
+    node->spans =
+        raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
     node->spans[node->count++] =
         (struct raft_timeline_span){.begin = time, .state = state, .term = term};
 }

@@ -103,18 +103,12 @@ static bool is_broadcast(const struct raft_relay_call *call)
     return is_denied;
 }
 
-static bool is_group(const struct raft_relay_call *call)
-{
-    const struct raft_shm_port *port = &call->port;
-    uint32_t ipv4 = ntohl(port->ip.s6_addr32[3]);
-    return raft_relay_is_ipv4(port)
-               ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST || is_broadcast(call)
-               : IN6_IS_ADDR_MULTICAST(&port->ip);
-}
-
 bool raft_relay_check_group(const struct raft_relay_call *call)
 {
-    bool has_group = is_group(call);
+    uint32_t ipv4 = ntohl(call->port.ip.s6_addr32[3]);
+    bool has_group = raft_relay_is_ipv4(&call->port)
+                         ? IN_MULTICAST(ipv4) || ipv4 == INADDR_BROADCAST || is_broadcast(call)
+                         : IN6_IS_ADDR_MULTICAST(&call->port.ip);
     if (has_group) {
         raft_relay_report(call->relay, RAFT_RELAY_GROUP,
                           "faults miss its multicast or broadcast to port %u", call->port.port);

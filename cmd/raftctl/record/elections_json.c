@@ -173,7 +173,6 @@ static void find_voters(const struct raft_elections *elections, const struct raf
                         const struct raft_timeline *timeline, uint64_t time,
                         struct raft_target *voters)
 {
-    voters->count = 0;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
