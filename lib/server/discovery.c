@@ -369,12 +369,12 @@ static void forget_if_removed(struct raft_discovery *discovery, struct known_nod
     }
 }
 
-void raft_discovery_update(struct raft_discovery *discovery)
+void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor)
 {
     static const struct raft_member_place none;
     struct raft_member_place places[RAFT_NODES_MAX];
     const struct raft_server *server = discovery->server;
-    uint32_t count = raft_node_places(server->node, places);
+    uint32_t count = has_supervisor ? 0 : raft_node_places(server->node, places);
     for (uint32_t i = 0; i < count; i++) {
         (void)find_or_add(discovery, places[i].id); /* A full table leaves the node out. */
     }

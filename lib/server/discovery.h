@@ -42,8 +42,9 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
 /* A new endpoint that the program has given; port 0 = forget the node. */
 void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_endpoint *endpoint);
 
-/* Reads the endpoints in the log, when the members have changed. */
-void raft_discovery_update(struct raft_discovery *discovery);
+/* Reads the endpoints in the log, when the members have changed. Under a supervisor they are
+ * ignored: it moves ports without a change of the log, and in a copy they are the original's. */
+void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor);
 
 /* At the end of each turn: searches. Returns the nanoseconds to sleep. */
 uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep);

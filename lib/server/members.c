@@ -69,7 +69,7 @@ void raft_server_update_peers(struct raft_server *server)
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         add_peer(server, slot, &services[slot]);
     }
-    raft_discovery_update(server->discovery);
+    raft_discovery_update(server->discovery, services[server->options.slot].id != 0);
 }
 
 /* The members that a request asks for. */

@@ -98,6 +98,22 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   done
 }
 
+@test "backup: a recovered cluster redirects to its present ports" {
+  raftctl member add --learner # n1 stays the leader.
+  raftctl down
+  mv "$DATA" kept
+  recover "$DATA" kept
+  cp -r data/default data/copy
+  rm -r data/copy/n2
+  export RAFTCTL_CLUSTER=copy
+  run raftctl up -d
+  wait_for leader
+  raftctl start all
+  wait_for converged
+  run -0 curl -s --noproxy '*' -X PUT -d red -o /dev/null -w '%{redirect_url}' "http://$(raftctl port n2)/kv/colour"
+  assert_output "http://$(raftctl port n1)/kv/colour?redirected=1"
+}
+
 @test "backup: with 0 to 40 KiB free, --recover and --backup name the full disk, and work after it" {
   unshare -rm true || skip "this user may not mount a small tmpfs"
   raftnode --data "$DATA" --backup file
