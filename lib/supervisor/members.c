@@ -226,18 +226,36 @@ static bool read_record(const struct raft_supervisor *supervisor, const struct r
            record->id == child->id && (record->unknown & RAFT_SHM_SILENT) == 0;
 }
 
-/* Returns whether a watched host leads. If so, lowers *index to the newest configuration among the
- * nodes that have a leader: after a restore from a backup, the log is shorter than before. */
+/* Does this raftnode have members such as --recover writes: the nodes of cluster.json, and itself
+ * as the only voter? If it leads, no other node has committed a later change, and copying its
+ * members removes no node. Any other leader may have been replaced without knowing it. */
+static bool looks_recovered(const struct raft_spec *spec, const struct raft_shm_node *record)
+{
+    const struct raft_config *config = &record->config;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        bool is_gone = spec->nodes[i].member == RAFT_SPEC_GONE;
+        if (is_gone != (raft_config_flags(config, spec->nodes[i].id) == 0)) {
+            return false;
+        }
+    }
+    return !raft_spec_is_foreign(spec) && record->config_committed != 0 &&
+           raft_config_flags(config, record->id) == RAFT_MEMBER_VOTER &&
+           raft_config_count(config, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER) == 1;
+}
+
+/* Returns whether a watched host or a recovered node leads. If so, lowers *index to the newest
+ * configuration among the nodes that have a leader: after a restore, the log may be shorter. */
 static bool lower_index_after_restore(const struct raft_supervisor *supervisor, raft_index *index)
 {
+    const struct raft_spec *spec = &supervisor->spec;
     bool has_leader = false;
     raft_index newest = 0;
-    for (uint32_t i = 0; raft_spec_is_watched(&supervisor->spec) && i < supervisor->children_count;
-         i++) {
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_shm_node record;
         if (read_record(supervisor, &supervisor->children[i], &record) && record.leader != 0 &&
             raft_config_is_valid(&record.config)) {
-            has_leader |= record.role == RAFT_ROLE_LEADER;
+            has_leader |= record.role == RAFT_ROLE_LEADER &&
+                          (raft_spec_is_watched(spec) || looks_recovered(spec, &record));
             newest = record.config_index > newest ? record.config_index : newest;
         }
     }
@@ -248,7 +266,7 @@ static bool lower_index_after_restore(const struct raft_supervisor *supervisor, 
 /* Finds the newest configuration that a running node reports as committed and that is not joint.
  * Returns false if none is newer than the one in cluster.json. In a watched cluster an equal index
  * counts too, so that watch_hosts() runs again: a watcher may be missing, or a host may have become
- * silent since the last poll. */
+ * silent since the last poll. It also counts after a restore. */
 static bool find_committed(const struct raft_supervisor *supervisor, struct raft_config *config,
                            raft_index *index, uint32_t *slot)
 {
@@ -263,7 +281,8 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
             continue;
         }
         bool is_recent = record.config_index > *index ||
-                         (record.config_index == *index && raft_spec_is_watched(&supervisor->spec));
+                         (record.config_index == *index &&
+                          (has_leader || raft_spec_is_watched(&supervisor->spec)));
         if (is_recent && raft_config_is_valid(&record.config) &&
             !raft_config_is_joint(&record.config)) {
             *config = record.config;

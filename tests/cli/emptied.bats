@@ -130,6 +130,9 @@ await_vote() {
   raftctl member add --learner
   must_put a precious
   wait_for converged
+  raftctl stop n4
+  raftctl member demote n3 # The last store lacks the last changes of the members.
+  raftctl member promote n3
   raftctl stop n1 n2 n3
   for node in n1 n2 n3; do rm -r "$(folder $node)"; done
   run -1 raftctl start n1
