@@ -249,6 +249,8 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   kept='["cluster"], value["seed"], value["founders"]'
   diff <(json "$kept" < first/cluster.json) <(json "$kept" < units/cluster.json)
   cmp first/key units/key
+  raftctl export systemd -f shop.yaml -o units --update
+  grep -qx '# mine' units/former/shop-n1.service.1
 }
 
 @test "export --update: in a cluster that has grown, emptied founders wait for all nodes" {

@@ -56,16 +56,31 @@ static const struct export_format *find_format(const char *name)
     return NULL;
 }
 
+/* Moves a file to former/NAME. A file that is there gets the first free name of NAME.1, NAME.2, ..
+ * If a move fails, the caller finds the file at its place. */
+static void move_to_former(const struct export_plan *plan, const char *name, const char *path)
+{
+    char former[PATH_MAX];
+    char older[PATH_MAX + 16];
+    struct stat about;
+    uint32_t number = 0;
+    snprintf(former, sizeof former, "%s/former", plan->folder);
+    (void)mkdir(former, 0700);
+    snprintf(former, sizeof former, "%s/former/%s", plan->folder, name);
+    do {
+        snprintf(older, sizeof older, "%s.%u", former, ++number);
+    } while (lstat(older, &about) == 0);
+    if (lstat(path, &about) == 0 && (rename(former, older) == 0 || errno == ENOENT)) {
+        (void)rename(path, former);
+    }
+}
+
 FILE *export_create(const struct export_plan *plan, const char *name)
 {
     char path[PATH_MAX];
-    char former[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s", plan->folder, name);
-    if (plan->is_update) { /* If the move fails, fopen() reports the existing file. */
-        snprintf(former, sizeof former, "%s/former", plan->folder);
-        (void)mkdir(former, 0700);
-        snprintf(former, sizeof former, "%s/former/%s", plan->folder, name);
-        (void)rename(path, former);
+    if (plan->is_update) {
+        move_to_former(plan, name, path);
     }
     FILE *file = fopen(path, "wxe");
     if (file == NULL) {
