@@ -367,6 +367,9 @@ SH
   cp units/key key
   run -5 raftctl export systemd -f shop.yaml -o units
   assert_output --partial "units/cluster.json exists"
+  rm units/cluster.json
+  run -5 raftctl export systemd -f shop.yaml -o units
+  assert_output --partial "units/key exists"
   cmp units/key key
   sed -i 's/, port: 9100//' shop.yaml
   run -2 raftctl export systemd -f shop.yaml -o other

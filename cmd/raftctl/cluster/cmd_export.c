@@ -115,6 +115,12 @@ static void write_key(const struct export_plan *plan, bool is_new)
     struct raft_keys keys;
     if (is_new) {
         snprintf(path, sizeof path, "%s/key", plan->folder);
+        if (access(path, F_OK) == 0) {
+            fatal(plan->call, EXIT_REFUSED,
+                  "%s exists, and may be in use: choose another folder, or if an export has failed "
+                  "here, delete the files that it has left",
+                  path);
+        }
         must_succeed(plan->call, raft_key_create(path, message, sizeof message), message);
         return;
     }
