@@ -335,6 +335,15 @@ SH
   assert_output "update: no node answers, so there is no order to keep: restart them all"
 }
 
+@test "export: the manual's backup of a container keeps the last one if it fails" {
+  for block in 2 3; do
+    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -En '1s/^(docker|kubectl) /engine /p')
+    bash -c "engine() { echo $block; }; $line"
+    run -64 bash -c "engine() { return 64; }; $line"
+    assert_equal "$(cat shop.backup)" "$block"
+  done
+}
+
 @test "export: what an engine cannot run is refused, with the reason" {
   run -2 raftctl export compose -f shop.yaml -o c --image '$HOME'
   assert_output --partial '--image: "$HOME" is no name of an image'
