@@ -460,10 +460,14 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
     }
     bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
+    bool is_open = request->goal == RAFT_GOAL_MEMBER; /* The change goes on after the deadline. */
+    const char *rest = is_open ? "; the change may still be completed (see raftctl member ls)"
+                       : is_partly_sent ? "; the other nodes got the signal"
+                                        : "";
     struct raft_json *answer =
         is_ok ? raft_control_ok(request->seq)
-              : raft_control_error(EXIT_FALSE, "%s: %s%s", request->verb, request->refused,
-                                   is_partly_sent ? "; the other nodes got the signal" : "");
+              : raft_control_error(is_open ? EXIT_UNKNOWN : EXIT_FALSE, "%s: %s%s", request->verb,
+                                   request->refused, rest);
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);
     }

@@ -86,7 +86,7 @@ static void a_new_node_gets_the_committed_role(void **state)
     assert_int_equal(spec.founders_count, 3);
     /* A configuration that is joint or not committed is ignored. */
     say_config(place, 1, 8, false, &four);
-    assert_int_equal(settle(place, 4, "joining", 50), 1);
+    assert_int_equal(settle(place, 4, "joining", 50), 7);
     assert_non_null(strstr(error_text(place), "n4 is new still"));
     say_config(place, 1, 8, true, &four);
     assert_int_equal(settle(place, 4, "joining", CALL_MS), 0);
@@ -101,7 +101,7 @@ static void a_new_node_gets_the_committed_role(void **state)
     assert_int_equal(raft_spec_find(&spec, 4)->member, RAFT_SPEC_VOTER);
     /* An older configuration does not add the node again. */
     say_config(place, 1, 8, true, &four);
-    assert_int_equal(settle(place, 4, "joining", 50), 1);
+    assert_int_equal(settle(place, 4, "joining", 50), 7);
     assert_int_equal(ask(place, "start", 1 << 2), 4);
     /* The next new node gets the same slot and port, but another id. */
     assert_int_equal(ask_member(place, "add", 0), 0);
@@ -137,7 +137,7 @@ static void a_node_that_is_no_member_is_expelled(void **state)
     assert_int_equal(settle(place, 4, "gone", CALL_MS), 0);
     assert_true(is_gone(pid));
     assert_int_equal(ask_member(place, "expel", 1), 0);
-    assert_int_equal(settle(place, 1, "gone", 50), 1);
+    assert_int_equal(settle(place, 1, "gone", 50), 7);
     assert_non_null(strstr(error_text(place), "n1 is voter still"));
     say_config(place, 3, 9, true, &without_one);
     assert_int_equal(settle(place, 1, "gone", CALL_MS), 0);
@@ -204,7 +204,7 @@ static void an_invalid_record_removes_no_node(void **state)
     say_config(place, 1, 50, true, &joint);
     say_config(place, 2, 51, true, &impossible);
     say_config(place, 3, 52, true, &(struct raft_config){0});
-    assert_int_equal(settle(place, 3, "gone", 100), 1);
+    assert_int_equal(settle(place, 3, "gone", 100), 7);
     assert_int_equal(read_spec(place).nodes_count, 3);
     go_down(place);
 }
