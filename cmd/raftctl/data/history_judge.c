@@ -21,6 +21,7 @@ struct history_part {
     const struct history_operation *const *operations;
     uint32_t count;
     uint32_t foreign; /* values, or messages, that no recorded client wrote */
+    uint64_t start;   /* the value that a key is assumed to have at the beginning; 0 = none */
 };
 
 /* What was judged, by verdict. */
@@ -48,10 +49,10 @@ int history_judge(const struct call *call, const char *path)
     return code;
 }
 
-/* Has a recorded client written this value? */
-static bool is_written(const struct history_part *part, uint64_t value)
+/* Has a recorded client written this value, with a call before this time? */
+static bool is_written(const struct history_part *part, uint64_t value, uint64_t before)
 {
-    for (uint32_t i = 0; i < part->count; i++) {
+    for (uint32_t i = 0; i < part->count && part->operations[i]->facts.call < before; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         if (facts->action != RAFT_HISTORY_GET && facts->argument == value) {
             return true;
@@ -79,7 +80,8 @@ static void add_foreign(struct raft_history *history, struct history_part *part)
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = found_value(facts);
         bool is_queue = facts->action == RAFT_HISTORY_POP;
-        if (value == 0 || (value == last && !is_queue) || is_written(part, value)) {
+        if (value == 0 || (value == last && !is_queue) ||
+            is_written(part, value, is_queue ? facts->done : RAFT_HISTORY_NEVER)) {
             continue;
         }
         const struct raft_history_operation written = {.order = ++part->foreign,
@@ -141,6 +143,13 @@ static void check_part(struct history_part *part, bool with_hiding_cas,
     if (model != &raft_history_bank) {
         add_foreign(history, part);
     }
+    if (part->start != 0) {
+        const struct raft_history_operation written = {.order = 1,
+                                                       .object = part->operations[0]->facts.object,
+                                                       .action = RAFT_HISTORY_PUT,
+                                                       .argument = part->start};
+        (void)raft_history_add(history, &written);
+    }
     for (uint32_t i = 0; i < part->count; i++) {
         struct raft_history_operation facts = part->operations[i]->facts;
         if (!with_hiding_cas && raft_history_hides_value(&facts)) {
@@ -168,6 +177,45 @@ static bool may_hide_foreign(struct history_part *part, struct raft_history_repo
     return report->verdict != RAFT_HISTORY_ILLEGAL;
 }
 
+/* Could the answers be right if the key had this value at the beginning? */
+static bool may_start_with(struct history_part part, uint64_t value)
+{
+    struct raft_history_report report;
+    part.start = value;
+    check_part(&part, false, &report);
+    return report.verdict != RAFT_HISTORY_ILLEGAL;
+}
+
+/* Returns the value that this operation has found, or else the one that it expects; 0 = none. */
+static uint64_t named_value(const struct raft_history_operation *facts)
+{
+    return facts->done == RAFT_HISTORY_NEVER ? facts->expected : found_value(facts);
+}
+
+/* Could a value that the key had before the record explain the answers? Tries one that no operation
+ * names, and each that is named before the first write has its answer. */
+static bool may_have_had_value(const struct history_part *part)
+{
+    if (find_model(part) != &raft_history_register) {
+        return false;
+    }
+    bool is_possible = may_start_with(*part, UINT64_MAX);
+    uint64_t replaced = RAFT_HISTORY_NEVER;
+    for (uint32_t i = 0; i < part->count && !is_possible; i++) {
+        const struct raft_history_operation *facts = &part->operations[i]->facts;
+        uint64_t value = facts->call < replaced ? named_value(facts) : 0;
+        for (uint32_t earlier = 0; earlier < i && value != 0; earlier++) { /* Once is enough. */
+            value = named_value(&part->operations[earlier]->facts) == value ? 0 : value;
+        }
+        is_possible = value != 0 && may_start_with(*part, value);
+        if (facts->action != RAFT_HISTORY_GET && facts->status == RAFT_HISTORY_OK &&
+            facts->done < replaced) {
+            replaced = facts->done;
+        }
+    }
+    return is_possible;
+}
+
 static enum raft_history_verdict judge_part(struct history_part *part, struct totals *totals)
 {
     struct raft_history_report report;
@@ -175,7 +223,8 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
     if (report.verdict == RAFT_HISTORY_UNDECIDED) {
         totals->cause = raft_history_cause(&report);
     } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
-        if (part->foreign > 0 || removes_foreign(part) || may_hide_foreign(part, &report)) {
+        if (part->foreign > 0 || removes_foreign(part) || may_hide_foreign(part, &report) ||
+            may_have_had_value(part)) {
             totals->foreign++;
             report.verdict = RAFT_HISTORY_UNDECIDED;
         } else {
