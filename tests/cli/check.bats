@@ -164,6 +164,9 @@ write_history() {
     run -11 raftctl check --history "$RAFTCTL_HOME/history"
     assert_line --index 0 --regexp '^unknown: '
   done
+  write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"verb":"get","key":"a";"status":"unknown"'
+  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_output --partial "has only writes and unknown outcomes, so a lost write would not be noticed"
   run -1 raftctl check --history "$RAFTCTL_HOME/missing"
   assert_output --partial "cannot read"
   cluster_up 1

@@ -256,7 +256,8 @@ static void print_caveat(const struct call *call, const struct totals *totals)
     } else if (totals->unknown == totals->operations) {
         say(call, "Each request failed or has an unknown outcome, so there is nothing to judge.");
     } else if (totals->observed == 0) {
-        say(call, "The record has only writes, so a lost one would not be noticed.");
+        say(call, "The record has only writes%s, so a lost write would not be noticed.",
+            totals->unknown > 0 ? " and unknown outcomes" : "");
     }
 }
 
@@ -321,7 +322,8 @@ static struct totals judge_objects(const struct history *record)
         const struct history_operation *operation = &record->operations[i];
         if (!operation->is_dropped) {
             sorted[totals.operations++] = operation;
-            totals.observed += operation->facts.action != RAFT_HISTORY_PUT &&
+            totals.observed += operation->facts.done != RAFT_HISTORY_NEVER &&
+                               operation->facts.action != RAFT_HISTORY_PUT &&
                                operation->facts.action != RAFT_HISTORY_PUSH;
             totals.unknown += operation->facts.done == RAFT_HISTORY_NEVER ? 1 : 0;
         }
