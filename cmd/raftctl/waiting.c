@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "exit_watcher.h"
+#include "shm/event_fields.h"
 #include "status/explain.h"
 #include "view/condition_term.h"
 
@@ -139,6 +140,18 @@ bool waiting_test(struct call *call, struct raft_condition *condition,
     return test_condition(condition, call->view, cursor);
 }
 
+/* Has a command caused this exit? The service record may be that of a later process, so it is used
+ * only if the event does not tell. */
+static bool was_asked(const struct call *call, const struct raft_shm_event *event, uint32_t slot)
+{
+    struct raft_shm_service service;
+    if (event->data.action != 0) {
+        return event->data.action == RAFT_SHM_DOWN_ASKED;
+    }
+    return !raft_shm_service_read(call->shm, slot, &service) || service.id != event->node ||
+           service.exit_asked != 0;
+}
+
 static void follow_events(struct wait_run *run)
 {
     struct raft_shm_event event;
@@ -152,13 +165,11 @@ static void follow_events(struct wait_run *run)
         /* A program sends fields that cannot be read and that hide its leader (shm/event.h). */
         run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0 &&
                              event.seq > run->waiting->after;
-        struct raft_shm_service service;
         bool death = event.type == RAFT_SHM_EVENT_PROCESS && event.seq > run->waiting->after &&
                      (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
         const struct raft_view_node *node =
             death && run->call->view != NULL ? raft_view_find(run->call->view, event.node) : NULL;
-        if (node != NULL && raft_shm_service_read(run->call->shm, node->slot, &service) &&
-            service.id == event.node && service.exit_asked == 0) {
+        if (node != NULL && !was_asked(run->call, &event, node->slot)) {
             run->dead = event.node;
             run->died |= UINT64_C(1) << node->slot;
         }

@@ -28,6 +28,10 @@ static inline uint64_t raft_shm_process_of(const struct raft_shm_event *event)
     return event->a;
 }
 
+/* PROCESS, if the node is DOWN: data.action says whether a command has caused that. It is 0 in the
+ * events of an older supervisor. */
+enum { RAFT_SHM_DOWN_ASKED = 1, RAFT_SHM_DOWN_UNASKED };
+
 /* TRACE: enum raft_trace_code */
 static inline uint64_t raft_shm_trace_of(const struct raft_shm_event *event)
 {

@@ -45,13 +45,17 @@ teardown() { cluster_down; }
   assert_output --partial "n3 died unexpectedly"
   run -0 raftctl wait down n3 --after "$seq"
   run -0 raftctl start n3
+  run -0 raftctl kill n3
+  run -20 raftctl wait "term>=99999" --after "$seq" # The later exit does not hide the death.
   kill -9 "$(node_pid n2)"
   run -0 raftctl wait down n2
 }
 
 @test "wait ignores the exit of a node that was stopped by a command" {
-  raftctl kill n3
+  seq=$(seq_of kill n3)
   run -124 raftctl wait "term>=99999" --timeout 0.2
+  raftctl start n3
+  run -124 raftctl wait "term>=99999" --after "$seq" --timeout 0.01
 }
 
 @test "wait sees a death even without a supervisor" {
