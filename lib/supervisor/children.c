@@ -136,6 +136,7 @@ void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_ch
     snprintf(record.name, sizeof record.name, "%s", node->name);
     snprintf(record.failure, sizeof record.failure, "%s", child->failure);
     raft_shm_service_write(supervisor->shm, child->slot, &record);
+    raft_child_keep_verdict(supervisor, child);
 }
 
 static bool is_end_wanted(const struct raft_child *child)

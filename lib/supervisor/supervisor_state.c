@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "shm/event_text.h"
+#include "view/checks.h"
 
 struct raft_child *raft_child_find(struct raft_supervisor *supervisor, raft_id id)
 {
@@ -26,6 +27,21 @@ bool raft_child_read(const struct raft_supervisor *supervisor, const struct raft
 {
     return raft_shm_node_read(supervisor->shm, child->slot, record) &&
            record->incarnation == child->incarnation;
+}
+
+void raft_child_keep_verdict(const struct raft_supervisor *supervisor,
+                             const struct raft_child *child)
+{
+    struct raft_shm_node record;
+    if (child->state == RAFT_SHM_PROCESS_DOWN &&
+        (child->exit_code == RAFT_SHM_EXIT_INVARIANT ||
+         (raft_child_read(supervisor, child, &record) &&
+          record.exit_reason == RAFT_SHM_EXIT_INVARIANT))) {
+        struct raft_view_checks checks;
+        raft_view_checks_init(&checks);
+        raft_view_checks_read(&checks, supervisor->shm); /* It stores what it finds. */
+        raft_view_checks_finish(&checks);
+    }
 }
 
 enum raft_spec_member raft_members_find(const struct raft_supervisor *supervisor, raft_id id)

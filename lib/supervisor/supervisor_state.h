@@ -110,6 +110,11 @@ struct raft_child *raft_child_find(struct raft_supervisor *supervisor, raft_id i
 bool raft_child_read(const struct raft_supervisor *supervisor, const struct raft_child *child,
                      struct raft_shm_node *record);
 
+/* If the published node has ended by a violated invariant, stores the verdict of `raftctl check`,
+ * because the next start erases the exit code. */
+void raft_child_keep_verdict(const struct raft_supervisor *supervisor,
+                             const struct raft_child *child);
+
 /* What a node is in cluster.json; RAFT_SPEC_GONE if it is not there. */
 enum raft_spec_member raft_members_find(const struct raft_supervisor *supervisor, raft_id id);
 

@@ -282,13 +282,18 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
 {
     struct raft_shm_node node;
     struct raft_shm_service service;
-    if (raft_shm_service_read(shm, slot, &service) && service.exit_signal == 0 &&
-        service.exit_code == RAFT_SHM_EXIT_INVARIANT) {
+    bool has_record = raft_shm_node_read(shm, slot, &node);
+    if (!raft_shm_service_read(shm, slot, &service)) {
+        return;
+    }
+    bool is_current = has_record && node.incarnation == service.incarnation;
+    /* Without a supervisor, only the node's own record has the exit code. */
+    if ((service.exit_signal == 0 && service.exit_code == RAFT_SHM_EXIT_INVARIANT) ||
+        (is_current && node.exit_reason == RAFT_SHM_EXIT_INVARIANT)) {
         raft_live_stopped(live, service.id);
     }
     /* A record without a written state is that of a process that has just started. */
-    if (!raft_shm_node_read(shm, slot, &node) || !raft_shm_service_read(shm, slot, &service) ||
-        node.incarnation != service.incarnation || node.written == 0) {
+    if (!is_current || node.written == 0) {
         return;
     }
     /* A loose term (shm/cause.h) may not be the one that the node leads: ignores the role. */

@@ -116,7 +116,7 @@ static inline int live(const char *mode, int ready)
     for (;;) {
         sigwait(&signals, &signal);
         if (signal == SIGUSR2) {
-            return CRASH_CODE;
+            return strcmp(mode, "wrong") == 0 ? RAFT_SHM_EXIT_INVARIANT : CRASH_CODE;
         }
         if (strcmp(mode, "stubborn") != 0) {
             return 0;

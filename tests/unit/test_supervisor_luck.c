@@ -3,6 +3,7 @@
  * A supervisor with crashes, kill -9, lost files, misbehaving clients and temporary faults.
  */
 #include "unit/supervisor_fixture.h"
+#include "view/checks.h"
 
 static void remove_store(const struct place *place, raft_id id)
 {
@@ -29,6 +30,25 @@ static void a_crashed_node_stays_down(void **state)
     assert_int_equal(look(place, 2).exit_asked, 0); /* its recorded exit stays */
     assert_int_equal(ask(place, "start", 1 << 2), 0);
     go_down(place);
+}
+
+static void a_violated_invariant_is_known_after_the_next_start(void **state)
+{
+    struct place *place = *state;
+    struct raft_view_checks checks;
+    struct raft_live_result result;
+    set_mode(place, 2, "wrong");
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    assert_int_equal(kill((pid_t)look(place, 2).pid, SIGUSR2), 0);
+    await(place, 2, RAFT_SHM_PROCESS_DOWN);
+    assert_int_equal(ask(place, "start", 1 << 2), 0);
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, place->shm);
+    raft_live_result(checks.live, RAFT_LIVE_SELF, &result);
+    raft_view_checks_finish(&checks);
+    go_down(place);
+    assert_int_equal(result.state, RAFT_LIVE_BROKEN);
 }
 
 static void with_restart_crash_a_crashed_node_starts_again(void **state)
@@ -373,6 +393,7 @@ int main(int argc, char **argv)
     }
     const struct CMUnitTest tests[] = {
         IN_PLACE(a_crashed_node_stays_down),
+        IN_PLACE(a_violated_invariant_is_known_after_the_next_start),
         IN_PLACE(with_restart_crash_a_crashed_node_starts_again),
         IN_PLACE(a_node_that_starts_gets_no_signal),
         IN_PLACE(a_failed_start_is_explained),

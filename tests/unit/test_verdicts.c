@@ -253,6 +253,14 @@ static void events_and_exits_reach_their_checks(void **state)
     raft_view_checks_finish(&checks);
 }
 
+static void a_node_that_stops_itself_without_a_supervisor_fails(void **state)
+{
+    (void)state;
+    publish(1, (struct raft_shm_node){.incarnation = 1, .exit_reason = RAFT_SHM_EXIT_INVARIANT});
+    assert_check(RAFT_LIVE_SELF, RAFT_LIVE_BROKEN,
+                 "n1 has stopped itself: raftctl logs n1 says why");
+}
+
 static void the_last_notes_of_all_kinds_do_not_overlap(void **state)
 {
     static const uint64_t lasts[][2] = {
@@ -284,6 +292,7 @@ int main(void)
         TEST(each_kind_of_mark_reaches_its_check),
         TEST(overwritten_events_are_a_gap_only_after_the_first_read),
         TEST(events_and_exits_reach_their_checks),
+        TEST(a_node_that_stops_itself_without_a_supervisor_fails),
         TEST(the_last_notes_of_all_kinds_do_not_overlap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
