@@ -3,7 +3,7 @@
 
 #include "cluster/node_program.h"
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
 static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range);
 static struct raft_json *dump_directory(const struct call *call, raft_id id,
@@ -31,6 +31,34 @@ static void add_entry(struct raft_json *entries, raft_id id, const struct raft_j
     raft_json_add_string(entry, "command", raft_json_string(from, "command", NULL));
 }
 
+/* Did the node have entries of this range when it began its answer? */
+static bool had_entries(const struct raft_json *answer, int64_t first, int64_t last)
+{
+    int64_t end = raft_json_integer(answer, "last", 0);
+    int64_t from = first < 0 ? end + 1 + first : first;
+    int64_t to = last < 0 ? end + 1 + last : last < end ? last : end;
+    return to > 0 && to >= from && to >= raft_json_integer(answer, "first", 0);
+}
+
+/* Requests one part. It is empty if the node removes its entries before it has read them; then the
+ * request is repeated. Of a user's program, some entries are never known. */
+static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t first,
+                                          int64_t last)
+{
+    for (int i = 0; i < TRIES_MAX; i++) {
+        struct raft_json *request = request_new(call, "log");
+        raft_json_add_integer(request, "first", first);
+        raft_json_add_integer(request, "last", last);
+        const struct raft_json *answer = must_send_to_node(call, id, request, TIMEOUT_MS);
+        if (raft_json_count(raft_json_get(answer, "entries")) > 0 ||
+            !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_MANAGE)) {
+            return answer;
+        }
+    }
+    fatal(call, EXIT_INCONCLUSIVE, "n%u removes entries of its log while they are read: try again",
+          id);
+}
+
 /* Requests a long log part by part. */
 static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range)
 {
@@ -39,10 +67,11 @@ static struct raft_json *fetch_from(struct call *call, raft_id id, const struct 
     struct raft_json *all = raft_json_array();
     bool more = true;
     while (more) {
-        struct raft_json *request = request_new(call, "log");
-        raft_json_add_integer(request, "first", first);
-        raft_json_add_integer(request, "last", last);
-        const struct raft_json *answer = must_send_to_node(call, id, request, TIMEOUT_MS);
+        const struct raft_json *answer = fetch_part(call, id, first, last);
+        if (raft_json_integer(answer, "first", 0) > first) { /* A snapshot would leave a hole. */
+            raft_json_free(&all);
+            all = raft_json_array();
+        }
         const struct raft_json *part = raft_json_get(answer, "entries");
         size_t count = raft_json_count(part);
         for (size_t i = 0; i < count; i++) {
