@@ -242,6 +242,7 @@ struct raft_server {
     struct raft_server_publisher publisher;
     struct raft_server_parking parking;
     struct raft_node_observer marks;
+    raft_term marks_term; /* the newest term that `marks` was told; 0 = none */
     struct raft_node_observer differences;
     struct {
         raft_index last; /* the last lost entry, as in the file data_lost; 0 = none */
@@ -293,7 +294,6 @@ void raft_server_turn_end(struct raft_server *server);
 bool raft_handover_on_signal(struct raft_server *server);
 /* Within a turn: the embedding program ends the server, now or after a handover. */
 void raft_handover_on_quit(struct raft_server *server);
-
 /* Stops the server when another node leads, or after a second. Returns the time to sleep. */
 uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep);
 

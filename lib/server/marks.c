@@ -32,13 +32,22 @@ static void note_installed(void *context, const struct raft_snapshot *snapshot, 
     note_truncated(context, 1);
 }
 
+/* An append can bring a new term and commit entries. The record gets the term only after they are
+ * applied. With the old term in their marks, a deposed leader would seem to lack them. */
+static void note_term(void *context, raft_term from, raft_term to)
+{
+    struct raft_server *server = context;
+    (void)from;
+    server->marks_term = to;
+}
+
 static void note_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     const struct raft_server *server = context;
-    const struct raft_shm_mark mark = {.index = entry->index,
-                                       .term = entry->term,
-                                       .value = digest,
-                                       .present = server->publisher.record.term};
+    raft_term published = server->publisher.record.term;
+    raft_term present = server->marks_term > published ? server->marks_term : published;
+    const struct raft_shm_mark mark = {
+        .index = entry->index, .term = entry->term, .value = digest, .present = present};
     raft_shm_mark_write(server->options.shm, server->options.slot, RAFT_SHM_MARK_APPLIED, &mark);
 }
 
@@ -63,6 +72,7 @@ void raft_server_marks_init(struct raft_server *server)
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_ENTRY, 1);
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_APPLIED, 1);
     server->marks = (struct raft_node_observer){.context = server,
+                                                .term = note_term,
                                                 .appended = note_appended,
                                                 .truncated = note_truncated,
                                                 .installed = note_installed,

@@ -166,6 +166,10 @@ static void marks_follow_the_log_and_votes_survive_a_restart(void **state)
     assert_int_equal(read_marks(RAFT_SHM_MARK_APPLIED), 1);
     assert_true(marks[0].index == 4 && marks[0].term == 3);
     assert_true(marks[0].value == 77 && marks[0].present == 6);
+    assert_non_null(observer->term);
+    observer->term(&server, 6, 7); /* One append brings a term and commits; the record follows. */
+    observer->applied(&server, &entries[3], 77);
+    assert_true(read_marks(RAFT_SHM_MARK_APPLIED) == 1 && marks[0].present == 7);
     observer->promise(&server, 7, 4, 1);
     observer->promise(&server, 8, 0, 1);
     observer->appended(&server, &entries[0]);
