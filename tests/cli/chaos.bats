@@ -70,6 +70,19 @@ drawn() { grep -oE '"command":"(link|partition)[^"]*' "$1"; }
   assert_equal "${#lines[@]}" 2
 }
 
+@test "chaos sees the death of a node that was not up at its start" {
+  raftctl kill n5
+  "$RAFTCTL_BIN" chaos --faults none --for 1h > "$RAFTCTL_HOME/out" 2>&1 3>&- &
+  pid=$!
+  until grep -qs 'seed ' "$RAFTCTL_HOME/out"; do kill -0 $pid; poll_pause; done
+  raftctl start n5
+  kill -9 "$(node_pid n5)"
+  status=0
+  wait $pid || status=$?
+  assert_equal $status 20
+  grep 'n5 died by itself' "$RAFTCTL_HOME/out"
+}
+
 @test "chaos names what is wrong with its command line, and a stopped cluster" {
   run -2 raftctl chaos 10
   assert_output --partial "write --for 10"

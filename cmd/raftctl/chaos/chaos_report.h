@@ -47,11 +47,11 @@ struct chaos {
     bool lacks_files;        /* no node has written a file, so crashes are left out */
     struct raft_json *wrong; /* the answers that are not linearizable; NULL = none */
     struct {
-        uint64_t until_ms;   /* when it runs again; 0 = it runs */
-        uint64_t sent;       /* its messages at counted_ms */
-        uint32_t restarts;   /* by the supervisor, before the run */
-        bool is_killed;      /* else it is paused */
-    } nodes[RAFT_NODES_MAX]; /* in the order of before.nodes */
+        uint64_t until_ms;                            /* when it runs again; 0 = it runs */
+        uint64_t sent;                                /* its messages at counted_ms */
+        bool is_killed;                               /* else it is paused */
+    } nodes[RAFT_NODES_MAX];                          /* in the order of before.nodes */
+    struct raft_shm_service services[RAFT_NODES_MAX]; /* before the run, by slot */
 };
 
 /* Prints what the run has tried and found. code is its exit code. */

@@ -72,15 +72,34 @@ void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers
     }
 }
 
+/* Has the node died during the run, and no command caused that? */
+static bool has_died(const struct chaos *chaos, const struct raft_view_node *node)
+{
+    static const struct raft_shm_service added;
+    const struct raft_shm_service *former =
+        chaos->services[node->slot].id == node->id ? &chaos->services[node->slot] : &added;
+    if (node->service.restarts > former->restarts) { /* `up --restart crash` starts it again. */
+        return true;
+    }
+    if (node->process != RAFT_SHM_PROCESS_DOWN || node->service.exit_asked != 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->before.nodes.ids[i] == node->id) {
+            return chaos->nodes[i].until_ms == 0;
+        }
+    }
+    /* It gets no faults, but it may have been started or added during the run. */
+    bool has_run = node->service.incarnation != former->incarnation || former->pid != 0;
+    return has_run && node->service.process == RAFT_SHM_PROCESS_DOWN;
+}
+
 int chaos_look_for_deaths(const struct chaos *chaos)
 {
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        raft_id id = chaos->before.nodes.ids[i];
-        const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
-        /* With `up --restart crash` it may be up again. */
-        if (node != NULL && (node->service.restarts > chaos->nodes[i].restarts ||
-                             (node->process == RAFT_SHM_PROCESS_DOWN &&
-                              node->service.exit_asked == 0 && chaos->nodes[i].until_ms == 0))) {
+    for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &chaos->call->view->nodes[i];
+        raft_id id = node->id;
+        if (has_died(chaos, node)) {
             const char *text = raft_view_is_current(node) ? node->node.exit_text : "";
             return complain(chaos->call, EXIT_NODE_DIED,
                             "n%u died by itself (raftctl logs n%u may say why)%s%.*s", id, id,

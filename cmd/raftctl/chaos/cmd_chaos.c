@@ -237,6 +237,7 @@ static void note_before(struct chaos *chaos)
     struct raft_target *nodes = &chaos->before.nodes;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
+        chaos->services[node->slot] = node->service;
         bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
                         (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
                          node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
@@ -250,7 +251,6 @@ static void note_before(struct chaos *chaos)
             chaos->nodes[nodes->count].is_killed = true;
         }
         if (node->process == RAFT_SHM_PROCESS_UP || has_died) {
-            chaos->nodes[nodes->count].restarts = node->service.restarts;
             chaos->plan.ids[nodes->count] = node->id;
             nodes->ids[nodes->count++] = node->id;
         }
