@@ -189,6 +189,10 @@ void raft_shm_slot_clear(struct raft_shm *shm, uint32_t slot)
     static const struct raft_shm_service no_service;
     struct raft_shm_node_cell *node = &shm->table->nodes[slot];
     struct raft_shm_service_cell *service = &shm->table->services[slot];
+    /* A new process clears the other marks. The pages of an unused slot stay untouched. */
+    if (raft_shm_node_read(shm, slot, &(struct raft_shm_node){0})) {
+        raft_shm_marks_clear(shm, slot, RAFT_SHM_MARK_VOTE, 1);
+    }
     raft_shm_pair_write(&node->pair, node->words[0], &no_node, sizeof no_node, false);
     raft_shm_pair_write(&service->pair, service->words[0], &no_service, sizeof no_service, false);
 }

@@ -238,7 +238,10 @@ static void test_a_cleared_slot_is_free_and_can_be_taken_again(void **state)
     struct raft_shm_service service = {.id = 5, .host = "127.0.0.1"};
     raft_shm_node_write(shm, SLOT, &node);
     raft_shm_service_write(shm, SLOT, &service);
+    struct raft_shm_mark marks[RAFT_SHM_MARKS] = {{.index = 5, .value = 2}};
+    raft_shm_mark_write(shm, SLOT, RAFT_SHM_MARK_VOTE, marks);
     raft_shm_slot_clear(shm, SLOT);
+    assert_int_equal(raft_shm_marks_read(shm, SLOT, RAFT_SHM_MARK_VOTE, marks), 0);
     assert_false(raft_shm_node_read(shm, SLOT, &node));
     assert_false(raft_shm_service_read(shm, SLOT, &service));
     service.id = 6;
