@@ -73,10 +73,10 @@ struct raft_native {
     /* The entries of the present event, which a persist refers to. */
     const struct raft_entry *source;
     uint32_t source_count;
-    bool source_proposed;          /* they have no index yet */
-    struct raft_pending *proposed; /* the commands that the present event proposes */
-    bool is_batch_refused;         /* the core has refused them together */
-    bool is_core_busy;             /* the core has no room for a single command either */
+    bool source_proposed;           /* they have no index yet */
+    struct raft_pending *proposed;  /* the commands that the present event proposes */
+    bool is_batch_refused;          /* the core has refused them together */
+    enum raft_refusal last_refusal; /* of a single command of that batch */
     struct {
         enum raft_refusal refusal;
         raft_id to;

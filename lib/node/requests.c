@@ -98,7 +98,7 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
             }
             refusal = RAFT_REFUSAL_BUSY;
         }
-        node->is_core_busy = refusal == RAFT_REFUSAL_BUSY;
+        node->last_refusal = refusal;
         reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, leader), leader);
     } else {
         node->is_batch_refused = true;
@@ -114,10 +114,10 @@ void raft_node_propose(struct raft_native *node)
         return;
     }
     node->is_batch_refused = false;
-    node->is_core_busy = false;
+    node->last_refusal = RAFT_REFUSAL_NONE;
     propose_entries(node, gathered->pending, gathered->entries, gathered->count);
     for (uint32_t i = 0; i < gathered->count && node->is_batch_refused; i++) {
-        if (node->is_core_busy) {
+        if (node->last_refusal == RAFT_REFUSAL_BUSY) {
             reply_status(node, &gathered->pending[i].caller, RAFT_REPLY_BUSY, 0);
         } else {
             propose_entries(node, &gathered->pending[i], &gathered->entries[i], 1);
@@ -247,8 +247,16 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
-    if (!raft_proposals_has_room(&node->gathered, command.bytes)) {
+    /* This command must not overtake a refused one of the full batch. After "busy" it might fit.
+     * After another refusal it is proposed at once, while the cause still holds. */
+    enum raft_refusal refusal = RAFT_REFUSAL_NONE;
+    if (node->gathered.count > 0 && !raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_node_propose(node);
+        refusal = node->last_refusal;
+    }
+    if (refusal == RAFT_REFUSAL_BUSY && pending->caller.name.seq == 0) {
+        reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
+        return;
     }
     if (node->forwards.count > 0 && pending->caller.name.seq == 0) { /* keeps the order */
         if (!raft_node_forward(node, &pending->caller, command)) {
@@ -256,7 +264,7 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         }
         return;
     }
-    if (node->gathers && pending->caller.name.seq == 0 &&
+    if (node->gathers && pending->caller.name.seq == 0 && refusal == RAFT_REFUSAL_NONE &&
         raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_proposals_add(&node->gathered, pending, command);
         return;

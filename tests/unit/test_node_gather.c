@@ -158,12 +158,39 @@ static void the_commit_index_leaves_with_the_next_entries(void **state)
     confirm(f);
 }
 
+static void count_busy(void *context, enum raft_reply_status status, raft_index index,
+                       struct raft_span result)
+{
+    (void)index, (void)result;
+    *(int *)context += status == RAFT_REPLY_BUSY;
+}
+
+/* The leader has room for the second command alone, and one batch cannot hold both. */
+static void a_command_does_not_overtake_a_refused_batch(void **state)
+{
+    enum { KIB = 1024 };
+    static const uint8_t bytes[1024 * KIB];
+    struct fixture *f = *state;
+    int busy = 0;
+    for (int i = 0; i < 16; i++) {
+        size_t size = i == 0 ? sizeof bytes - 150 * (size_t)KIB : sizeof bytes;
+        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, NULL);
+    }
+    raft_node_gather(f->node);
+    raft_node_submit(f->node, (struct raft_span){bytes, 200 * (size_t)KIB}, count_busy, &busy);
+    raft_node_submit(f->node, (struct raft_span){bytes, 100 * (size_t)KIB}, count_busy, &busy);
+    raft_node_release(f->node);
+    assert_int_equal(busy, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_entry_leaves_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(gathered_entries_leave_together, setup, teardown),
         cmocka_unit_test_setup_teardown(the_commit_index_leaves_with_the_next_entries, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_command_does_not_overtake_a_refused_batch, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
