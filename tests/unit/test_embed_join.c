@@ -244,6 +244,48 @@ static void a_callback_of_a_nested_dispatch_can_close_the_node(void **state)
     assert_int_equal(close(fd), -1); /* The node was freed. */
 }
 
+static enum raftctl_error later_error;
+
+static void call_again(void *context, enum raftctl_error error, const void *result, size_t bytes)
+{
+    (void)error, (void)result, (void)bytes;
+    later_error = raftctl_call(context, "x", 1, WAIT_MS, NULL, NULL);
+}
+
+static void close_node(void *context, enum raftctl_error error, const void *result, size_t bytes)
+{
+    (void)error, (void)result, (void)bytes;
+    raftctl_close(context);
+}
+
+/* `other` is from a thread that has the slot of this one, so a call shows whether it is blocked. */
+static void another_thread_is_blocked_until_its_done_returns(void **state)
+{
+    struct raftctl_node *node = open_node(1);
+    const struct raft_embed_request own = {
+        node, call_again, node, true, raft_mailbox_thread_slot(), pthread_self()};
+    struct raft_embed_request other = own;
+    const struct raft_span nothing = {"", 0};
+    (void)state;
+    other.thread = node->thread;
+    assert_true(raftctl_fd(node) >= 0);
+    (void)ask(node);
+    for (int has_own = 0; has_own < 2; has_own++) {
+        if (has_own) {
+            raft_embed_answers_give(&own, RAFTCTL_BUSY, nothing);
+        }
+        raft_embed_answers_give(&other, RAFTCTL_BUSY, nothing);
+        raftctl_dispatch(node);
+        assert_int_equal(later_error, RAFTCTL_BUSY);
+    }
+    raft_embed_answers_give(&own, RAFTCTL_BUSY, nothing);
+    raftctl_dispatch(node);
+    assert_int_equal(later_error, RAFTCTL_NO_ROOM); /* It has run. */
+    other.done = close_node;
+    raft_embed_answers_give(&other, RAFTCTL_BUSY, nothing);
+    raftctl_dispatch(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +305,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_waits_for_the_first_commit_of_a_leader,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_callback_of_a_nested_dispatch_can_close_the_node,
+                                        make_directory, remove_nodes),
+        cmocka_unit_test_setup_teardown(another_thread_is_blocked_until_its_done_returns,
                                         make_directory, remove_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
