@@ -321,9 +321,8 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     return false;
 }
 
-/* Whether to skip the wait for the target: it was silent before, but other nodes answer. This is
- * typical of a dead leader that followers still point to. A reply from it is still accepted during
- * the next pause. Large commands keep the wait, because the leader may only be slow. */
+/* Whether to skip the wait for a silent target while others answer, as for a dead leader. Its reply
+ * still counts in the next pause. Large commands keep the wait: the leader may only be slow. */
 static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&
@@ -367,7 +366,8 @@ static bool try_once(struct raft_client *client, struct client_call *call,
     bool reply_is_missing = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
     call->may_have_run = call->may_have_run || reply_is_missing;
     if (call->is_single || must_not_repeat(client, call)) { /* No other node may be tried. */
-        return !reply_is_missing;
+        bool got_reply = attempt == ATTEMPT_BROKEN && pause_call(client, call);
+        return got_reply ? handle_reply(client, call, answer) : !reply_is_missing;
     }
     /* A pause follows when all nodes were tried, or when this attempt did not wait. */
     call->tried = skips_wait ? client->wire.members.count : call->tried + 1;

@@ -54,6 +54,7 @@ struct fixture {
     struct raft_client_answer answer;
     raft_index known; /* the log index that the client starts with */
     bool is_once;
+    enum raft_transport transport; /* with TCP, a node closes each connection at once */
 };
 
 static inline void send_reply(const struct node *node, raft_id id, const struct raft_packet *packet,
@@ -162,6 +163,12 @@ static inline void play_nodes(struct fixture *fixture)
     for (int i = 0; i < NODES; i++) {
         struct pollfd watched = {.fd = fixture->nodes[i].fd, .events = POLLIN};
         while (poll_now(&watched, 1) > 0) {
+            if (fixture->transport == RAFT_TRANSPORT_TCP) {
+                close(accept(watched.fd, NULL, NULL));
+                fixture->nodes[i].asked++;
+                pass_time(1);
+                continue;
+            }
             answer_request(&fixture->nodes[i], (raft_id)i + 1);
             if (i == 1 && first->late.id != 0) {
                 send_reply(first, 1, &first->late, &first->late_to);
@@ -191,8 +198,10 @@ static inline void bind_node(struct fixture *fixture, int place)
     socklen_t bytes = sizeof address;
     *endpoint = (struct raft_endpoint){.id = (raft_id)place + 1, .host = "127.0.0.1"};
     assert_int_equal(raft_endpoint_parse(endpoint, &address), RAFT_OK);
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_tcp = fixture->transport == RAFT_TRANSPORT_TCP;
+    int fd = socket(AF_INET, (is_tcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_CLOEXEC, 0);
     assert_int_equal(bind(fd, &address.any, raft_endpoint_bytes(&address)), 0);
+    assert_true(!is_tcp || listen(fd, 8) == 0);
     assert_int_equal(getsockname(fd, &address.any, &bytes), 0);
     endpoint->port = ntohs(address.v4.sin_port);
     fixture->nodes[place].fd = fd;
@@ -244,6 +253,7 @@ static inline void start(struct fixture *fixture)
         .seq = 100,
         .known = fixture->known,
         .is_once = fixture->is_once,
+        .transport = fixture->transport,
         .serializer = raft_serializer_msgpack(),
     };
     assert_int_equal(raft_client_open(&options, &fixture->client, message, sizeof message),

@@ -71,6 +71,16 @@ static void a_command_that_a_node_finds_too_large_is_not_repeated(void **state)
     assert_int_equal(fixture->answer.status, RAFT_REPLY_TOO_LARGE);
 }
 
+static void a_pause_follows_when_the_only_node_closes_the_connection(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->transport = RAFT_TRANSPORT_TCP;
+    close(fixture->nodes[0].fd);
+    bind_node(fixture, 0);
+    call_once(fixture, 0, 1, 500);
+    assert_in_range(count_asked(fixture), 1, 50);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -82,6 +92,8 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(the_next_command_goes_to_the_last_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(a_command_that_a_node_finds_too_large_is_not_repeated,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pause_follows_when_the_only_node_closes_the_connection,
                                         setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
