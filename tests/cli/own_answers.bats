@@ -38,7 +38,7 @@ teardown() { cluster_down; }
   run -0 raftctl put 1 7
   assert_output --regexp '^ok  n1  seq [0-9]+$'
   assert_equal "$(raftctl --json put 1 7 | json '["index"]')" None
-  run -1 raftctl cas 1 7 8
+  run -5 raftctl cas 1 7 8
   assert_output "raftctl: cas: n1 refused: error 10"
   echo '{"type": "read_ok"}' > answer
   run -7 raftctl put 1 8
@@ -56,7 +56,7 @@ teardown() { cluster_down; }
   assert_output --partial 'refused: the value is not UTF-8 or has a NUL byte'
   run -5 raftctl get $'\xfe'
   assert_output --partial 'refused: the key is not UTF-8 or has a NUL byte'
-  run -1 raftctl cas 1 $'\xff' 2
+  run -5 raftctl cas 1 $'\xff' 2
   assert_output --partial 'refused: the expected value is not UTF-8'
   run -1 raftctl put 1 - < <(printf '5\0x')
   assert_output --partial 'has a NUL byte'

@@ -47,4 +47,8 @@ read_one_line() {
   run -1 bash -c '"$RAFTCTL_BIN" put key 4 > /dev/full'
   assert_output "raftctl: put: it is done, but cannot write the output: No space left on device"
   assert_equal "$(raftctl get key)" 4
+  run -7 bash -c '"$RAFTCTL_BIN" get key > /dev/full'
+  assert_output --partial "raftctl: get: cannot write the output"
+  run -7 bash -c '"$RAFTCTL_BIN" del key > /dev/full'
+  assert_line "raftctl: del: it is done, but its output is lost"
 }

@@ -42,6 +42,24 @@ other"
   assert_output 'raftctl: queue: no topic "no\x1bsuch" (raftctl queue create makes one)'
   run -1 raftctl queue get nosuch
   assert_output --partial 'no topic "nosuch"'
+  raftctl queue put orders one
+  pipe=$BATS_TEST_TMPDIR/pipe # Its reader has left when raftctl starts.
+  mkfifo "$pipe"
+  run -7 bash -c 'exec 8<> "$0" > "$0" 8<&-; "$RAFTCTL_BIN" queue get orders' "$pipe"
+  assert_output "raftctl: queue: it is done, but its output is lost"
+}
+
+@test "queue: a refusal by a node with a full disk is not 1" {
+  cluster_up 1 --app queue
+  raftctl queue create orders
+  pid=$(node_pid n1)
+  prlimit --pid "$pid" --fsize=4096:
+  raftctl queue put orders one 3>&- &
+  raftctl wait "substate n1=disk_full"
+  run raftctl queue get orders --at n1
+  prlimit --pid "$pid" --fsize=unlimited:
+  wait $!
+  assert_failure 5
 }
 
 @test "queue --json" {

@@ -281,15 +281,27 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
         int code = ask_explain(call, target.only, answer);
-        /* A busy node was asked until the timeout. A read, and any request to a server such as
-         * etcd, ends with EXIT_TIMEOUT: for get and cas, EXIT_FALSE is about the key's value. */
-        bool is_late = answer->status == RAFT_REPLY_BUSY &&
-                       (asking->kind != RAFT_READ_NOT || !raft_view_can(call->view, RAFT_CAN_CUT));
-        end_program(code == EXIT_FALSE && is_late ? EXIT_TIMEOUT : code);
+        /* EXIT_FALSE is a result, such as "no such key", so a refusal needs another code. A busy
+         * node was asked until the timeout. */
+        if (code == EXIT_FALSE && answer->status == RAFT_REPLY_BUSY &&
+            (!asking->is_put || !raft_view_can(call->view, RAFT_CAN_CUT))) {
+            code = EXIT_TIMEOUT;
+        }
+        end_program(code == EXIT_FALSE && !asking->is_put ? EXIT_REFUSED : code);
     }
     if (answer->result.bytes == 0) {
         fatal(call, EXIT_FALSE, "n%u sent an empty answer", answer->node);
     }
+}
+
+int ask_check_output(const struct call *call, const struct asking *asking, int code)
+{
+    if (code != EXIT_DONE || (fflush(stdout) == 0 && ferror(stdout) == 0)) {
+        return code;
+    }
+    return asking->kind == RAFT_READ_NOT
+               ? complain(call, EXIT_UNKNOWN, "it is done, but its output is lost")
+               : EXIT_UNKNOWN;
 }
 
 struct raft_span ask_span(const char *text)

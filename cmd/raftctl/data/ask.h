@@ -24,6 +24,7 @@ struct asking {
     struct raft_client *client;
     struct client_id id;
     enum raft_read_kind kind;
+    bool is_put; /* A refusal may end with EXIT_FALSE, which is no result of a put. */
     struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 
@@ -45,6 +46,10 @@ void ask_open(struct call *call, bool changes, struct asking *asking);
 /* Sends a command. answer->result has at least one byte, and is valid until the next request. */
 void ask(struct call *call, struct asking *asking, struct raft_span command,
          struct raft_client_answer *answer);
+
+/* Returns the exit code after a result was printed: `code`, or EXIT_UNKNOWN if the output of a
+ * success is lost. EXIT_FALSE would mean "no such key", "no message" or "not done". */
+int ask_check_output(const struct call *call, const struct asking *asking, int code);
 
 void ask_close(struct asking *asking);
 

@@ -157,18 +157,14 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     } else if (bytes[0] == RAFT_KV_OK) {
         ask_done(call, answer, "ok");
     }
-    /* For get, and for cas at a server such as etcd, EXIT_FALSE means only that the key is missing
-     * or has another value. So a refusal needs another exit code. */
-    bool tests_key =
-        op == RAFT_KV_GET || (op == RAFT_KV_CAS && !raft_view_can(call->view, RAFT_CAN_CUT));
     switch (bytes[0]) {
     case RAFT_KV_OK:
         return EXIT_DONE;
     case RAFT_KV_NOT_FOUND:
     case RAFT_KV_MISMATCH:
         return call->json ? EXIT_FALSE : explain_state(call, bytes[0] == RAFT_KV_MISMATCH, value);
-    default:
-        return explain_refusal(call, tests_key ? EXIT_REFUSED : EXIT_FALSE, answer);
+    default: /* Except for put, EXIT_FALSE means that the key is missing or has another value. */
+        return explain_refusal(call, op == RAFT_KV_PUT ? EXIT_FALSE : EXIT_REFUSED, answer);
     }
 }
 
@@ -204,9 +200,11 @@ static int run_kv(struct call *call)
     check_command(call, &command);
     check_recipe(call, command.op);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
+    asking.is_put = command.op == RAFT_KV_PUT;
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, command.op, &answer);
+    code = asking.is_put ? code : ask_check_output(call, &asking, code);
     ask_close(&asking);
     return code;
 }

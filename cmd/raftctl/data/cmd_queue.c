@@ -224,11 +224,12 @@ static int run_queue(struct call *call)
     check_options(call, verb);
     struct raft_queue_command command = read_command(call, verb);
     ask_open(call, !verb->reads, &asking);
+    asking.is_put = command.op == RAFT_QUEUE_PUT;
     if (verb->reads) {
         read_pages(call, &asking, &command);
     } else {
         ask_queue(call, &asking, &command, &answer);
-        code = print_result(call, command.op, &answer);
+        code = ask_check_output(call, &asking, print_result(call, command.op, &answer));
     }
     ask_close(&asking);
     return code;
