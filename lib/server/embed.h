@@ -89,8 +89,8 @@ enum raft_error raft_server_open(const struct raft_server_config *config,
                                  size_t message_bytes) RAFT_MUST_USE;
 
 /* The outcome of a command. There is a result only with RAFT_REPLY_OK; then the entry is committed,
- * and applied on this node. UNKNOWN: the command may still be committed. All other values: it never
- * will be. */
+ * and applied on this node; a forwarded one may be applied here only later. UNKNOWN: the command
+ * may still be committed. All other values: it never will be. */
 struct raft_server_reply {
     enum raft_reply_status status;
     raft_index index;
