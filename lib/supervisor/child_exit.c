@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Describes the exit of a node's process, and tells a slow end after a signal from a crash. */
+#include <signal.h>
 #include <stdio.h>
 
 #include "supervisor/children.h"
@@ -17,6 +18,29 @@ void raft_child_exit_text(const struct raft_child *child, char *text, size_t byt
         snprintf(text, bytes, "exit %d%s%s", child->exit_code, meaning != NULL ? ": " : "",
                  meaning != NULL ? meaning : "");
     }
+}
+
+void raft_child_start_text(const struct raft_child *child, char *text, size_t bytes)
+{
+    char exit[RAFT_CHILD_TEXT];
+    raft_child_exit_text(child, exit, sizeof exit);
+    if (child->failure[0] != 0) {
+        snprintf(text, bytes, "did not start: %s", child->failure);
+    } else {
+        snprintf(text, bytes, "did not start: %s (raftctl logs n%u may say more)", exit, child->id);
+    }
+}
+
+bool raft_child_is_down(const struct raft_child *child)
+{
+    return child->state == RAFT_SHM_PROCESS_DOWN || child->state == RAFT_SHM_PROCESS_BACKOFF;
+}
+
+bool raft_child_is_deadly(int signal)
+{
+    return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGQUIT ||
+           signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE ||
+           signal == SIGILL;
 }
 
 void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_child *child,

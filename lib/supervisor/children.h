@@ -65,6 +65,12 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
 
 /* child_exit.c */
 
+/* Is it down, or in its backoff? */
+bool raft_child_is_down(const struct raft_child *child);
+
+/* Is it one of the usual signals that end a process? */
+bool raft_child_is_deadly(int signal);
+
 /* The signal of `kill` has not ended the process in time, so its desired state is "up" again. */
 void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_child *child,
                               int signal);
@@ -74,6 +80,9 @@ void raft_child_check_late_end(struct raft_child *child);
 
 /* "killed by signal 9", "exit 65: damaged or foreign data" .. */
 void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes);
+
+/* "did not start: " and the reason, for a child that is down. */
+void raft_child_start_text(const struct raft_child *child, char *text, size_t bytes);
 
 /* store.c: checks before a node starts. If one returns true, child->failure has the reason. */
 

@@ -108,19 +108,6 @@ static void fail_node(struct raft_client_request *request, const struct raft_chi
     request->failed |= UINT64_C(1) << child->slot;
 }
 
-/* Is it one of the usual signals that end a process? */
-static bool is_deadly(int signal)
-{
-    return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGQUIT ||
-           signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE ||
-           signal == SIGILL;
-}
-
-static bool is_down(const struct raft_child *child)
-{
-    return child->state == RAFT_SHM_PROCESS_DOWN || child->state == RAFT_SHM_PROCESS_BACKOFF;
-}
-
 static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_request *request,
                          struct raft_child *child)
 {
@@ -137,7 +124,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
                         struct raft_child *child)
 {
     if (is_about_pause(request) ||
-        (child->state == RAFT_SHM_PROCESS_BACKOFF && !is_deadly(request->signal))) {
+        (child->state == RAFT_SHM_PROCESS_BACKOFF && !raft_child_is_deadly(request->signal))) {
         signal_if_up(supervisor, request, child);
         return;
     }
@@ -150,7 +137,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         fail_node(request, child, why);
         return;
     }
-    if (is_deadly(request->signal)) {
+    if (raft_child_is_deadly(request->signal)) {
         child->desired_up = false;
         child->end_asked = true;
     }
@@ -160,7 +147,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
     }
     raft_child_publish(supervisor, child);
     raft_child_signal(supervisor, child, request->signal);
-    if (is_deadly(request->signal) && child->state == RAFT_SHM_PROCESS_PAUSED) {
+    if (raft_child_is_deadly(request->signal) && child->state == RAFT_SHM_PROCESS_PAUSED) {
         raft_child_signal(supervisor, child, SIGCONT);
     }
 }
@@ -192,7 +179,7 @@ static bool read_signal(struct raft_client_request *request, const struct raft_j
     if (signal == SIGSTOP || signal == SIGCONT) {
         request->goal = signal == SIGSTOP ? RAFT_GOAL_PAUSED : RAFT_GOAL_RESUMED;
     } else {
-        request->goal = is_deadly((int)signal) ? RAFT_GOAL_DOWN : RAFT_GOAL_NONE;
+        request->goal = raft_child_is_deadly((int)signal) ? RAFT_GOAL_DOWN : RAFT_GOAL_NONE;
     }
     return true;
 }
@@ -207,6 +194,17 @@ static bool is_at_goal(enum raft_goal goal, const struct raft_child *child)
         [RAFT_GOAL_RESUMED] = RAFT_SHM_PROCESS_UP,
     };
     return goal != RAFT_GOAL_NONE && child->state == states[goal];
+}
+
+/* Keeps the restarts that still wait for their nodes to end from starting this one. */
+static void cancel_restarts(struct raft_supervisor *supervisor, const struct raft_child *child)
+{
+    for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
+        struct raft_client_request *other = &supervisor->requests[i];
+        if (other->restart && ((other->slots & ~other->failed) >> child->slot & 1) != 0) {
+            fail_node(other, child, "was stopped meanwhile by another command");
+        }
+    }
 }
 
 /* start, stop, restart, kill, pause, resume */
@@ -237,6 +235,10 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
             signal_node(supervisor, request, child);
         } else if (request->goal == RAFT_GOAL_UP) {
             raft_child_start(supervisor, child);
+        }
+        if (request->goal == RAFT_GOAL_DOWN && !request->restart &&
+            (request->failed >> child->slot & 1) == 0) {
+            cancel_restarts(supervisor, child);
         }
     }
     if (request->signal == 0 && request->goal == RAFT_GOAL_DOWN) {
@@ -297,9 +299,9 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
     case RAFT_GOAL_UP:
         return child->state != RAFT_SHM_PROCESS_STARTING && !raft_child_is_ending(child);
     case RAFT_GOAL_DOWN:
-        return is_down(child);
+        return (request->ended >> child->slot & 1) != 0;
     case RAFT_GOAL_PAUSED:
-        return child->state == RAFT_SHM_PROCESS_PAUSED || is_down(child);
+        return child->state == RAFT_SHM_PROCESS_PAUSED || raft_child_is_down(child);
     case RAFT_GOAL_RESUMED:
         return child->state != RAFT_SHM_PROCESS_PAUSED;
     case RAFT_GOAL_MEMBER:
@@ -334,21 +336,16 @@ static void fail_late_node(struct raft_supervisor *supervisor, struct raft_clien
 /* Marks a node as failed if it is down but should run: its start failed, or it died. */
 static void fail_if_ended(struct raft_client_request *request, const struct raft_child *child)
 {
-    if (child == NULL || !is_down(child) || (request->failed >> child->slot & 1) != 0 ||
+    if (child == NULL || !raft_child_is_down(child) || (request->failed >> child->slot & 1) != 0 ||
         request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
         request->goal == RAFT_GOAL_MEMBER) {
         return;
     }
-    char exit[RAFT_CHILD_TEXT];
     char why[3 * RAFT_CHILD_TEXT];
-    raft_child_exit_text(child, exit, sizeof exit);
-    if (request->goal != RAFT_GOAL_UP) {
-        snprintf(why, sizeof why, "%s", exit);
-    } else if (child->failure[0] != 0) {
-        snprintf(why, sizeof why, "did not start: %s", child->failure);
+    if (request->goal == RAFT_GOAL_UP) {
+        raft_child_start_text(child, why, sizeof why);
     } else {
-        snprintf(why, sizeof why, "did not start: %s (raftctl logs n%u may say more)", exit,
-                 child->id);
+        raft_child_exit_text(child, why, sizeof why);
     }
     fail_node(request, child, why);
 }
@@ -420,7 +417,7 @@ static void start_again(struct raft_supervisor *supervisor, struct raft_client_r
     request->goal = RAFT_GOAL_UP;
     for (uint32_t i = 0; i < request->count; i++) {
         struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child != NULL) {
+        if (child != NULL && (request->failed >> child->slot & 1) == 0) {
             raft_child_start(supervisor, child);
         }
     }

@@ -75,6 +75,7 @@ struct raft_client_request {
     enum raft_spec_member want; /* of RAFT_GOAL_MEMBER */
     uint64_t already;           /* slots that had nothing to do */
     uint64_t failed;            /* slots that failed */
+    uint64_t ended;             /* slots that were down at some time since it began */
     uint64_t slots;             /* of its nodes */
     uint64_t began;             /* CLOCK_MONOTONIC ns */
     char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */

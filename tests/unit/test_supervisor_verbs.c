@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The requests to a supervisor about faults, breakpoints, time and members (control/control.h). */
 #include <inttypes.h>
+#include <poll.h>
 
 #include "base/text.h"
 #include "shm/gate.h"
@@ -230,6 +231,54 @@ static void a_node_that_is_removed_during_its_restart_has_not_started(void **sta
     assert_non_null(strstr(answer, "n4 was removed"));
 }
 
+/* Sends a request for stubborn nodes, and waits until the supervisor has begun it. */
+static int begin_slow(struct place *place, const char *verb, const char *nodes)
+{
+    char fields[128];
+    uint64_t seq = raft_shm_seq(place->shm);
+    raft_text_format(fields, sizeof fields, "'%s', 'nodes': [%s], 'timeout_ms': 600000", verb,
+                     nodes);
+    int fd = call_later(place, fields);
+    while (call_for(place, "'ping'", "seq") == (int64_t)seq) {
+    }
+    return fd;
+}
+
+/* Closes the socket; returns whether its answer had this text. */
+static bool has_answered(int fd, const char *text)
+{
+    char answer[512] = "";
+    struct pollfd watched = {.fd = fd, .events = POLLIN};
+    bool has_answer = poll(&watched, 1, 10000) > 0 && recv(fd, answer, sizeof answer - 1, 0) > 0;
+    close(fd);
+    return has_answer && strstr(answer, text) != NULL;
+}
+
+static void overlapping_requests_are_answered_and_the_last_one_counts(void **state)
+{
+    struct place *place = *state;
+    set_mode(place, 1, "stubborn");
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    const int fds[] = {begin_slow(place, "stop", "1"), begin_slow(place, "restart", "1"),
+                       begin_slow(place, "restart", "1"), begin_slow(place, "start", "1")};
+    assert_int_equal(kill((pid_t)look(place, 1).pid, SIGKILL), 0);
+    int answered = 0;
+    for (int i = 0; i < 4; i++) {
+        answered += has_answered(fds[i], "\"ok\":true");
+    }
+    int fd = begin_slow(place, "restart", "1, 2");
+    int kill_fd = begin_slow(place, "kill", "1");
+    bool is_refused = has_answered(fd, "n1 was stopped meanwhile");
+    bool is_killed = has_answered(kill_fd, "\"ok\":true");
+    const struct raft_shm_service nodes[] = {look(place, 1), look(place, 2)};
+    go_down_at_once(place);
+    assert_int_equal(answered, 4);
+    assert_true(is_refused && is_killed);
+    assert_int_equal(nodes[0].process, RAFT_SHM_PROCESS_DOWN);
+    assert_int_equal(nodes[1].process, RAFT_SHM_PROCESS_UP);
+}
+
 static void a_node_that_cannot_start_is_not_added_and_a_voter_is_not_expelled(void **state)
 {
     struct place *place = *state;
@@ -321,6 +370,7 @@ int main(int argc, char **argv)
         IN_PLACE(nodes_are_frozen_alone_and_together),
         IN_PLACE(the_rate_leaves_30_ms_for_an_election_timeout),
         IN_PLACE(a_node_that_is_removed_during_its_restart_has_not_started),
+        IN_PLACE(overlapping_requests_are_answered_and_the_last_one_counts),
         IN_PLACE(a_node_that_cannot_start_is_not_added_and_a_voter_is_not_expelled),
         IN_PLACE(a_cluster_that_is_going_down_starts_nothing),
         IN_PLACE(a_late_end_was_requested_unless_it_shows_a_crash),
