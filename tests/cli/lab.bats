@@ -52,6 +52,11 @@ list_lab() { find "$lab" -printf '%p %T@\n' | sort; }
   run -0 raftctl get colour
   assert_output green
 
+  slay "$(supervisor_pid)"
+  sed -i 's/"version 2"/"version 3"/' "$lab/raft/raft.go"
+  run -0 raftctl up -d
+  assert_line "restarting n1 with the new build; the data stays"
+
   cp -r "$lab" other
   run -2 raftctl up -d --lab other
   assert_output --partial "has the lab in /"

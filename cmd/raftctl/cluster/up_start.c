@@ -226,11 +226,13 @@ int up_start(struct up *up, uint64_t *seq)
             (void)must_send_to_supervisor(call, request_new(call, "freeze"), ANSWER_MS);
         }
         *seq = start_missing(call);
-        lab_restart_old(call);
     } else {
         up_start_supervisor(up, options_given(&call->options, "frozen"));
         *seq = call->view->seq;
         start_seq = start_seq <= *seq ? start_seq : 0; /* a new table counts from the start */
+    }
+    if (up->runs) {
+        lab_restart_old(call);
     }
     int code = wait_for_leader(call, start_seq);
     if (code == EXIT_TIMEOUT) {
