@@ -7,7 +7,9 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -18,7 +20,10 @@
 #include "supervisor/ports.h"
 #include "supervisor/supervisor_setup.h"
 
-enum { STRAY_MS = 5000 }; /* how long to wait for the exit of a killed stray */
+enum {
+    STRAY_MS = 5000, /* how long to wait for the exit of a killed stray */
+    ENVIRONMENT_BYTES = 2 << 20
+};
 
 /* Opens a pidfd for the process in the table; false if it has ended. The table is not trusted: pid
  * and start time must be those of a process with the recorded incarnation. A supervisor that was
@@ -90,6 +95,49 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     }
 }
 
+/* Replaces our environment with that of an adopted node; false if it cannot be read. The node of
+ * another user does not count: its variables would decide what runs with our rights. */
+static bool take_environment(const struct raft_child *child)
+{
+    static char text[ENVIRONMENT_BYTES]; /* putenv() keeps pointers into it */
+    char path[32];
+    struct stat about;
+    snprintf(path, sizeof path, "/proc/%d/environ", (int)child->process.pid);
+    FILE *file = child->process.pidfd >= 0 ? fopen(path, "re") : NULL;
+    if (file == NULL) {
+        return false;
+    }
+    bool is_ours = fstat(fileno(file), &about) == 0 && about.st_uid == geteuid();
+    size_t bytes = is_ours ? fread(text, 1, sizeof text, file) : 0;
+    fclose(file);
+    if (bytes == 0 || bytes == sizeof text || text[bytes - 1] != 0 ||
+        raft_process_state(child->process.pid, child->process.start_ticks) == 0) {
+        return false;
+    }
+    bool is_set = clearenv() == 0;
+    for (char *entry = text; entry < text + bytes; entry += strlen(entry) + 1) {
+        is_set &= putenv(entry) == 0;
+    }
+    return is_set;
+}
+
+/* The nodes that this supervisor starts must have the environment of those that it has adopted. */
+static void inherit_environment(struct raft_supervisor *supervisor)
+{
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
+    bool has_adopted = false;
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
+        if (take_environment(&supervisor->children[i])) {
+            return;
+        }
+        has_adopted |= supervisor->children[i].process.pidfd >= 0;
+    }
+    if (has_adopted) {
+        raft_supervisor_report(supervisor, &event,
+                               "new processes may get another environment than the adopted ones");
+    }
+}
+
 static bool is_child(const struct raft_supervisor *supervisor, pid_t pid)
 {
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -139,6 +187,7 @@ void raft_supervisor_adopt(struct raft_supervisor *supervisor)
         adopt_child(supervisor, child);
         raft_child_publish(supervisor, child);
     }
+    inherit_environment(supervisor);
     raft_ports_inherit(supervisor);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         /* Clears each free slot: its node may have left while no supervisor ran. */

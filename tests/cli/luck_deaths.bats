@@ -24,7 +24,7 @@ teardown() { cluster_down; }
 }
 
 @test "kill -9 of the supervisor: the nodes continue, and the next command starts a supervisor that finds them" {
-  raftctl up 3 -d --timing fast
+  MARK=up raftctl up 3 -d --timing fast
   before=$(node_pid all)
   slay "$(supervisor_pid)"
   raftctl put a 1
@@ -37,6 +37,8 @@ teardown() { cluster_down; }
   raftctl kill n1
   run raftctl status n1 -o process
   assert_output --partial down
+  raftctl start n1
+  grep -qzx MARK=up "/proc/$(node_pid n1)/environ"
 }
 
 @test "kill -9 of supervisor and some nodes: up starts only the nodes that are down" {
