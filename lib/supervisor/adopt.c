@@ -61,6 +61,16 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
     return true;
 }
 
+/* Does --restart crash apply to a node that was found dead? */
+static bool has_crashed(const struct raft_supervisor *supervisor, const struct raft_child *child)
+{
+    struct raft_shm_node node;
+    uint32_t reason = raft_child_read(supervisor, child, &node) ? node.exit_reason : 0;
+    return supervisor->spec.restart_crash && child->desired_up && !child->end_asked &&
+           reason != RAFT_SHM_EXIT_CONFIG && reason != RAFT_SHM_EXIT_CORRUPT &&
+           reason != RAFT_SHM_EXIT_REMOVED;
+}
+
 /* Copies the state of one node from the table, and adopts its process if that still runs. */
 static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *child)
 {
@@ -92,6 +102,10 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
         child->exit_signal = 0;
         child->ended = raft_shm_wall(supervisor->shm);
         raft_child_report(supervisor, child, "found dead");
+        if (!supervisor->options->start_all && has_crashed(supervisor, child)) {
+            child->restarts -= record.process == RAFT_SHM_PROCESS_BACKOFF; /* It was counted. */
+            raft_child_deliver(supervisor, child, RAFT_SERVICE_CRASHED);
+        }
     }
 }
 

@@ -71,6 +71,10 @@ teardown() { cluster_down; }
   kill -9 "$pid"
   raftctl wait --after "$seq" 'event starts again' 'up n2' converged
   assert_not_equal "$(node_pid n2)" "$pid"
+  raftctl kill n3
+  slay "$(supervisor_pid)" "$(node_pid n2)"
+  raftctl heal
+  raftctl wait 'up n2' 'down n3'
 }
 
 @test "SIGTERM to the supervisor stops everything; SIGHUP changes nothing" {
