@@ -61,6 +61,31 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
     return true;
 }
 
+/* An adopted process has no `ready` pipe to us. It publishes its state at the end of its start. */
+static bool has_published(const struct raft_supervisor *supervisor, const struct raft_child *child)
+{
+    struct raft_shm_node node;
+    return raft_child_read(supervisor, child, &node) && node.written != 0;
+}
+
+bool raft_supervisor_poll_adopted(struct raft_supervisor *supervisor)
+{
+    bool is_waiting = false;
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
+        struct raft_child *child = &supervisor->children[i];
+        if (child->ours || child->state != RAFT_SHM_PROCESS_STARTING) {
+            continue;
+        }
+        is_waiting = true;
+        if (has_published(supervisor, child)) {
+            raft_child_unmark_new(supervisor, child->id);
+            raft_child_deliver(supervisor, child, RAFT_SERVICE_READY);
+            raft_child_poll(supervisor, child);
+        }
+    }
+    return is_waiting;
+}
+
 /* Does --restart crash apply to a node that was found dead? */
 static bool has_crashed(const struct raft_supervisor *supervisor, const struct raft_child *child)
 {
@@ -88,11 +113,16 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     child->exit_signal = record.exit_signal;
     memcpy(child->failure, record.failure, sizeof child->failure - 1);
     if (open_process(supervisor, child, &record)) {
-        bool is_stopped = raft_process_state(child->process.pid, child->process.start_ticks) == 'T';
-        child->state = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
-        child->ready_since = raft_clock_ms();
+        if (record.process == RAFT_SHM_PROCESS_STARTING && !has_published(supervisor, child)) {
+            child->state = RAFT_SHM_PROCESS_STARTING;
+            child->deadline = child->desired_up ? raft_clock_ms() + RAFT_CHILD_START_MS : 0;
+        } else {
+            char state = raft_process_state(child->process.pid, child->process.start_ticks);
+            child->state = state == 'T' ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
+            child->ready_since = raft_clock_ms();
+            raft_child_unmark_new(supervisor, child->id);
+        }
         child->end_asked = !child->desired_up;
-        raft_child_unmark_new(supervisor, child->id);
         raft_child_report(supervisor, child, "adopted");
         if (!child->desired_up) { /* It was asked to end when its supervisor was killed. */
             raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_STOP);

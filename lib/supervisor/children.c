@@ -28,7 +28,6 @@
 #include "supervisor/supervisor_setup.h"
 
 enum {
-    START_MS = 20000, /* time for a start; extended while the node uses the processor */
     BACKOFF_MS = 100, /* first pause before a crashed node starts again; doubles */
     BACKOFF_MAX_MS = 30000,
     HEALTHY_MS = 10000 /* after so long without a crash the next pause is the first one again */
@@ -233,7 +232,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     child->ours = true;
     child->ready_since = 0;
     child->started = raft_shm_wall(supervisor->shm);
-    child->deadline = raft_clock_ms() + START_MS;
+    child->deadline = raft_clock_ms() + RAFT_CHILD_START_MS;
     child->used_ms = 0;
     raft_child_publish(supervisor, child); /* A later supervisor finds it by its incarnation. */
     struct raft_child_line line;
@@ -488,12 +487,15 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
     }
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
         /* A user's program may compile itself first, so its start has no time limit. */
-        bool may_build = supervisor->spec.program[0] != 0 && child->process.ready >= 0;
+        bool may_build =
+            supervisor->spec.program[0] != 0 && (child->process.ready >= 0 || !child->ours);
         if (may_build || raft_process_works(child->process.pid, &child->used_ms)) {
-            child->deadline = now + START_MS; /* It has a large state, or the machine is busy. */
+            child->deadline =
+                now + RAFT_CHILD_START_MS; /* It has a large state, or the machine is busy. */
             return;
         }
-        snprintf(child->failure, sizeof child->failure, "not ready after %d s", START_MS / 1000);
+        snprintf(child->failure, sizeof child->failure, "not ready after %d s",
+                 RAFT_CHILD_START_MS / 1000);
     }
     raft_child_deliver(supervisor, child, RAFT_SERVICE_OVERDUE);
 }

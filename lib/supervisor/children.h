@@ -8,6 +8,9 @@
 
 #include "supervisor/supervisor_state.h"
 
+/* The time for a start; it is extended while the node uses the processor. */
+enum { RAFT_CHILD_START_MS = 20000 };
+
 /* The command line of a node. */
 struct raft_child_line {
     char *argv[32];

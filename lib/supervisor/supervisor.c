@@ -22,6 +22,7 @@
 enum {
     ANSWER_MS = 2000, /* for a client to take its last answer */
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
+    ADOPTED_MS = 10,  /* poll interval while an adopted node is starting */
     WAIT_MAX_MS = 60000,
     DESCRIPTORS_MAX = 3 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
@@ -230,10 +231,10 @@ static void keep_earlier(uint64_t *earliest, uint64_t deadline)
 }
 
 /* Returns the milliseconds until the next deadline, -1 = there is none. */
-static int find_timeout(struct raft_supervisor *supervisor)
+static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
 {
     uint64_t now = raft_clock_ms();
-    uint64_t earliest = UINT64_MAX;
+    uint64_t earliest = polls_adopted ? now + ADOPTED_MS : UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         keep_earlier(&earliest, supervisor->children[i].deadline);
     }
@@ -267,9 +268,11 @@ static bool has_processes(const struct raft_supervisor *supervisor)
 static void run_loop(struct raft_supervisor *supervisor)
 {
     static struct poll_set waiting;
+    bool polls_adopted = true;
     while (!supervisor->leaving || has_processes(supervisor)) {
         fill_poll_set(supervisor, &waiting);
-        int ready = poll(waiting.fds, waiting.count, find_timeout(supervisor));
+        int ready = poll(waiting.fds, waiting.count, find_timeout(supervisor, polls_adopted));
+        polls_adopted = raft_supervisor_poll_adopted(supervisor);
         for (nfds_t i = 0; ready > 0 && i < waiting.count; i++) {
             if (waiting.fds[i].revents != 0) {
                 handle_descriptor(supervisor, waiting.fds[i].fd, waiting.children[i]);

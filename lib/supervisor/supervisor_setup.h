@@ -16,6 +16,9 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
  * Kills nodes of this cluster that are not in the table, because their table was lost. */
 void raft_supervisor_adopt(struct raft_supervisor *supervisor);
 
+/* Makes the adopted nodes "up" that have finished their start. Returns whether any was starting. */
+bool raft_supervisor_poll_adopted(struct raft_supervisor *supervisor);
+
 /* Finds the data and run directories again if a folder above them was renamed. */
 void raft_supervisor_follow_rename(struct raft_supervisor *supervisor);
 

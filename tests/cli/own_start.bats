@@ -34,8 +34,23 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   await_log "> node@1.0.0 start"
   run -1 raftctl start n1 -t 0.1
   assert_output --partial "n1 is still starting"
+  slay "$(supervisor_pid)"
+  run -1 raftctl start n1 -t 0.1
+  assert_output --partial "n1 is still starting"
+  [[ -e data/default/n1.new ]]
   echo > built
   raftctl up -d -t 60
+  [[ ! -e data/default/n1.new ]]
+}
+
+@test "own nodes: a disk that fails to make the data folder is a storage error" {
+  write_node "" ""
+  raftctl up 1 -d -- sh node.sh
+  raftctl down
+  cc -shared -fPIC -include errno.h -o mkdir.so -x c - <<< 'int mkdir(void) { errno = EIO; return -1; }'
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$PWD/mkdir.so \
+    run -74 "${RAFTCTL_BIN%/*}/raftadapter" --spec data/default/cluster.json --id 1 --data d
+  assert_output --partial "cannot make d: Input/output error"
 }
 
 @test "own nodes: a start that fails shows what stdout had, or names --folder" {
