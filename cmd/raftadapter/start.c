@@ -2,10 +2,8 @@
  *
  * Starts the user's program, sends it `init` and waits for its answer.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "adapter.h"
 #include "base/assert.h"
@@ -196,12 +194,10 @@ enum raft_error start_program(const struct node_options *options, struct parts *
     if (!adapter_open_names(parts->spec.program_fields, parts->message, sizeof parts->message)) {
         return RAFT_INVALID;
     }
-    if (mkdir(options->data, 0700) != 0 && errno != EEXIST) {
-        (void)snprintf(parts->message, sizeof parts->message, "cannot make %s: %s", options->data,
-                       strerror(errno));
-        return RAFT_PERMISSION;
+    enum raft_error error = make_node_folder(options, parts);
+    if (error == RAFT_OK) {
+        error = run_init(&parts->spec, 0, parts->message, sizeof parts->message);
     }
-    enum raft_error error = run_init(&parts->spec, 0, parts->message, sizeof parts->message);
     for (int without = 1; error == RAFT_MALFORMED && without < TRIES; without++) {
         char why[RAFT_SHM_DETAIL];
         (void)fprintf(stderr, "n%u: next try%s%s\n", adapter.common.id,

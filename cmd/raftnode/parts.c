@@ -2,9 +2,11 @@
 /* Builds the options of a node from its command line and the cluster's description. */
 #include "parts.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "app/apps.h"
 #include "base/assert.h"
@@ -317,6 +319,17 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
         parts->open.options = (struct raft_server_options){.log = NULL};
     }
     return error;
+}
+
+enum raft_error make_node_folder(const struct node_options *options, struct parts *parts)
+{
+    if (mkdir(options->data, 0700) == 0 || errno == EEXIST) {
+        return RAFT_OK;
+    }
+    int code = errno;
+    return raft_text_fail(parts->message, sizeof parts->message,
+                          code == ELOOP ? RAFT_INVALID : raft_error_of_errno(code),
+                          "cannot make %s: %s", options->data, strerror(code));
 }
 
 void close_parts(struct parts *parts)

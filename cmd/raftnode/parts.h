@@ -60,6 +60,10 @@ enum raft_error open_table(struct node_options *options, struct parts *parts) RA
 enum raft_error open_parts(struct node_options *options, prepare_node prepare,
                            struct parts *parts) RAFT_MUST_USE;
 
+/* Makes the folder of --data if it is missing. */
+enum raft_error make_node_folder(const struct node_options *options,
+                                 struct parts *parts) RAFT_MUST_USE;
+
 /* Call it also after an error. */
 void close_parts(struct parts *parts);
 

@@ -6,11 +6,9 @@
  * write that stores them. It is written in the transaction that makes the log, so a crash leaves
  * both or neither. An existing log keeps its content, and a notice on stderr says so.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -34,13 +32,11 @@ static enum raft_error open_durable(const struct node_options *options,
                                     const struct raft_log_lmdb_options *lmdb, struct parts *parts)
 {
     struct raft_log **log = &parts->open.options.log;
-    if (mkdir(options->data, 0700) != 0 && errno != EEXIST) {
-        int code = errno;
-        return raft_text_fail(parts->message, sizeof parts->message,
-                              code == ELOOP ? RAFT_INVALID : raft_error_of_errno(code),
-                              "cannot make %s: %s", options->data, strerror(code));
+    enum raft_error error = make_node_folder(options, parts);
+    if (error != RAFT_OK) {
+        return error;
     }
-    enum raft_error error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
+    error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
     if (error == RAFT_OK && options->table != NULL) { /* The supervisor's home may be renamed. */
         raft_folder_follow_parent(raft_log_folder(*log));
     }
