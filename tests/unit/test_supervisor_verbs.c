@@ -95,7 +95,7 @@ static void bad_requests_change_nothing(void **state)
         {"'freeze', 'nodes': [4]", 4},
         {"'rate', 'ppm': 999", 2},
         {"'member', 'op': 'expel', 'id': 4", 4},
-        {"'member', 'op': 'settle', 'id': 1, 'want': 'learner', 'timeout_ms': 1", 1},
+        {"'member', 'op': 'settle', 'id': 1, 'want': 'learner', 'timeout_ms': 1", 7},
     };
     struct place *place = *state;
     begin(place, false);
@@ -131,7 +131,7 @@ static void a_fault_has_the_fields_of_its_request(void **state)
     }
     assert_int_equal(call(place, CUT "['4'], 'add': true"), 1);
     assert_int_equal(
-        call(place, "'member', 'op': 'settle', 'id': 3, 'want': 'gone', 'timeout_ms': 1"), 1);
+        call(place, "'member', 'op': 'settle', 'id': 3, 'want': 'gone', 'timeout_ms': 1"), 7);
     assert_non_null(strstr(error_text(place), "f3 holds for it too"));
     assert_int_equal(call_for(place, "'heal', 'all': true", "healed"), RAFT_FAULTS_MAX);
     go_down(place);
