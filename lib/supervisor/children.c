@@ -108,8 +108,7 @@ void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *c
         ASSERT(edge.legal);
         child->next_event = -1;
         child->state = edge.next;
-        for (int i = 0; child->state == RAFT_SHM_PROCESS_DOWN && i < RAFT_CONTROL_CLIENTS_MAX;
-             i++) {
+        for (int i = 0; edge.next == RAFT_SHM_PROCESS_DOWN && i < RAFT_CONTROL_CLIENTS_MAX; i++) {
             supervisor->requests[i].ended |= UINT64_C(1) << child->slot; /* It may start at once. */
         }
         act(supervisor, child, edge.action); /* It may set next_event. */
