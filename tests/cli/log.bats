@@ -205,6 +205,8 @@ await_stored() {
   raftctl pause n2
   run -0 raftctl log --json
   assert_line --index 1 --partial '"terms":null'
+  run -11 raftctl log n1 --diff n2
+  assert_output --partial "n2 is paused"
   run -2 raftctl log --diff n2
   assert_output --partial "--diff needs two nodes"
   raftctl down

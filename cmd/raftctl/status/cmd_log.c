@@ -305,9 +305,8 @@ static int diff(struct call *call, raft_id id, const char *other)
 {
     raft_id ids[2] = {id, find_node(call, other)};
     struct raft_json *logs[2] = {NULL, NULL};
-    struct log_range all = {1, -1};
-    logs[0] = log_fetch(call, ids[0], &all);
-    logs[1] = log_fetch(call, ids[1], &all);
+    logs[0] = log_fetch_to_compare(call, ids[0]);
+    logs[1] = log_fetch_to_compare(call, ids[1]);
     int code = can_compare(call, ids, logs) ? compare(call, ids, logs)
                                             : report_not_compared(call, ids, logs);
     raft_json_free(&logs[0]);

@@ -5,15 +5,31 @@
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
-static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range);
+static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
+                               int failure);
+static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range,
+                                    int failure);
 static struct raft_json *dump_directory(const struct call *call, raft_id id,
-                                        const struct log_range *range);
+                                        const struct log_range *range, int failure);
 
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range)
 {
+    return fetch(call, id, range, EXIT_FALSE);
+}
+
+struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
+{
+    return fetch(call, id, &(struct log_range){1, -1}, EXIT_INCONCLUSIVE);
+}
+
+/* `failure` is the exit code for an error that has no code of its own. */
+static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
+                               int failure)
+{
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     bool is_down = node == NULL || node->process == RAFT_SHM_PROCESS_DOWN;
-    return is_down ? dump_directory(call, id, range) : fetch_from(call, id, range);
+    return is_down ? dump_directory(call, id, range, failure)
+                   : fetch_from(call, id, range, failure);
 }
 
 /* Adds an entry in the form of --json. */
@@ -43,13 +59,16 @@ static bool had_entries(const struct raft_json *answer, int64_t first, int64_t l
 /* Requests one part. It is empty if the node removes its entries before it has read them; then the
  * request is repeated. Of a user's program, some entries are never known. */
 static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t first,
-                                          int64_t last)
+                                          int64_t last, int failure)
 {
     for (int i = 0; i < TRIES_MAX; i++) {
         struct raft_json *request = request_new(call, "log");
         raft_json_add_integer(request, "first", first);
         raft_json_add_integer(request, "last", last);
-        const struct raft_json *answer = must_send_to_node(call, id, request, TIMEOUT_MS);
+        raft_json_free(&call->answer);
+        int code = send_to_node(call, id, request, TIMEOUT_MS, &call->answer);
+        must(code == EXIT_FALSE ? failure : code);
+        const struct raft_json *answer = call->answer;
         if (raft_json_count(raft_json_get(answer, "entries")) > 0 ||
             !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_MANAGE)) {
             return answer;
@@ -60,14 +79,15 @@ static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t
 }
 
 /* Requests a long log part by part. */
-static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range)
+static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range,
+                                    int failure)
 {
     int64_t first = range->first;
     int64_t last = range->last;
     struct raft_json *all = raft_json_array();
     bool more = true;
     while (more) {
-        const struct raft_json *answer = fetch_part(call, id, first, last);
+        const struct raft_json *answer = fetch_part(call, id, first, last, failure);
         if (raft_json_integer(answer, "first", 0) > first) { /* A snapshot would leave a hole. */
             raft_json_free(&all);
             all = raft_json_array();
@@ -87,7 +107,7 @@ static struct raft_json *fetch_from(struct call *call, raft_id id, const struct 
 }
 
 static struct raft_json *dump_directory(const struct call *call, raft_id id,
-                                        const struct log_range *range)
+                                        const struct log_range *range, int failure)
 {
     char directory[PATH_MAX];
     char first[24];
@@ -97,8 +117,7 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     static struct raft_spec spec; /* too large for a stack */
     if (call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_MANAGE)
                            : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec)) {
-        fatal(call, EXIT_FALSE, "n%u is down, and raftctl cannot read the files of its program",
-              id);
+        fatal(call, failure, "n%u is down, and raftctl cannot read the files of its program", id);
     }
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(first, sizeof first, "%lld", (long long)range->first);
@@ -106,7 +125,7 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--first", first,
                     "--last",   last,     "--json",  NULL};
-    must(run_raftnode(call, argv, what, &lines));
+    must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : failure);
     struct raft_json *entries = raft_json_array();
     for (size_t i = 0; i < raft_json_count(lines); i++) {
         add_entry(entries, id, raft_json_at(lines, i));

@@ -18,6 +18,10 @@ struct log_range {
  * error ends the program. */
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range);
 
+/* Returns the whole log. If it cannot be read, the program ends with EXIT_INCONCLUSIVE instead of
+ * EXIT_FALSE, which would say that the logs differ. */
+struct raft_json *log_fetch_to_compare(struct call *call, raft_id id);
+
 /* log_terms.c: prints the logs of all nodes side by side. The cluster must be open; it may be
  * stopped. */
 int log_terms(struct call *call);
