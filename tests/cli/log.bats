@@ -213,3 +213,12 @@ await_stored() {
   run -0 raftctl log
   assert_line --index 1 --regexp "^n1 .*  1  1 12$"
 }
+
+@test "log without a node says where a log ends that is far behind" {
+  cluster_up 2 --frozen
+  raftctl poke n1 log=1,1
+  raftctl poke n2 "log=$(printf '1,%.0s' {1..24})1"
+  run -0 raftctl log
+  assert_line --index 0 --partial "TERMS FROM INDEX 6"
+  assert_line --index 1 --regexp "^n1 .*  ends at index 2$"
+}

@@ -71,6 +71,20 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
     }
 }
 
+/* Explains a line without terms, which would look like an empty log. node may be NULL. */
+static void write_end(const struct call *call, const struct raft_view_node *node,
+                      const struct raft_json *entries, char text[TEXT_BYTES])
+{
+    size_t count = raft_json_count(entries);
+    if (count > 0) {
+        bool is_whole = node == NULL || raft_view_can(call->view, RAFT_CAN_MANAGE);
+        snprintf(text, TEXT_BYTES, "%s index %" PRId64, is_whole ? "ends at" : "was read up to",
+                 raft_json_integer(raft_json_at(entries, count - 1), "index", 0));
+    } else if (node != NULL && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
+        snprintf(text, TEXT_BYTES, "not known: no entry was read in its messages");
+    }
+}
+
 static void print_json(const struct call *call, raft_id id, const struct raft_json *entries)
 {
     struct raft_json *json = new_object("raftctl.terms/1", call->paths.name);
@@ -100,8 +114,8 @@ static void print_table(const struct call *call, const struct logs *logs)
             call->view != NULL ? raft_view_find(call->view, logs->ids[i]) : NULL;
         if (logs->entries[i] != NULL) {
             write_terms(logs, i, text);
-            if (text[0] == 0 && node != NULL && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
-                snprintf(text, sizeof text, "not known: no entry was read in its messages");
+            if (text[0] == 0) {
+                write_end(call, node, logs->entries[i], text);
             }
         } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
             snprintf(text, sizeof text, "not running: it cannot answer");
