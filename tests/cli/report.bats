@@ -308,6 +308,8 @@ EOF
   assert_equal "$(raftctl timeline --json | json '["nodes"][0]["spans"][0]["state"]')" unknown
   run -0 raftctl events --since 1 --type fault --json
   assert_output --regexp '[0-9]+ events were overwritten before they were read'
+  run -0 raftctl check
+  assert_line --regexp '^[0-9]+ earlier events were overwritten, so this check did not read them'
   run -11 raftctl assert 'not event nosuch'
   run -11 raftctl assert 'event nosuch'
   run -11 raftctl assert 'not substate n1=repairing'

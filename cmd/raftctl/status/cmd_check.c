@@ -28,10 +28,10 @@ const struct command command_check = {
     .summary = "check Raft's invariants",
     .usage = "",
     .details = "Compares what the nodes publish: roles, votes, entries, states. Reading delays\n"
-               "no node. Exit code: 0 all checks held, 10 one failed, 11 unknown: events were\n"
-               "lost, or a node was edited by hand. A check that needs an unknown field is\n"
+               "no node. Exit code: 0 all checks held, 10 one failed, 11 unknown: -f missed\n"
+               "events, or a node was edited by hand. A check that needs an unknown field is\n"
                "\"not checked\"; the exit code is 11 if that is true of all checks. Nodes that\n"
-               "are down are named, but do not change the exit code.\n"
+               "are down, and events lost before the start, do not change the exit code.\n"
                "\n"
                "--history tells whether the answers of put, get, del, cas, queue and bank are\n"
                "linearizable. RAFTCTL_HISTORY=FILE makes these commands record them:\n"
@@ -93,6 +93,12 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         }
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
         report_down_nodes(call, NULL);
+    }
+    if (worst == RAFT_LIVE_OK && checks->cursor.lost > 0) {
+        say(call,
+            "%llu earlier events were overwritten, so this check did not read them (check -f reads "
+            "events as they happen)",
+            (unsigned long long)checks->cursor.lost);
     }
     if (worst != RAFT_LIVE_BROKEN) {
         return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;
