@@ -218,11 +218,11 @@ static void add_details(struct raft_json *json, const struct raft_json *answer)
 
 void print_seq(const struct call *call, const char *what, uint64_t seq)
 {
-    printf("%s%s%llu\n", call->quiet ? "" : what, call->quiet ? "" : "  seq ",
-           (unsigned long long)seq);
-    if (!call->quiet) {
-        raft_spawn_result_write((struct raft_spawn_result){.seq = seq, .has_seq = true});
+    if (!call->json) {
+        printf("%s%s%llu\n", call->quiet ? "" : what, call->quiet ? "" : "  seq ",
+               (unsigned long long)seq);
     }
+    raft_spawn_result_write((struct raft_spawn_result){.seq = seq, .has_seq = true});
 }
 
 void print_change(const struct call *call, const struct raft_json *answer,
@@ -246,9 +246,10 @@ void print_change(const struct call *call, const struct raft_json *answer,
             add_details(json, answer);
         }
         print_object(json);
-        return;
     }
-    print_seq(call, what, (uint64_t)seq);
+    if (answer != NULL) {
+        print_seq(call, what, (uint64_t)seq);
+    }
 }
 
 /* Starts a supervisor for live nodes without one. */

@@ -54,6 +54,12 @@ END
   raftctl run seq.raft
   read -r seq line < <(raftctl get c)
   assert_equal "$seq" "${line##* seq }"
+  for option in -q --json; do
+    for change in "put a 1" "resume n1"; do
+      raftctl run - <<< "$change $option"$'\nput c $seq'
+      assert [ "$(raftctl get c)" -ge "$seq" ]
+    done
+  done
 }
 
 @test "run: repeat and expect take variables, and round belongs to the innermost repeat" {

@@ -222,7 +222,7 @@ static int run_connect(struct call *call)
     if (code != EXIT_DONE && !call->json) {
         probes_print(call, probes_fetch(call, NULL, call->paths.name));
         say(call, "raftctl goes on watching (raftctl down ends that)");
-    } else if (!call->json) {
+    } else if (code == EXIT_DONE) {
         print_seq(call, "connected", call->view->seq);
     }
     return code;

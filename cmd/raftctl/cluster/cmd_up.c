@@ -259,9 +259,8 @@ static int print_result(struct call *call, uint64_t seq, bool resumed)
     seq = call->view->seq > seq ? call->view->seq : seq;
     if (call->json) {
         print_object(status_json(call->view, NULL));
-        return up_explain_nodes(call);
     }
-    if (call->quiet) {
+    if (call->json || call->quiet) {
         print_seq(call, "", seq);
         return up_explain_nodes(call);
     }

@@ -77,6 +77,9 @@ static int print_result(const struct call *call, const struct raft_bank_command 
     int code = result.status == RAFT_BANK_OK ? EXIT_DONE : EXIT_FALSE;
     if (call->json) {
         print_json(call, command, &result, answer);
+        if (code == EXIT_DONE && command->op != RAFT_BANK_QUERY) {
+            ask_done(call, answer, "");
+        }
         return code;
     }
     raft_bank_text(command, &result, text);

@@ -154,7 +154,8 @@ static int print_result(const struct call *call, enum raft_kv_op op,
         print_json(call, answer, name, value);
     } else if (bytes[0] == RAFT_KV_OK && op == RAFT_KV_GET) {
         print_value(value, options_given(&call->options, "raw"));
-    } else if (bytes[0] == RAFT_KV_OK) {
+    }
+    if (bytes[0] == RAFT_KV_OK && op != RAFT_KV_GET) {
         ask_done(call, answer, "ok");
     }
     switch (bytes[0]) {

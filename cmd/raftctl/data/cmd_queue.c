@@ -96,6 +96,9 @@ static int print_result(const struct call *call, enum raft_queue_op op,
         bytes[0] <= RAFT_QUEUE_BAD ? (enum raft_queue_status)bytes[0] : RAFT_QUEUE_BAD;
     struct raft_span message = {bytes + 1, answer->result.bytes - 1};
     bool has_message = status == RAFT_QUEUE_OK && op == RAFT_QUEUE_GET;
+    if (status == RAFT_QUEUE_OK && !has_message) {
+        ask_done(call, answer, "ok");
+    }
     if (call->json) {
         print_json(call, answer, names[status],
                    has_message ? message : (struct raft_span){NULL, 0});
@@ -103,8 +106,6 @@ static int print_result(const struct call *call, enum raft_queue_op op,
     }
     if (has_message) {
         print_value(message, options_given(&call->options, "raw"));
-    } else if (status == RAFT_QUEUE_OK) {
-        ask_done(call, answer, "ok");
     }
     return explain(call, status, answer->node);
 }

@@ -68,9 +68,8 @@ static void print_hit(const struct call *call, uint64_t after)
             raft_json_add_id(json, "node", 'n', event.node);
             raft_json_add_string(json, "text", text);
             print_object(json);
-        } else {
-            print_seq(call, text, event.seq);
         }
+        print_seq(call, text, event.seq);
         return;
     }
 }

@@ -79,10 +79,9 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
     const struct raft_json *sent = raft_json_get(answer, "sent");
     if (call->json) {
         print_json(call, id, answer);
-        return;
     }
-    if (call->quiet) {
-        printf("%lld\n", (long long)raft_json_integer(answer, "seq", 0));
+    if (call->json || call->quiet) {
+        print_seq(call, "", (uint64_t)raft_json_integer(answer, "seq", 0));
         return;
     }
     printf("n%u %s\n", id, raft_json_string(input, "text", "processed an input"));
