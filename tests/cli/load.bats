@@ -23,6 +23,28 @@ teardown() { cluster_down; }
   done
 }
 
+@test "load creates its topic also if the first write fails" {
+  cluster_up 2 --app queue
+  raftctl kill leader
+  mkfifo "$CLUSTER_HOME/load"
+  "$RAFTCTL_BIN" load > "$CLUSTER_HOME/load" 3>&- &
+  load=$!
+  exec 8< "$CLUSTER_HOME/load"
+  read -r _ <&8
+  raftctl start down 8<&-
+  raftctl wait 'commit>=20'
+  exec 8<&-
+  wait "$load" || true # The closed pipe may end it by a signal.
+  run -0 raftctl queue topics
+  assert_output load
+}
+
+@test "load does not count a credit that the bank refuses" {
+  cluster_up 1 --app bank
+  raftctl bank credit 9223372036854775807
+  run -6 raftctl load --for 50ms
+}
+
 @test "load ends when its output is closed" {
   cluster_up 1
   raftctl load | head -n 1

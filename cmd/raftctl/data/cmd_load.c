@@ -44,8 +44,9 @@ struct load_tally {
     char why[ASK_REASON_BYTES]; /* of the last failure */
 };
 
+/* Repeats the first change until it is acknowledged, because it creates the topic of a queue. */
 static void write_entry(const struct call *call, const struct asking *asking, uint64_t number,
-                        struct load_tally *tally)
+                        bool has_written, struct load_tally *tally)
 {
     char buffer[COMMAND_BYTES];
     char value[24];
@@ -60,7 +61,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
         workload.target.hint = call->view->leader;
     }
     uint64_t begun = workload_now_us();
-    workload_send(&workload, number, buffer, sizeof buffer, &answer);
+    workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
     uint64_t taken = workload_now_us() - begun;
     if (answer.outcome == RAFT_CLIENT_OK) {
         tally->written++;
@@ -127,7 +128,7 @@ static struct load_tally write_entries(const struct call *call, const struct ask
         if (poll(&reader, 1, (int)left_ms) > 0) {
             break;
         }
-        write_entry(call, asking, ++number, &tally);
+        write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
         next_us =
             next_us + SECOND_US < now ? now : next_us + period_us; /* no burst after a stall */
         if (workload_now_us() >= tally.begun_us + SECOND_US) {

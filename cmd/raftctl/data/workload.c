@@ -46,17 +46,37 @@ struct raft_span workload_encode(const struct workload *workload, uint64_t numbe
     return command;
 }
 
+/* Returns whether the app has answered with an error, and sets *why then. */
+static bool is_refused(const char *app, uint64_t number, struct raft_span result,
+                       struct raft_span *why)
+{
+    struct raft_bank_result bank;
+    struct raft_kv_result kv;
+    if (strcmp(app, "bank") == 0) {
+        *why = ask_span("the balance is at its limit");
+        return raft_bank_result(result, &bank) && bank.status == RAFT_BANK_TOO_LARGE;
+    }
+    if (strcmp(app, "queue") == 0) {
+        *why = ask_span("the topic does not exist");
+        return result.bytes > 0 && *(const uint8_t *)result.data == RAFT_QUEUE_NO_TOPIC;
+    }
+    if (strcmp(app, "kv") != 0 || !raft_kv_result(result, &kv)) {
+        return false;
+    }
+    *why = kv.value;
+    return kv.status != RAFT_KV_OK && (kv.status != RAFT_KV_NOT_FOUND || number != WORKLOAD_READ);
+}
+
 void workload_check(const struct workload *workload, uint64_t number,
                     struct raft_client_answer *answer)
 {
-    struct raft_kv_result result;
+    struct raft_span why;
     char text[120];
-    if (answer->outcome != RAFT_CLIENT_OK || strcmp(workload->app, "kv") != 0 ||
-        !raft_kv_result(answer->result, &result) || result.status == RAFT_KV_OK ||
-        (result.status == RAFT_KV_NOT_FOUND && number == WORKLOAD_READ)) {
+    if (answer->outcome != RAFT_CLIENT_OK ||
+        !is_refused(workload->app, number, answer->result, &why)) {
         return;
     }
-    raft_text_escape(result.value, text, sizeof text);
+    raft_text_escape(why, text, sizeof text);
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_REFUSED, .node = answer->node};
     snprintf(answer->why, sizeof answer->why, "n%u refused: %s", answer->node,
              text[0] != 0 ? text : "no reason given");
