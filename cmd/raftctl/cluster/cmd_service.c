@@ -18,7 +18,7 @@ static int run_pause(struct call *call);
 static int run_resume(struct call *call);
 
 static const struct option_row change_options[] = {
-    TIMEOUT_OPTION("how long to wait for the change (30)"),
+    TIMEOUT_OPTION("how long to wait for the change (at most 5)"),
     {.kind = OPTION_END},
 };
 

@@ -9,7 +9,7 @@ static int run_snapshot(struct call *call);
 
 static const struct option_row snapshot_options[] = {
     COUNT_OPTION(0, "keep", "N", 0, UINT32_MAX - 1,
-                 "keep N log entries before the snapshot (1024)"),
+                 "keep N log entries before the snapshot (usually 1024)"),
     TIMEOUT_OPTION("how long to wait until it is stored (30)"),
     {.kind = OPTION_END},
 };
