@@ -270,7 +270,7 @@ struct raft_json *request_new(const struct call *call, const char *verb);
 /* Adds "nodes": [ids]. */
 void request_add_nodes(struct raft_json *request, const struct raft_target *target);
 
-/* Prints "what  seq N", or only N with -q. N is the sequence number of an event. */
+/* Prints "what  seq N", only N with -q, nothing with --json. A script gets N as $seq. */
 void print_seq(const struct call *call, const char *what, uint64_t seq);
 
 /* Prints the result of a change: "what  seq N", JSON with --json, only the seq with -q. answer

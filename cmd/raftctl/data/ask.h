@@ -80,7 +80,7 @@ void ask_check(const struct call *call, const char *what, struct raft_span part,
 struct raft_span ask_input(const struct call *call, const char *argument, char *buffer,
                            size_t bytes);
 
-/* Prints the line of an applied change: "what  n5 index 2 term 1  seq 78"; the bare seq with -q. */
+/* Reports an applied change with print_seq(): "what  n5 index 2 term 1  seq 78". */
 void ask_done(const struct call *call, const struct raft_client_answer *answer, const char *what);
 
 /* Adds bytes as a JSON string. Invalid UTF-8 becomes U+FFFD there, and KEY_base64 is then added
