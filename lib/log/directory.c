@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -50,14 +51,35 @@ enum raft_error raft_directory_sync(const char *directory)
     return result == 0 ? RAFT_OK : RAFT_IO;
 }
 
-/* Returns 0 or errno. */
+/* Whether the disk tells that it has less space. Some file systems tell no size. */
+static bool lacks_space(int fd, uint64_t bytes)
+{
+    struct statvfs disk;
+    return fstatvfs(fd, &disk) == 0 && disk.f_blocks > 0 &&
+           bytes > (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+}
+
+/* Returns 0 or errno. A failed fallocate() of ext4 keeps all space that the disk had left, so it is
+ * avoided or undone. Nobody else may write the file meanwhile. */
 static int allocate_blocks(int fd, uint64_t from, uint64_t to)
 {
+    struct stat before;
     int result;
+    if (fstat(fd, &before) != 0) {
+        return errno;
+    }
+    bool grows = to > (uint64_t)before.st_size;
+    if (grows && lacks_space(fd, to - (uint64_t)before.st_size)) {
+        return ENOSPC;
+    }
     do {
         result = fallocate(fd, 0, (off_t)from, (off_t)(to - from));
     } while (result != 0 && errno == EINTR);
-    return result == 0 ? 0 : errno;
+    int code = result == 0 ? 0 : errno;
+    if (code != 0 && grows) {
+        (void)!ftruncate(fd, before.st_size); /* If it fails, the file only stays larger. */
+    }
+    return code;
 }
 
 /* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
