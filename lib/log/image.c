@@ -54,25 +54,22 @@ static enum raft_error has_old_names(struct raft_table *table, raft_index index,
     return error;
 }
 
-enum raft_error raft_log_image_prune(struct raft_table *table, const raft_index *keep,
-                                     uint32_t keep_count, uint32_t *pieces)
+enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored,
+                                     raft_index claimed, raft_index written, uint32_t *pieces)
 {
     char name[RAFT_TABLE_NAME_BYTES] = OLD_PREFIX;
     uint32_t pieces_max = *pieces;
     raft_index index;
     bool has_old = false;
     *pieces = 0;
-    enum raft_error error = has_old_names(table, keep[0], &has_old);
+    enum raft_error error = has_old_names(table, stored, &has_old);
     if (error != RAFT_OK) {
         return error;
     }
     error = raft_table_find(table, name);
     while (error == RAFT_OK && *pieces < pieces_max && read_name(name, &index)) {
-        /* The journal may need an image that is newer than the stored snapshot. */
-        bool is_kept = index == 0 ? has_old : index > keep[0];
-        for (uint32_t i = 0; i < keep_count; i++) {
-            is_kept = is_kept || (index != 0 && keep[i] == index);
-        }
+        bool is_claimed = index > stored && index <= claimed;
+        bool is_kept = index == 0 ? has_old : index == stored || is_claimed || index == written;
         if (is_kept) { /* Continues after this image. */
             name_piece(name, index + 1, 0);
         } else {

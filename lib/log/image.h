@@ -18,10 +18,11 @@ enum raft_error raft_log_image_put(struct raft_table *table, const struct raft_s
                                    const void *image, uint64_t *offset) RAFT_MUST_USE;
 
 /* Removes at most *pieces records of unneeded images, within a write transaction; *pieces becomes
- * their number. keep lists the snapshot indexes whose images stay. keep[0] is the stored snapshot;
- * all newer images stay too. */
-enum raft_error raft_log_image_prune(struct raft_table *table, const raft_index *keep,
-                                     uint32_t keep_count, uint32_t *pieces) RAFT_MUST_USE;
+ * their number. The image of the stored snapshot stays, the newer ones up to `claimed`, which the
+ * journal may need, and the one that is being written. */
+enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored,
+                                     raft_index claimed, raft_index written,
+                                     uint32_t *pieces) RAFT_MUST_USE;
 
 /* Copies a part of the image of the snapshot at index into buffer. */
 enum raft_error raft_log_image_get(struct raft_table *table, raft_index index, uint64_t offset,

@@ -190,8 +190,10 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
     error = raft_store_commit(self, error == RAFT_OK ? put_final_records(self, summary) : error);
     if (error == RAFT_OK) {
         self->summary = *summary;
-        self->claimed = summary->snapshot.index >= self->claimed ? 0 : self->claimed;
         self->is_marked = self->mark.salt != 0;
+        if (!self->is_marked || summary->snapshot.index >= self->claimed) {
+            self->claimed = 0;
+        }
         self->is_mark_new = false;
         raft_origin_stored(&self->origin);
     }

@@ -46,7 +46,7 @@ struct raft_store {
     bool has_damage;       /* the journal has lost frames, which was accepted */
     bool has_unknown_loss; /* RAFT_DAMAGE_UNKNOWN, or the journal cannot be opened */
     bool accepts_loss;     /* also a loss of unknown size: raft_log_accept_loss() */
-    raft_index claimed;    /* the journal has this snapshot, the table may not; 0 = none */
+    raft_index claimed;    /* no snapshot that only the journal has is newer; 0 = none */
     uint64_t appended;     /* entries in the open transaction */
     raft_index obsolete;   /* in this transaction: a later write removes the entries up to here */
     bool has_old_entries;  /* entries up to base may still be in the table */

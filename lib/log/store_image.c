@@ -15,8 +15,7 @@ enum {
 static enum raft_error remove_old_images(struct raft_store *self, raft_index stored,
                                          raft_index written, uint32_t *pieces)
 {
-    const raft_index keep[] = {stored, self->claimed, written};
-    return raft_log_image_prune(self->table, keep, sizeof keep / sizeof keep[0], pieces);
+    return raft_log_image_prune(self->table, stored, self->claimed, written, pieces);
 }
 
 /* Stores the next PART_BYTES of the image, and removes some pieces of old images. */
@@ -68,7 +67,9 @@ bool raft_store_claim(struct raft_store *self, const struct raft_snapshot *snaps
 {
     raft_lock(&self->mutex);
     bool is_whole = is_prepared(self, snapshot);
-    self->claimed = is_whole ? snapshot->index : self->claimed;
+    if (is_whole && snapshot->index > self->claimed) { /* An older one will be refused. */
+        self->claimed = snapshot->index;
+    }
     raft_unlock(&self->mutex);
     return is_whole;
 }

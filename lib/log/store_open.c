@@ -179,6 +179,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
         error = RAFT_VERSION;
     }
     self->is_marked = self->mark.salt != 0;
+    self->claimed = self->is_marked ? RAFT_INDEX_MAX : 0; /* until the journal is copied */
     return error;
 }
 
