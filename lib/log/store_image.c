@@ -23,12 +23,7 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done)
 {
     uint32_t pieces = REMOVED_PIECES;
-    if (*done == 0 || !raft_log_is_same_snapshot(&self->image, snapshot)) {
-        *done = 0; /* Its pieces may be gone. */
-        self->image = *snapshot;
-        self->is_image_whole = false;
-        raft_table_reserve(self->table, snapshot->bytes); /* A full disk is found at once. */
-    }
+    raft_table_reserve(self->table, snapshot->bytes - *done); /* A full disk is found at once. */
     uint64_t end = *done + PART_BYTES;
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && *done < snapshot->bytes && *done < end) {
@@ -39,21 +34,42 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                : error;
 }
 
-enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_snapshot *snapshot,
-                                   const void *image, uint64_t *done)
+/* *done moves on only if the part is stored. After the last failure the image is given up. */
+static enum raft_error try_part(struct raft_store *self, const struct raft_snapshot *snapshot,
+                                const void *image, uint64_t *done, bool is_last)
 {
     raft_lock(&self->mutex);
+    if (!raft_log_is_same_snapshot(&self->image, snapshot)) {
+        *done = 0; /* Its pieces may be gone. */
+        self->image = *snapshot;
+    }
+    uint64_t end = *done;
     enum raft_error error = self->lock_fd < 0 ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error == RAFT_OK) {
-        error = raft_store_commit(self, put_part(self, snapshot, image, done));
-        self->is_image_whole = error == RAFT_OK && *done == snapshot->bytes;
+        error = raft_store_commit(self, put_part(self, snapshot, image, &end));
     }
-    if (error != RAFT_OK) {
+    self->is_image_whole = error == RAFT_OK && end == snapshot->bytes;
+    if (error == RAFT_OK) {
+        *done = end;
+    } else if (error != RAFT_FULL || is_last) {
         self->image.index = 0;
     }
     raft_unlock(&self->mutex);
-    if (error == RAFT_FULL) {
-        raft_store_free_space(self);
+    return error;
+}
+
+enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_snapshot *snapshot,
+                                   const void *image, uint64_t *done)
+{
+    /* A later part tries the file's space and the disk's once each. Freeing space lets the file
+     * grow a little, so with a third attempt an image that does not fit would fill the disk. */
+    const int attempts = *done == 0 ? RAFT_STORE_ATTEMPTS : 2;
+    enum raft_error error = RAFT_FULL;
+    for (int attempt = 1; attempt <= attempts && error == RAFT_FULL; attempt++) {
+        error = try_part(self, snapshot, image, done, attempt == attempts);
+        if (error == RAFT_FULL) {
+            raft_store_free_space(self);
+        }
     }
     return error;
 }

@@ -50,13 +50,14 @@ static int run_snapshot(struct call *call)
     long long index = raft_json_integer(answer, "index", 0);
     bool taken = raft_json_bool(answer, "taken", false);
     if (taken) {
-        struct waiting waiting = {.after = after,
-                                  .timeout_ms = timeout,
-                                  .deaths_matter = true,
-                                  .is_awaited = is_stored,
-                                  .node = id,
-                                  .index = (raft_index)index,
-                                  .late = "the snapshot is not stored yet"};
+        struct waiting waiting = {
+            .after = after,
+            .timeout_ms = timeout,
+            .deaths_matter = true,
+            .is_awaited = is_stored,
+            .node = id,
+            .index = (raft_index)index,
+            .late = "the snapshot is not stored: it takes longer, or the disk has no space for it"};
         char condition[32];
         snprintf(condition, sizeof condition, "up n%u", id);
         must(waiting_for(call, &waiting, condition));

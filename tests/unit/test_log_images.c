@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Large images of snapshots in a log on disk: which ones it keeps, and how much space they take.
+ * This program replaces fallocate(), so that the disk can be full in the way of ext4.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+
+#include "log/log_journal.h"
+#include "unit/log_steps.h"
+
+enum { MEGABYTE = 1 << 20, IMAGE_BYTES = 8 * MEGABYTE, ENTRIES = 5 };
+
+static uint8_t image[IMAGE_BYTES];
+static off_t disk_bytes;   /* the most that a file can have; 0 = no limit */
+static off_t largest_call; /* of fallocate() */
+
+/* After ENOSPC the file keeps the blocks that were left. */
+int fallocate(int fd, int mode, off_t offset, off_t bytes)
+{
+    largest_call = bytes > largest_call ? bytes : largest_call;
+    if (disk_bytes == 0 || offset + bytes <= disk_bytes) {
+        return (int)syscall(SYS_fallocate, fd, (long)mode, (long)offset, (long)bytes);
+    }
+    (void)syscall(SYS_fallocate, fd, (long)mode, 0L, (long)disk_bytes);
+    errno = ENOSPC;
+    return -1;
+}
+
+static off_t measure_store(const struct fixture *fixture)
+{
+    struct stat about;
+    char path[128];
+    snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
+    assert_int_equal(stat(path, &about), 0);
+    return about.st_size;
+}
+
+static void begin(struct fixture *fixture)
+{
+    const struct raft_log_write commit = {.term = 1, .vote = 2, .commit = ENTRIES};
+    disk_bytes = 0;
+    for (size_t i = 0; i < IMAGE_BYTES; i += 4096) {
+        image[i] = (uint8_t)(i / 4096 % 251);
+    }
+    open_and_load(fixture);
+    for (raft_index index = 1; index <= ENTRIES; index++) {
+        assert_int_equal(append_one(fixture->log, index, 1, 10), RAFT_OK);
+    }
+    assert_int_equal(raft_log_write(fixture->log, &commit, 1), RAFT_OK);
+}
+
+static struct raft_snapshot name_image(raft_index index)
+{
+    return (struct raft_snapshot){.index = index, .term = 1, .bytes = IMAGE_BYTES};
+}
+
+/* Stores the first bytes of an image. */
+static enum raft_error prepare(struct fixture *fixture, raft_index index, uint64_t bytes)
+{
+    const struct raft_snapshot snapshot = name_image(index);
+    enum raft_error error = RAFT_OK;
+    for (uint64_t done = 0; error == RAFT_OK && done < bytes;) {
+        error = raft_log_prepare(fixture->log, &snapshot, image, &done);
+    }
+    return error;
+}
+
+static enum raft_error compact(struct fixture *fixture, raft_index index)
+{
+    const struct raft_snapshot snapshot = name_image(index);
+    return raft_log_compact(fixture->log, &snapshot, image, index + 1);
+}
+
+static void assert_image(struct fixture *fixture, raft_index index)
+{
+    static uint8_t found[IMAGE_BYTES];
+    assert_int_equal(raft_log_read_image(fixture->log, index, 0, IMAGE_BYTES, found), RAFT_OK);
+    assert_int_equal(memcmp(found, image, IMAGE_BYTES), 0);
+}
+
+static void a_snapshot_that_does_not_fit_leaves_the_disk_free(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct raft_snapshot huge = {.index = 1, .term = 1, .bytes = UINT64_C(1) << 36};
+    uint64_t done = 0;
+    struct statvfs disk;
+    begin(fixture);
+    off_t before = measure_store(fixture);
+    disk_bytes = before + IMAGE_BYTES - 2 * MEGABYTE;
+    assert_int_equal(prepare(fixture, 1, IMAGE_BYTES), RAFT_FULL);
+    assert_in_range(measure_store(fixture), before, before + 2 * MEGABYTE);
+    /* If the disk tells that it is too small, it is not even full for a moment. */
+    while (raft_log_prepare(fixture->log, &huge, image, &done) == RAFT_OK) {
+    }
+    assert_int_equal(statvfs(fixture->directory, &disk), 0);
+    bool is_too_small = disk.f_blocks > 0 && disk.f_blocks * disk.f_frsize < huge.bytes / 2;
+    assert_true(!is_too_small || largest_call < 2 * IMAGE_BYTES);
+}
+
+static void a_refused_snapshot_is_stored_when_there_is_space(void **state)
+{
+    struct fixture *fixture = *state;
+    begin(fixture);
+    for (raft_index index = 1; index <= 2; index++) {
+        disk_bytes = measure_store(fixture);
+        assert_int_equal(prepare(fixture, index, IMAGE_BYTES), RAFT_FULL);
+        disk_bytes = 0;
+        assert_int_equal(prepare(fixture, index, IMAGE_BYTES), RAFT_OK);
+        assert_int_equal(compact(fixture, index), RAFT_OK);
+        assert_image(fixture, index);
+    }
+}
+
+static int die_in_an_image(struct fixture *fixture)
+{
+    begin(fixture);
+    _exit(prepare(fixture, 1, IMAGE_BYTES - MEGABYTE) != RAFT_OK);
+}
+
+static void the_space_of_an_unfinished_image_is_used(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(run_in_child(die_in_an_image, fixture), 0);
+    disk_bytes = IMAGE_BYTES + IMAGE_BYTES / 2;
+    open_and_load(fixture);
+    assert_int_equal(prepare(fixture, 2, IMAGE_BYTES), RAFT_OK);
+    assert_int_equal(compact(fixture, 2), RAFT_OK);
+    assert_image(fixture, 2);
+}
+
+/* The journal gets a snapshot with a small image, and then one whose image is in the store. An
+ * outdated snapshot and an unfinished one follow. */
+static int die_with_snapshots(struct fixture *fixture)
+{
+    const struct raft_snapshot small = {.index = 1, .term = 1, .bytes = 10};
+    begin(fixture);
+    _exit(raft_log_compact(fixture->log, &small, image, 2) != RAFT_OK ||
+          prepare(fixture, 3, IMAGE_BYTES) != RAFT_OK || compact(fixture, 3) != RAFT_OK ||
+          prepare(fixture, 2, IMAGE_BYTES) != RAFT_OK || compact(fixture, 2) != RAFT_INVALID ||
+          prepare(fixture, 4, MEGABYTE) != RAFT_OK);
+}
+
+static void an_image_that_the_journal_needs_is_kept(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(run_in_child(die_with_snapshots, fixture), 0);
+    disk_bytes = 0;
+    open_and_load(fixture);
+    assert_image(fixture, 3);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup_journal, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_snapshot_that_does_not_fit_leaves_the_disk_free),
+        TEST(a_refused_snapshot_is_stored_when_there_is_space),
+        TEST(the_space_of_an_unfinished_image_is_used),
+        TEST(an_image_that_the_journal_needs_is_kept),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
