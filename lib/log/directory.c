@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -49,6 +50,26 @@ enum raft_error raft_directory_sync(const char *directory)
     int result = fsync(fd);
     close(fd);
     return result == 0 ? RAFT_OK : RAFT_IO;
+}
+
+enum raft_error raft_directory_sync_parents(const char *directory)
+{
+    char path[PATH_MAX];
+    struct stat inner;
+    struct stat outer;
+    size_t length = (size_t)snprintf(path, sizeof path, "%s", directory);
+    enum raft_error error = stat(path, &inner) == 0 ? RAFT_OK : raft_error_of_errno(errno);
+    while (error == RAFT_OK && length + sizeof "/.." <= sizeof path) {
+        length += (size_t)snprintf(path + length, sizeof path - length, "/..");
+        if (stat(path, &outer) != 0 || outer.st_dev != inner.st_dev ||
+            outer.st_ino == inner.st_ino) {
+            break;
+        }
+        error = raft_directory_sync(path);
+        error = error == RAFT_PERMISSION ? RAFT_OK : error;
+        inner = outer;
+    }
+    return error;
 }
 
 /* Whether the disk tells that it has less space. Some file systems tell no size. */

@@ -16,6 +16,9 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
 /* Makes the file names in the directory durable. */
 enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
 
+/* Syncs all folders above the directory that are on its disk and that this user may read. */
+enum raft_error raft_directory_sync_parents(const char *directory) RAFT_MUST_USE;
+
 /* How much of a file has disk space. */
 struct raft_directory_space {
     uint64_t bytes;      /* allocated */

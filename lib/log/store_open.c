@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,13 @@
 #include "base/random.h"
 #include "log/directory.h"
 #include "log/store.h"
+
+/* Until the first start has succeeded, the directory and the folders above it may be new too. */
+static enum raft_error sync_names(const struct raft_store *self, const char *directory)
+{
+    enum raft_error error = raft_directory_sync(directory);
+    return error == RAFT_OK && self->boots == 0 ? raft_directory_sync_parents(directory) : error;
+}
 
 /* The first transaction is already open and the mutex is held; raft_store_end() ends both. */
 static enum raft_error create_store(struct raft_store *self,
@@ -35,12 +41,7 @@ static enum raft_error create_store(struct raft_store *self,
     }
     error = raft_store_end(self, &summary, error);
     if (error == RAFT_OK) {
-        error = raft_directory_sync(options->directory);
-    }
-    if (error == RAFT_OK) { /* The directory itself may be new: its name is in the parent folder. */
-        char parent[PATH_MAX];
-        (void)snprintf(parent, sizeof parent, "%.*s/..", PATH_MAX - 4, options->directory);
-        error = raft_directory_sync(parent);
+        error = sync_names(self, options->directory);
     }
     if (error == RAFT_OK && options->seed != NULL) {
         options->seed->written = true;
@@ -234,7 +235,7 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
                                              char *message, size_t message_bytes)
 {
     raft_origin_renew(&self->origin);
-    enum raft_error error = raft_directory_sync(directory);
+    enum raft_error error = sync_names(self, directory);
     snprintf(message, message_bytes, "log: cannot sync the directory %s: %s", directory,
              raft_error_text(error));
     return error;
