@@ -58,13 +58,19 @@ static void remove_file(struct raft_last_write *file)
     (void)unlinkat(file->directory_fd, file_name, 0); /* if there is one */
 }
 
-void raft_last_write_open(struct raft_last_write *file, int directory_fd)
+static void open_file(struct raft_last_write *file)
 {
-    *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = read_boot()};
-    file->fd = openat(directory_fd, file_name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    file->fd =
+        openat(file->directory_fd, file_name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (file->fd < 0) {
         remove_file(file);
     }
+}
+
+void raft_last_write_open(struct raft_last_write *file, int directory_fd)
+{
+    *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = read_boot()};
+    open_file(file);
 }
 
 static void write_with_time(struct raft_last_write *file, uint64_t time)
@@ -72,6 +78,9 @@ static void write_with_time(struct raft_last_write *file, uint64_t time)
     struct raft_last_write_record *record = &file->record;
     record->time = time;
     raft_record_set_hash(record, sizeof *record);
+    if (file->fd < 0) {
+        open_file(file);
+    }
     if (file->fd >= 0 && pwrite(file->fd, record, sizeof *record, 0) != sizeof *record) {
         remove_file(file);
     }
@@ -106,6 +115,12 @@ enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_
     write_record(file);
     bool must_sync = seq <= 1 && file->fd >= 0;
     return must_sync && fdatasync(file->fd) != 0 ? RAFT_IO : RAFT_OK;
+}
+
+enum raft_error raft_last_write_sync(const struct raft_last_write *file)
+{
+    bool is_fine = file->fd < 0 || (fdatasync(file->fd) == 0 && fsync(file->directory_fd) == 0);
+    return is_fine ? RAFT_OK : RAFT_IO;
 }
 
 void raft_last_write_close(struct raft_last_write *file)

@@ -43,7 +43,7 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
 
 struct raft_last_write {
     int directory_fd; /* borrowed */
-    int fd;           /* -1 = none: the log works without the file */
+    int fd;           /* -1 = none: the log works without it, and each write tries to make it */
     struct raft_last_write_record record;
 };
 
@@ -58,6 +58,9 @@ void raft_last_write_note_transaction(struct raft_last_write *file, uint64_t fil
 enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_t salt,
                                            uint64_t seq,
                                            const struct raft_log_summary *summary) RAFT_MUST_USE;
+
+/* Makes the file and its name durable. */
+enum raft_error raft_last_write_sync(const struct raft_last_write *file) RAFT_MUST_USE;
 
 /* Notes that the log is closed, and closes the file. */
 void raft_last_write_close(struct raft_last_write *file);

@@ -158,11 +158,17 @@ static void start_due_task(struct raft_log_journal *self)
 
 /* -- writing ------------------------------------------------------------------------------------*/
 
-/* Starts an unused journal, and lets the store's next transaction write its mark (store.h). */
-static void prepare_journal_start(struct raft_log_journal *self)
+/* Starts an unused journal, and lets the store's next transaction write its mark (store.h). A mark
+ * without last_write means a copy (origin.h), so that file must be durable first. */
+static enum raft_error prepare_journal_start(struct raft_log_journal *self)
 {
     if (self->journal == NULL || self->is_active) {
-        return;
+        return RAFT_OK;
+    }
+    enum raft_error error = raft_last_write_sync(&self->last_write);
+    if (error != RAFT_OK) {
+        note_error(self, error);
+        return error;
     }
     raft_journal_start(self->journal, raft_random_system() | 1); /* 0 means no journal. */
     const struct raft_record_journal mark = {
@@ -174,6 +180,7 @@ static void prepare_journal_start(struct raft_log_journal *self)
     raft_lock(&self->store->mutex); /* Another thread may write the label. */
     raft_store_set_mark(self->store, &mark);
     raft_unlock(&self->store->mutex);
+    return RAFT_OK;
 }
 
 static void note_transaction(struct raft_log_journal *self)
@@ -220,10 +227,7 @@ static enum raft_error prepare_direct_change(struct raft_log_journal *self)
         error = raft_origin_renew_and_sync(&self->store->origin);
         note_error(self, error);
     }
-    if (error == RAFT_OK) {
-        prepare_journal_start(self);
-    }
-    return error;
+    return error == RAFT_OK ? prepare_journal_start(self) : error;
 }
 
 static enum raft_error write_directly(struct raft_log_journal *self,
@@ -378,7 +382,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     bool is_writable = self->store->lock_fd >= 0;
     enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && is_writable) {
-        prepare_journal_start(self);
+        error = prepare_journal_start(self);
     }
     if (error == RAFT_OK) {
         error = raft_log_load(&self->store->base, state);

@@ -122,6 +122,11 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
         raft_log_journal_make((struct raft_store *)*log, journal, options);
     self->folder = folder;
     raft_last_write_open(&self->last_write, self->store->origin.directory_fd);
+    /* The store's mark needs a record. An existing one must stay: it may prove a copy. */
+    if (journal != NULL && self->store->last_write.record.transaction == 0) {
+        raft_last_write_note_transaction(&self->last_write, 0,
+                                         raft_table_transaction(self->store->table));
+    }
     *log = &self->base;
     return RAFT_OK;
 }

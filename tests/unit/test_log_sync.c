@@ -4,20 +4,50 @@
  * missing sync, because the kernel keeps the pages; only a power failure loses them. So this
  * program replaces the sync functions of the C library and counts the calls.
  */
+#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "log/log_journal.h"
 #include "unit/lmdb_fixture.h"
 
 enum { WRITES = 10 };
 
-static unsigned syncs;
-static unsigned directory_syncs;
+static _Atomic unsigned syncs;
+static _Atomic unsigned directory_syncs;
+static char watched[128]; /* the path of a file or folder */
+static _Atomic bool is_watched_synced;
+static bool fails_watched; /* its next write */
+
+static bool is_watched(int fd)
+{
+    struct stat one;
+    struct stat other;
+    return fstat(fd, &one) == 0 && stat(watched, &other) == 0 && one.st_ino == other.st_ino &&
+           one.st_dev == other.st_dev && (S_ISDIR(one.st_mode) || one.st_size > 0);
+}
+
+static void watch(const struct fixture *fixture, const char *name)
+{
+    snprintf(watched, sizeof watched, "%s/%s", fixture->directory, name);
+    is_watched_synced = false;
+}
+
+ssize_t pwrite(int fd, const void *from, size_t bytes, off_t offset)
+{
+    if (fails_watched && is_watched(fd)) {
+        fails_watched = false;
+        errno = EIO;
+        return -1;
+    }
+    return syscall(SYS_pwrite64, fd, from, bytes, (long)offset);
+}
 
 int fdatasync(int fd)
 {
     syncs++;
+    is_watched_synced |= is_watched(fd);
     return (int)syscall(SYS_fdatasync, fd);
 }
 
@@ -25,6 +55,7 @@ int fsync(int fd)
 {
     struct stat about;
     syncs++;
+    is_watched_synced |= is_watched(fd);
     directory_syncs += fstat(fd, &about) == 0 && S_ISDIR(about.st_mode);
     return (int)syscall(SYS_fsync, fd);
 }
@@ -55,6 +86,62 @@ static void an_opened_store_has_durable_names(void **state)
     assert_true(directory_syncs >= 1);
 }
 
+/* The folders above a new store may be new too, and its first start may have been killed. */
+static void the_folders_above_a_new_store_are_synced(void **state)
+{
+    struct fixture *fixture = *state;
+    char inner[128];
+    snprintf(inner, sizeof inner, "%s/log", fixture->directory);
+    assert_int_equal(mkdir(inner, 0700), 0);
+    fixture->options.directory = inner;
+    bool is_synced = true;
+    for (int i = 0; i < 2; i++) {
+        watch(fixture, "..");
+        is_synced = open_log(fixture) == RAFT_OK && is_watched_synced && is_synced;
+        raft_log_close(&fixture->log);
+    }
+    DIR *folder = opendir(inner);
+    for (struct dirent *file = readdir(folder); file != NULL; file = readdir(folder)) {
+        (void)unlinkat(dirfd(folder), file->d_name, 0);
+    }
+    assert_int_equal(closedir(folder) | rmdir(inner), 0);
+    assert_true(is_synced);
+}
+
+static void write_term(struct fixture *fixture)
+{
+    const struct raft_log_write write = {.term = ++fixture->state.term};
+    assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
+}
+
+/* After a power failure, a store that uses its journal and has no last_write counts as a copy. */
+static void last_write_is_synced_before_the_journal_is_used(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->has_journal = true;
+    fixture->options.journal_bytes = 65536;
+    watch(fixture, "last_write");
+    open_and_load(fixture);
+    while (!raft_log_is_quick(fixture->log)) {
+        write_term(fixture);
+    }
+    assert_true(is_watched_synced);
+}
+
+static void last_write_is_made_again_after_an_error(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_last_write_found found;
+    watch(fixture, "last_write");
+    open_and_load(fixture);
+    fails_watched = true;
+    write_term(fixture);
+    assert_int_equal(access(watched, F_OK), -1);
+    write_term(fixture);
+    raft_last_write_read(fixture->directory, &found);
+    assert_int_equal(found.record.seq, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -62,6 +149,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_write_is_synced, setup_journal, teardown),
         cmocka_unit_test_setup_teardown(an_opened_store_has_durable_names, setup, teardown),
         cmocka_unit_test_setup_teardown(an_opened_store_has_durable_names, setup_journal, teardown),
+        cmocka_unit_test_setup_teardown(the_folders_above_a_new_store_are_synced, setup, teardown),
+        cmocka_unit_test_setup_teardown(last_write_is_synced_before_the_journal_is_used, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(last_write_is_synced_before_the_journal_is_used,
+                                        setup_journal, teardown),
+        cmocka_unit_test_setup_teardown(last_write_is_made_again_after_an_error, setup_journal,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
