@@ -103,8 +103,7 @@ static int allocate_blocks(int fd, uint64_t from, uint64_t to)
     return code;
 }
 
-/* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
-static uint64_t file_size_limit(void)
+uint64_t raft_directory_file_limit(void)
 {
     struct rlimit limit;
     bool is_known = getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
@@ -116,7 +115,7 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     if (bytes > space->bytes_max) {
         bytes = space->bytes_max;
     }
-    const uint64_t limit = file_size_limit();
+    const uint64_t limit = raft_directory_file_limit();
     if (bytes > limit) {
         return RAFT_FULL;
     }
@@ -145,7 +144,7 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
 bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint64_t *bytes)
 {
     struct stat file;
-    if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > file_size_limit()) {
+    if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > raft_directory_file_limit()) {
         return false;
     }
     /* This needs no space, unless the file has holes. */

@@ -19,6 +19,9 @@ enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
 /* Syncs all folders above the directory that are on its disk and that this user may read. */
 enum raft_error raft_directory_sync_parents(const char *directory) RAFT_MUST_USE;
 
+/* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
+uint64_t raft_directory_file_limit(void);
+
 /* How much of a file has disk space. */
 struct raft_directory_space {
     uint64_t bytes;      /* allocated */

@@ -110,7 +110,8 @@ static bool make_path(const char *directory, const char *name, char path[PATH_MA
 static enum raft_error fill_file(int fd, uint64_t bytes)
 {
     struct statvfs space;
-    if (fstatvfs(fd, &space) != 0 || space.f_bavail < SPARE_FILES * bytes / space.f_frsize) {
+    if (bytes > raft_directory_file_limit() || fstatvfs(fd, &space) != 0 ||
+        space.f_bavail < SPARE_FILES * bytes / space.f_frsize) {
         return RAFT_FULL;
     }
     void *zeros = calloc(1, ZEROS_BYTES);

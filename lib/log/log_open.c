@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "log/damage.h"
+#include "log/directory.h"
 #include "log/frame.h"
 #include "log/log_journal.h"
 #include "log/replay.h"
@@ -114,7 +115,11 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
         return error;
     }
     /* Without a usable file, the log makes a new one later. */
-    if (raft_journal_open(options->directory, false, &journal) == RAFT_OK) {
+    if (raft_journal_open(options->directory, false, &journal) == RAFT_OK &&
+        journal->bytes > raft_directory_file_limit()) {
+        raft_journal_close(&journal);
+    }
+    if (journal != NULL) {
         raft_folder_add_journal(folder, journal->fd);
         journal->folder = folder;
     }

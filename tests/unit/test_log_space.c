@@ -240,6 +240,22 @@ static int begin_without_space(struct fixture *fixture)
     return 0;
 }
 
+/* SIGXFSZ would end the process. */
+static int limit_journal(struct fixture *fixture)
+{
+    if (raft_journal_create(fixture->directory, 2 * MEGABYTE) != RAFT_OK ||
+        !limit_files(MEGABYTE) || open_log(fixture) != RAFT_OK ||
+        raft_log_load(fixture->log, &fixture->state) != RAFT_OK) {
+        return 1;
+    }
+    for (raft_index index = 1; index <= 300; index++) {
+        if (append_one(fixture->log, index, 1, 10) != RAFT_OK) {
+            return 2;
+        }
+    }
+    return 0;
+}
+
 /* Each round has 600 kB of entries and an image of 200 kB. The file reaches up to 5 MB. */
 static void the_store_does_not_grow_with_its_snapshots(void **state)
 {
@@ -287,6 +303,11 @@ static void a_limit_of_file_sizes_refuses_and_recovers(void **state)
     check_child(limit_size, *state);
 }
 
+static void a_journal_above_the_limit_is_not_used(void **state)
+{
+    check_child(limit_journal, *state);
+}
+
 static void freed_space_is_used_on_a_full_disk(void **state)
 {
     check_child(reuse_space, *state);
@@ -318,6 +339,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BOTH(a_full_disk_refuses_and_recovers),
         BOTH(a_limit_of_file_sizes_refuses_and_recovers),
+        cmocka_unit_test_setup_teardown(a_journal_above_the_limit_is_not_used, setup_journal,
+                                        teardown),
         BOTH(freed_space_is_used_on_a_full_disk),
         cmocka_unit_test_setup_teardown(a_first_start_without_space_leaves_no_damage, setup,
                                         teardown),
