@@ -71,7 +71,8 @@ struct raft_node_observer {
     void (*removed)(void *context, raft_index index);
     /* The node waits for other nodes or for a person, or has found a node that does. */
     void (*waits)(void *context, const struct raft_node_wait *wait);
-    /* The node must end. RAFT_CORRUPT: a leader contradicts its data. Else its log has failed. */
+    /* The node must end. RAFT_CORRUPT: a leader contradicts its data. RAFT_VERSION: it cannot load
+     * its stored snapshot. Else its log has failed. */
     void (*failed)(void *context, enum raft_error error, const char *why);
     struct raft_node_observer *next; /* owned by the node's list */
 };

@@ -71,13 +71,11 @@ void raft_node_snapshot_run(struct raft_native *node)
     (void)raft_node_image_free_part(node);
     if (raft_node_is_recovering(node)) {
         raft_node_load_run(node, &node->recovery.load, &node->recovery.image);
-        if (!raft_node_is_recovering(node)) {
-            if (!finish_recovery(node)) {
-                raft_assert_fail(
-                    __FILE__, __LINE__,
-                    "the app has refused its stored snapshot (app.restore returned false)");
-            }
+        bool is_loaded = !raft_node_is_recovering(node);
+        if (is_loaded && finish_recovery(node)) {
             raft_node_apply(node);
+        } else if (is_loaded) {
+            NOTIFY(node, failed, RAFT_VERSION, "the stored snapshot cannot be loaded");
         }
     }
     raft_node_fetch_run(node);
@@ -161,7 +159,8 @@ bool raft_node_is_recovering(const struct raft_native *node)
 
 bool raft_node_has_state(const struct raft_native *node)
 {
-    return !raft_node_is_recovering(node) && !node->install.is_awaited;
+    return !raft_node_is_recovering(node) && !node->recovery.is_refused &&
+           !node->install.is_awaited;
 }
 
 void raft_node_snapshot_stop(struct raft_native *node)
@@ -364,9 +363,10 @@ static bool finish_recovery(struct raft_native *node)
     bool is_restored = raft_node_load_take(node, &recovery->load, &recovery->image);
     raft_node_load_end(node, &recovery->load);
     raft_node_image_discard(node, &recovery->buffer);
-    node->applied = node->stored.index;
-    node->applied_term = node->stored.term;
+    recovery->is_refused = !is_restored;
     if (is_restored) {
+        node->applied = node->stored.index;
+        node->applied_term = node->stored.term;
         raft_node_durable_app_stored(node);
     }
     return is_restored;

@@ -86,6 +86,7 @@ struct raft_node_recovery {
     struct raft_image_buffer buffer;
     struct raft_image image;
     struct raft_node_load load;
+    bool is_refused; /* the app has not taken it: the node has no state, and must end */
 };
 
 /* The snapshot that is being fetched. */

@@ -154,6 +154,12 @@ static void note_failed(void *context, enum raft_error error, const char *why)
     if (server->stopping || (is_commit_lost && is_edited(server))) {
         return;
     }
+    if (error == RAFT_VERSION) { /* A small snapshot ends the start in the same way. */
+        char text[RAFT_ERROR_TEXT];
+        raft_watchdog_explain(&server->app, RAFT_CORRUPT, text, sizeof text);
+        raft_server_fail(server, RAFT_TROUBLE_START_FAILED, RAFT_CORRUPT, text);
+        return;
+    }
     if (is_commit_lost) {
         write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }

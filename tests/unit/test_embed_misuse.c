@@ -297,6 +297,13 @@ static bool refuse_image(struct raft_app *app, struct raft_span image)
     return false;
 }
 
+static bool load_slowly(struct raft_app *app, struct raft_span image, uint64_t *cursor,
+                        size_t bytes_max)
+{
+    (void)app, (void)bytes_max;
+    return image.bytes > 0 && ++*cursor < 100;
+}
+
 /* The data is not damaged, and must not be replaced. */
 static void test_a_snapshot_that_the_app_refuses_is_no_damage(void **state)
 {
@@ -321,6 +328,21 @@ static void test_a_snapshot_that_the_app_refuses_is_no_damage(void **state)
     assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_CORRUPT);
     assert_non_null(strstr(message, "the app has refused its stored snapshot"));
     raft_server_free(&server);
+
+    /* A large one is refused after the start. */
+    struct raft_node_status status;
+    app = make_probe();
+    ops.load = load_slowly;
+    app->base.ops = &ops;
+    config.app = &app->base;
+    server = open_server(&config);
+    assert_int_equal(join_loop(start_loop(server)), RAFT_SHM_EXIT_CORRUPT);
+    raft_node_status(server->node, &status);
+    assert_int_equal(status.applied, 0);
+    assert_non_null(strstr(server->publisher.record.exit_text, "the app has refused its stored"));
+    raft_server_free(&server);
+    (void)snprintf(message, sizeof message, "%s/" RAFT_SERVER_COMMIT_LOST_FILE, directory);
+    assert_int_equal(access(message, F_OK), -1);
 }
 
 static bool find_applied(struct raft_app *app, raft_index *index)
