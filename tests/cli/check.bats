@@ -150,6 +150,21 @@ write_history() {
   assert_line "raftctl: check: warning: --freeze has no effect with --history"
 }
 
+@test "check --history judges a call without a cluster with the only cluster of the file" {
+  put='"cluster":"x","verb":"put","key":"a","value":"1";"status":"ok"'
+  get='"verb":"get","key":"a";"status":"ok","value":"1"'
+  write_history "$put" "${put/1/2}" "$get"
+  run -10 raftctl check --history "$RAFTCTL_HOME/history"
+  write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"cluster":"x",'"$get" "${put/1/2}" \
+    '"verb":"del","key":"a";"status":"ok"' '"cluster":"x","verb":"get","key":"a";"status":"not_found"'
+  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+  write_history "$put" "${put/x/y}" "${get/\"a\"/\"b\"}"
+  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+  write_history "$put" "${put/x/y}" "$get"
+  run -2 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_output --partial 'line 5: the file names several clusters, so this call needs a "cluster"'
+}
+
 @test "check --history names the line that is wrong, and a file that cannot be used" {
   write_history '"verb":"put","key":"a","value":"1";"status":"fine"'
   run -2 raftctl check --history "$RAFTCTL_HOME/history"

@@ -90,7 +90,9 @@ static const char *read_call(struct history *record, const struct raft_json *jso
     }
     facts->call = record->line;
     facts->done = RAFT_HISTORY_NEVER;
-    facts->object = raft_hash_u64(hash_text(raft_json_string(json, "cluster", "")), key);
+    const char *cluster = raft_json_string(json, "cluster", NULL);
+    operation.cluster = cluster != NULL ? hash_text(cluster) : 0;
+    facts->object = key; /* add_clusters() completes it. */
     facts->argument = hash_field(json, "value");
     facts->expected = hash_field(json, "expected");
     bool needs_value = facts->action == RAFT_HISTORY_PUT || facts->action == RAFT_HISTORY_CAS ||
@@ -177,6 +179,40 @@ static const char *read_line(struct history *record, const char *text, size_t by
     return wrong;
 }
 
+/* Does a call that names a cluster have this key? */
+static bool is_key_of_cluster(const struct history *record, uint64_t key)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        if (record->operations[i].cluster != 0 && record->operations[i].facts.object == key) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the cluster to each object. A call that names none belongs to the file's only cluster. */
+static void add_clusters(const struct call *call, const char *path, struct history *record)
+{
+    struct history_operation *end = record->operations + record->count;
+    uint64_t last = 0;
+    bool has_several = false;
+    for (const struct history_operation *at = record->operations; at < end; at++) {
+        has_several |= at->cluster != 0 && last != 0 && at->cluster != last;
+        last = at->cluster != 0 ? at->cluster : last;
+    }
+    for (const struct history_operation *at = record->operations; has_several && at < end; at++) {
+        if (at->cluster == 0 && is_key_of_cluster(record, at->facts.object)) {
+            fatal(call, EXIT_USAGE,
+                  "%s, line %" PRIu64
+                  ": the file names several clusters, so this call needs a \"cluster\"",
+                  path, at->facts.call);
+        }
+    }
+    for (struct history_operation *at = record->operations; at < end; at++) {
+        at->facts.object = raft_hash_u64(at->cluster != 0 ? at->cluster : last, at->facts.object);
+    }
+}
+
 void history_read(const struct call *call, const char *path, struct history *record)
 {
     char *text = NULL;
@@ -198,6 +234,7 @@ void history_read(const struct call *call, const char *path, struct history *rec
     if (record->count == 0) {
         fatal(call, EXIT_INCONCLUSIVE, "%s has no operations", path);
     }
+    add_clusters(call, path, record);
     free(text);
     (void)fclose(file); /* It was only read. */
 }

@@ -13,6 +13,7 @@ enum { LINE_TEXT = 160 };
 /* A call and its answer. */
 struct history_operation {
     uint64_t name;        /* hash of the call's name */
+    uint64_t cluster;     /* hash of the cluster's name; 0 = the call names none */
     uint64_t answered;    /* line of the answer; 0 = none yet */
     char text[LINE_TEXT]; /* "put colour green -> ok" */
     bool is_dropped;      /* certainly not executed */
