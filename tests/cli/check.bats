@@ -165,6 +165,18 @@ write_history() {
   assert_output --partial 'line 5: the file names several clusters, so this call needs a "cluster"'
 }
 
+@test "check --history refuses a value that is no text" {
+  put='"verb":"put","key":"a","value":"1";"status":"ok"'
+  for line in '"get";"status":"ok","value":1' '"get";"status":"ok","value":null' '"pop";"status":"ok"' \
+    '"cas","expected":1,"value":"2";"status":"ok"' '"cas","expected":"2","value":"3";"status":"mismatch","value":1'; do
+    write_history "$put" '"key":"a","verb":'"$line"
+    run -2 raftctl check --history "$RAFTCTL_HOME/history"
+    assert_output --regexp 'line [34]: .*, a text in quotes'
+  done
+  write_history '"verb":"get","key":"a";"status":"not_found","value":""' "$put"
+  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+}
+
 @test "check --history names the line that is wrong, and a file that cannot be used" {
   write_history '"verb":"put","key":"a","value":"1";"status":"fine"'
   run -2 raftctl check --history "$RAFTCTL_HOME/history"

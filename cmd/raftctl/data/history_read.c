@@ -86,7 +86,7 @@ static const char *read_call(struct history *record, const struct raft_json *jso
         return "verb must be put, get, del, cas, push, pop, query, credit or debit";
     }
     if (key == 0 && !history_is_of_bank(facts->action)) {
-        return "this verb needs a key";
+        return "this verb needs a key, a text in quotes";
     }
     facts->call = record->line;
     facts->done = RAFT_HISTORY_NEVER;
@@ -98,7 +98,10 @@ static const char *read_call(struct history *record, const struct raft_json *jso
     bool needs_value = facts->action == RAFT_HISTORY_PUT || facts->action == RAFT_HISTORY_CAS ||
                        facts->action == RAFT_HISTORY_PUSH;
     if (needs_value && facts->argument == 0) {
-        return "this verb needs a value";
+        return "this verb needs a value, a text in quotes";
+    }
+    if (facts->action == RAFT_HISTORY_CAS && facts->expected == 0) {
+        return "this verb needs \"expected\", a text in quotes";
     }
     append(operation.text, sizeof operation.text, "%s", verb);
     append_field(&operation, json, "key");
@@ -114,9 +117,17 @@ static const char *read_call(struct history *record, const struct raft_json *jso
     return NULL;
 }
 
-static bool has_result(enum raft_history_action action)
+/* Reads the value that an operation has found. False: it is no text. A mismatch may lack it. */
+static bool read_value(struct raft_history_operation *facts, const struct raft_json *json,
+                       const char *status)
 {
-    return action == RAFT_HISTORY_GET || action == RAFT_HISTORY_POP || action == RAFT_HISTORY_CAS;
+    const struct raft_json *value = raft_json_get(json, "value");
+    bool is_read = (facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_POP) &&
+                   strcmp(status, "ok") == 0;
+    bool is_shown = facts->status == RAFT_HISTORY_MISMATCH;
+    facts->result = is_read || is_shown ? hash_field(json, "value") : 0;
+    is_shown = is_shown && value != NULL && raft_json_kind(value) != RAFT_JSON_NULL;
+    return facts->result != 0 || (!is_read && !is_shown);
 }
 
 static const char *read_answer(struct history *record, const struct raft_json *json,
@@ -141,13 +152,15 @@ static const char *read_answer(struct history *record, const struct raft_json *j
     operation->is_dropped = strcmp(status, "failed") == 0;
     bool is_banking = history_is_of_bank(facts->action) && !operation->is_dropped;
     facts->done = record->line;
-    facts->result = has_result(facts->action) ? hash_field(json, "value") : 0;
     facts->order = (uint64_t)raft_json_integer(json, "index", 0);
     facts->reads = facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_QUERY;
     facts->status = strcmp(status, "not_found") == 0  ? RAFT_HISTORY_ABSENT
                     : strcmp(status, "mismatch") == 0 ? RAFT_HISTORY_MISMATCH
                     : strcmp(status, "refused") == 0  ? RAFT_HISTORY_REFUSED
                                                       : RAFT_HISTORY_OK;
+    if (!read_value(facts, json, status)) {
+        return "this answer needs a value, a text in quotes";
+    }
     if (is_banking && !read_number(operation, json, "balance", &facts->result)) {
         return "an answer of the bank needs the balance, a whole number";
     }
