@@ -70,6 +70,10 @@ teardown() { cluster_down; }
   printf 'a\0b' | raftctl put key -
   raftctl get key > /dev/null
   run -0 raftctl check --history "$RAFTCTL_HISTORY"
+  for byte in '\351' '\001'; do # As JSON text these would be too long for a line.
+    head -c 500000 /dev/zero | tr '\0' "$byte" | RAFTCTL_HISTORY=$RAFTCTL_HOME/large raftctl put large -
+  done
+  run -0 raftctl check --history "$RAFTCTL_HOME/large"
   sed -i '$s/YQBi/YQBj/' "$RAFTCTL_HISTORY" # The read differs after that byte.
   run -11 raftctl check --history "$RAFTCTL_HISTORY"
 }
@@ -175,6 +179,20 @@ write_history() {
   done
   write_history '"verb":"get","key":"a";"status":"not_found","value":""' "$put"
   run -0 raftctl check --history "$RAFTCTL_HOME/history"
+}
+
+@test "check --history reads files as editors save them, and skips no line" {
+  cd "$RAFTCTL_HOME"
+  write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"verb":"get","key":"a";"status":"not_found"'
+  { printf '\xef\xbb\xbf\t\n' && tr '\n' '\r' < history; } > saved
+  run -10 raftctl check --history saved
+  assert_line "  lines 4 to 5: get a -> not_found"
+  iconv -f UTF-8 -t UTF-16 history > saved
+  run -2 raftctl check --history saved
+  assert_output --partial "saved, line 1: it is written in UTF-16"
+  sed '4s/^/\x00\x00\x00\x00/' history > saved
+  run -2 raftctl check --history saved
+  assert_output --partial "saved, line 4: byte 1 of the line is zero"
 }
 
 @test "check --history names the line that is wrong, and a file that cannot be used" {

@@ -8,27 +8,29 @@
 
 #include "base/array.h"
 #include "base/hash.h"
+#include "base/input.h"
 #include "base/text.h"
-
-/* Returns a hash of the bytes of a field; 0 if there is no such field. */
-static uint64_t hash_field(const struct raft_json *json, const char *field)
-{
-    char name[32];
-    snprintf(name, sizeof name, "%s_base64", field);
-    const struct raft_json *value = raft_json_get(json, name);
-    value = value != NULL ? value : raft_json_get(json, field);
-    if (raft_json_kind(value) != RAFT_JSON_STRING) {
-        return 0;
-    }
-    char *text = raft_json_text(value);
-    uint64_t number = raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
-    free(text);
-    return number != 0 ? number : 1;
-}
+#include "serializer/base64.h"
 
 static uint64_t hash_text(const char *text)
 {
     return raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
+}
+
+/* Returns a hash of the bytes of a field, the same for text and base64; 0 if it has neither. */
+static uint64_t hash_field(const struct raft_json *json, const char *field)
+{
+    char name[32];
+    snprintf(name, sizeof name, "%s_base64", field);
+    const char *base64 = raft_json_string(json, name, NULL);
+    const char *text = raft_json_string(json, field, NULL);
+    if (base64 == NULL && text == NULL) {
+        return 0;
+    }
+    char *made = base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
+    uint64_t number = hash_text(base64 != NULL ? base64 : made);
+    free(made);
+    return number != 0 ? number : 1;
 }
 
 /* Adds the value of a field, if it has one, to the text of an operation. */
@@ -170,13 +172,14 @@ static const char *read_answer(struct history *record, const struct raft_json *j
 }
 
 /* Returns NULL or what is wrong. */
-static const char *read_line(struct history *record, const char *text, size_t bytes, char *message,
+static const char *read_line(struct history *record, const char *text, char *message,
                              size_t message_bytes)
 {
+    size_t bytes = strlen(text);
     struct raft_json *json = NULL;
     struct raft_json_mistake mistake;
     record->line++;
-    if (text[strspn(text, " \r\n")] == 0) {
+    if (strspn(text, " \t") == bytes) {
         return NULL;
     }
     if (raft_json_read((struct raft_span){text, bytes}, true, &json, &mistake) != RAFT_OK) {
@@ -189,6 +192,24 @@ static const char *read_line(struct history *record, const char *text, size_t by
                         : answer != NULL ? read_answer(record, json, answer)
                                          : "neither \"call\" nor \"answer\" is a text here";
     raft_json_free(&json);
+    return wrong;
+}
+
+/* Reads the result of getline(): several lines if they end in CR. Returns NULL or what is wrong. */
+static const char *read_lines(struct history *record, char *text, size_t bytes,
+                              struct raft_input_fault *fault)
+{
+    struct raft_span span = {text, bytes};
+    const char *wrong = NULL;
+    if (!raft_input_decode(&span, fault)) {
+        record->line += fault->line;
+        return fault->text;
+    }
+    text += bytes - span.bytes; /* the byte-order mark */
+    text[raft_input_unify_lines(text, span.bytes)] = 0;
+    while (wrong == NULL && text != NULL && text[0] != 0) {
+        wrong = read_line(record, strsep(&text, "\n"), fault->text, sizeof fault->text);
+    }
     return wrong;
 }
 
@@ -230,13 +251,13 @@ void history_read(const struct call *call, const char *path, struct history *rec
 {
     char *text = NULL;
     size_t capacity = 0;
-    char message[160] = "";
+    struct raft_input_fault fault;
     FILE *file = fopen(path, "re");
     if (file == NULL) {
         fatal(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
     }
     for (ssize_t bytes; (bytes = getline(&text, &capacity, file)) >= 0;) {
-        const char *wrong = read_line(record, text, (size_t)bytes, message, sizeof message);
+        const char *wrong = read_lines(record, text, (size_t)bytes, &fault);
         if (wrong != NULL) {
             fatal(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
         }

@@ -8,12 +8,28 @@
 
 #include "app/apps.h"
 #include "data/history.h"
+#include "serializer/base64.h"
 #include "spec/recipe.h"
 
-/* Uses only base64 for bytes with a NUL: the reader of the file accepts no NUL in a text. */
+enum { SMALL_BYTES = 64 * 1024 }; /* Such values fit into a line with any escapes. */
+
+/* Is it a large value for which base64 alone is the shortest form? */
+static bool is_shorter_in_base64(struct raft_span bytes)
+{
+    if (bytes.bytes <= SMALL_BYTES) {
+        return false;
+    }
+    char *quoted = raft_json_quote(bytes.data, bytes.bytes);
+    bool is_shorter = !ask_is_text(bytes) || raft_base64_bytes(bytes.bytes) < strlen(quoted);
+    free(quoted);
+    return is_shorter;
+}
+
+/* The reader of the file accepts no NUL in a text, and limits the length of a line. */
 static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
-    if (bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) {
+    if ((bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) ||
+        is_shorter_in_base64(bytes)) {
         ask_add_base64(json, key, bytes);
     } else {
         ask_add_bytes(json, key, bytes);
