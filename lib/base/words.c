@@ -36,7 +36,7 @@ bool raft_words_split(const char *line, const struct raft_words_rules *rules,
         .at = line, .rules = rules, .message = message, .message_bytes = message_bytes};
     words->count = 0;
     for (;;) {
-        while (is_blank(*splitting.at)) {
+        while (is_blank(*splitting.at) || strncmp(splitting.at, "\\\n", 2) == 0) {
             splitting.at++;
         }
         if (*splitting.at == 0 || (*splitting.at == '#' && rules->has_comments)) {
@@ -183,7 +183,7 @@ static void add_bytes(struct splitting *splitting, const char *bytes, size_t cou
 
 static bool is_blank(char c)
 {
-    return c == ' ' || c == '\t';
+    return c == ' ' || c == '\t' || c == '\n';
 }
 
 static bool is_letter(char c)

@@ -3,10 +3,10 @@
  * Splits a line into words like a shell, for scripts, stories and the start commands of cluster
  * files.
  *
- * Blanks and tabs separate words. '..' protects all characters. Elsewhere a \ protects the next
- * one, and $NAME or ${NAME} is replaced by a value, which is not split again. Nothing else is
- * special: n1>n2 needs no quotes. Outside of quotes, characters that only look like ASCII
- * (base/lookalike.h) are refused.
+ * Blanks, tabs and line ends separate words; between words, a \ before a line end is skipped.
+ * '..' protects all characters. Elsewhere a \ protects the next one, and $NAME or ${NAME} is
+ * replaced by a value, which is not split again. Nothing else is special: n1>n2 needs no quotes.
+ * Outside of quotes, characters that only look like ASCII (base/lookalike.h) are refused.
  */
 #ifndef RAFT_BASE_WORDS_H
 #define RAFT_BASE_WORDS_H

@@ -86,6 +86,7 @@ static void a_start_command_is_quoted_as_in_a_shell(void **state)
         {"put my\\ key two  words", "my key|two  words"},
         {"put key \"say \\\"hi\\\"\"", "key|say \"hi\""},
         {"put key ''", "key|"},
+        {"\"put key\\nvalue\"", "key|value"},
     };
     struct place *place = *state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

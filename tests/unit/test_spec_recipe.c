@@ -136,6 +136,7 @@ static void the_text_of_a_client_stays_one_value(void **state)
         {"tcp: '{port}', send: 'set {body};', body: '{value}'", "a\nb", "refused"},
         {"command: 'sh -c \"echo {value}\" {key}'", "a.1", "|sh|-c|echo a.1|k"},
         {"command: 'sh -c \"echo {value}\"'", "$(id)", "refused"},
+        {"command: \"t\\n{value} \\\\\\n {key}\\n\"", "v", "|t|v|k"},
         {"command: 'echo {value}'", "a b", "refused"},
         {"tcp: '{port}', send: \"x\\r\\nSUB r 1\\r\\nPUB k r {value}\"", "a", "refused"},
         {"command: 'echo {value}'", "--help", "refused"},
