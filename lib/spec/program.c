@@ -110,7 +110,8 @@ enum raft_error raft_spec_program_make(char *const *words, size_t count, const c
                      words[0]);
             return RAFT_PERMISSION;
         }
-        if (strpbrk(words[i], "\n\r\t") != NULL || raft_text_find_lookalike(words[i]) != NULL) {
+        if (strpbrk(words[i], "\n\r\t") != NULL ||
+            (!is_file && raft_text_find_lookalike(words[i]) != NULL)) {
             snprintf(message, message_bytes,
                      "word %zu has a line break, a tab or a typographic character: use a script",
                      i + 1);

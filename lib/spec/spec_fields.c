@@ -28,6 +28,12 @@ static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
 static const char *const copies[] = {RAFT_COPIES(X) NULL};
 #undef X
 
+/* A stored path may have any character. */
+static bool has_text(const char *text)
+{
+    return text[0] != 0;
+}
+
 static bool is_recipe(const char *text)
 {
     return text[0] == '{';
@@ -85,12 +91,16 @@ static const struct raft_fields_row rows[] = {
     {"http_token", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_TOKEN, SPEC(http_token),
      .wanted = "a text of 1 to 64 characters"},
     {"http_open", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_HTTP_OPEN, SPEC(http_open)},
-    {"program", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(program),
+    {"program", RAFT_FIELD_TEXT, IN_FILE, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(program),
      .wanted = "the command line of a program, of at most 4095 bytes"},
+    {"program", RAFT_FIELD_TEXT, IN_STORE, SPEC(program), .is_fine = has_text,
+     .wanted = "the command line of a program"},
     {"program_fields", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_fields), .wanted = "names of fields, such as \"term=currentTerm entries=log\""},
-    {"program_folder", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
+    {"program_folder", RAFT_FIELD_TEXT, IN_FILE, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_folder), .wanted = "a folder"},
+    {"program_folder", RAFT_FIELD_TEXT, IN_STORE, SPEC(program_folder), .is_fine = has_text,
+     .wanted = "a folder"},
     {"program_real_time", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_real_time)},
     {"run", RAFT_FIELD_TEXT, IN_FILE, .given = RAFT_SPEC_GIVEN_PROGRAM | RAFT_SPEC_GIVEN_RECIPE,

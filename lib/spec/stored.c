@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/input.h"
+#include "base/text.h"
 #include "spec/spec_reading.h"
 
 enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows, void *into,
@@ -97,6 +98,16 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
 enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
                                 size_t message_bytes)
 {
+    const char *const texts[] = {spec->program, spec->program_folder};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        struct raft_input_fault fault;
+        if (!raft_input_decode(&(struct raft_span){texts[i], strlen(texts[i])}, &fault)) {
+            return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                                  "a cluster stores only UTF-8: rename the file or folder, or use "
+                                  "a script, for %s",
+                                  texts[i]);
+        }
+    }
     struct raft_json *json = raft_fields_write(raft_spec_fields, IN_STORE, spec);
     return raft_stored_write(path, &json, message, message_bytes);
 }

@@ -90,12 +90,36 @@ static void words_for_a_shell_get_a_hint(void **state)
     assert_non_null(strstr(message, "no shell reads"));
 }
 
+static void a_stored_path_may_have_any_character(void **state)
+{
+    static struct raft_spec spec;
+    static struct raft_spec stored;
+    struct raft_spec_options options = {
+        .name = "x", .nodes = 1, .program = "sh '/a \u2013 b'", .program_folder = "/a\u2019s\tb"};
+    (void)state;
+    assert_int_equal(raft_spec_make(&options, &spec, message, sizeof message), RAFT_OK);
+    assert_int_equal(raft_spec_write("c.json", &spec, message, sizeof message), RAFT_OK);
+    enum raft_error error = raft_spec_read("c.json", &stored, message, sizeof message);
+    assert_int_equal(rename("c.json", "a\u2013b"), 0);
+    enum raft_error typed = settle(".", "sh 'a\u2013b'");
+    assert_int_equal(unlink("a\u2013b"), 0);
+    assert_int_equal(error, RAFT_OK);
+    assert_string_equal(stored.program, options.program);
+    assert_string_equal(stored.program_folder, options.program_folder);
+    assert_int_equal(typed, RAFT_OK);
+    assert_int_equal(settle(".", "sh 'a\u2013b'"), RAFT_INVALID);
+    spec.program_folder[1] = '\xe9';
+    assert_int_equal(raft_spec_write("c.json", &spec, message, sizeof message), RAFT_INVALID);
+    assert_int_not_equal(access("c.json", F_OK), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_path_becomes_absolute_and_keeps_its_links),
         cmocka_unit_test(a_stored_line_may_have_the_target_of_a_link),
         cmocka_unit_test(words_for_a_shell_get_a_hint),
+        cmocka_unit_test(a_stored_path_may_have_any_character),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }
