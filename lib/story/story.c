@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 
@@ -199,7 +200,10 @@ static bool play_line(struct raft_story *story, const char **text)
 
 void raft_story_copy(const struct raft_story *story, const char *line, size_t bytes)
 {
-    if (story->out != NULL) {
+    if (story->out == stdout && isatty(STDOUT_FILENO)) {
+        raft_text_print_bytes(stdout, (struct raft_span){line, bytes});
+        (void)putchar('\n');
+    } else if (story->out != NULL) {
         (void)fprintf(story->out, "%.*s\n", (int)bytes, line);
     }
 }

@@ -35,4 +35,12 @@ escaped='a\x1b[31m\xe2\x80\xae\xe2\x80\x8b'
   run -0 script -qec '"$RAFTCTL_BIN" get key' /dev/null
   assert_line --index 0 --partial "$escaped"
   assert_line --index 1 --partial $'b\\\tc'
+  cd "$BATS_TEST_TMPDIR"
+  echo 'get key' > a.raft
+  printf '%s\n' "# $strange" 'nodes 1' > a.story
+  for command in 'run a.raft' 'sim --story a.story'; do
+    run -0 script -qec "\"\$RAFTCTL_BIN\" $command" /dev/null
+    assert_output --partial "$escaped"
+    refute_output --partial "$strange"
+  done
 }

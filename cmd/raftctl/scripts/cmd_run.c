@@ -7,12 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/input.h"
 #include "base/text.h"
 #include "command.h"
+#include "print.h"
 #include "scripts/script.h"
 #include "scripts/script_child.h"
 
@@ -156,7 +158,16 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
         argv[count++] = run->words.words[i];
     }
     argv[count] = NULL;
-    return script_child_run(&run->child, argv, message, message_bytes);
+    if (!line->prints_value || run->child.shown == NULL || !isatty(STDOUT_FILENO)) {
+        return script_child_run(&run->child, argv, message, message_bytes);
+    }
+    /* The child writes to a pipe, so it does not escape the value for the terminal. */
+    run->child.shown = NULL;
+    int code = script_child_run(&run->child, argv, message, message_bytes);
+    run->child.shown = stdout;
+    print_value((struct raft_span){run->child.output, run->child.bytes}, true);
+    fflush(stdout);
+    return code;
 }
 
 static void print_warnings(const struct script_run *run, const struct script_line *line)

@@ -97,6 +97,7 @@ static bool check_command(struct parsing *parsing)
     if ((command->flags & (COMMAND_HIDDEN | COMMAND_NO_SCRIPT)) != 0) {
         return fail(parsing, "%s cannot be used in a script", name);
     }
+    parsing->line.prints_value = strcmp(name, "get") == 0 || strcmp(name, "queue") == 0;
     parsing->has_command = true;
     return true;
 }

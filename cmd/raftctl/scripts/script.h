@@ -65,6 +65,7 @@ struct script_line {
     unsigned number; /* in the file */
     enum script_kind kind;
     bool shall_fail;              /* command after ! */
+    bool prints_value;            /* the command may print a stored value as it is */
     size_t first;                 /* which word begins the command */
     char *text;                   /* without blanks around it */
     char name[SCRIPT_NAME_BYTES]; /* let: the variable; else empty */
