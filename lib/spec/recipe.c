@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/lookalike.h"
 #include "base/text.h"
 #include "shm/abilities.h"
 #include "spec/spec_reading.h"
@@ -325,8 +326,17 @@ static void append_json_string(struct raft_spec *spec, const char *text, const c
 
 /* Appends a key with its scalar, or with the opening bracket of its list or map. Line breaks come
  * first, until the value has the same line as in the file; *line is the line reached so far. */
-static void append_value_start(struct raft_spec *spec, const struct raft_tree *at, uint32_t *line)
+static void append_value_start(struct raft_fields *fields, const struct raft_tree *at,
+                               uint32_t *line)
 {
+    struct raft_spec *spec = fields->into;
+    /* A command has its own quotes, and check_target() checks it. */
+    bool is_checked = at->is_plain && (at->key == NULL || strcmp(at->key, "command") != 0);
+    const char *lookalike = is_checked ? raft_text_find_lookalike(at->text) : NULL;
+    if (lookalike != NULL) {
+        (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(
+            fields, at, "%s; put the text in plain quotes if you mean that character", lookalike);
+    }
     for (; *line < at->line && *line < sizeof spec->recipe; ++*line) {
         raft_text_append(spec->recipe, sizeof spec->recipe, "\n");
     }
@@ -343,13 +353,14 @@ static void append_value_start(struct raft_spec *spec, const struct raft_tree *a
 }
 
 /* Appends a key of the file with all below it, depth first, as JSON whose scalars are strings. */
-static void append_tree(struct raft_spec *spec, const struct raft_tree *top, uint32_t *line)
+static void append_tree(struct raft_fields *fields, const struct raft_tree *top, uint32_t *line)
 {
+    struct raft_spec *spec = fields->into;
     for (const struct raft_tree *at = top;; at = at->next) {
-        append_value_start(spec, at, line);
+        append_value_start(fields, at, line);
         while (at->first != NULL) {
             at = at->first;
-            append_value_start(spec, at, line);
+            append_value_start(fields, at, line);
         }
         for (; at != top && at->next == NULL; at = at->parent) { /* Closes the finished parents. */
             raft_text_append(spec->recipe, sizeof spec->recipe, at->key != NULL ? "}" : "]");
@@ -443,7 +454,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
         for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
             if (strcmp(rows[i].name, at->key) == 0) {
                 raft_text_append(spec->recipe, sizeof spec->recipe, spec->recipe[1] ? "," : "");
-                append_tree(spec, at, &line);
+                append_tree(fields, at, &line);
             }
         }
     }
@@ -451,6 +462,8 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     if (strlen(spec->recipe) == sizeof spec->recipe - 1) {
         raft_fields_complain(fields, root, "the recipe has more than %zu bytes",
                              sizeof spec->recipe - 2);
+    }
+    if (fields->failed) {
         return;
     }
     fields->failed = raft_recipe_read(spec, fields->file, recipe, fields->message,

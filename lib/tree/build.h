@@ -27,6 +27,7 @@ struct raft_tree_scalar {
     const char *text; /* NULL for a list or map */
     size_t bytes;
     uint32_t line;
+    bool is_plain;
 };
 /* Adds a value to the open map under its key, to the open list (key NULL), or as the root. Copies
  * the text of a scalar. A list or map stays open until raft_tree_close(). False: an error. */

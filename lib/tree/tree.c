@@ -127,6 +127,7 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
     }
     value = raft_calloc(1, sizeof *value);
     value->kind = scalar->kind;
+    value->is_plain = scalar->is_plain;
     value->line = scalar->line;
     value->parent = builder->open;
     value->key = scalar->key != NULL ? raft_strdup(scalar->key) : NULL;

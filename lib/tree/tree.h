@@ -39,6 +39,7 @@ enum raft_tree_kind {
 
 struct raft_tree {
     enum raft_tree_kind kind;
+    bool is_plain;     /* a scalar of YAML that is neither in quotes nor a block */
     uint32_t line;     /* from 1 */
     uint32_t position; /* among its siblings, from 0 */
     uint32_t count;    /* of children */

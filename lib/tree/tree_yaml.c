@@ -85,6 +85,7 @@ static bool add_value(struct reading *reading, const yaml_event_t *event, enum r
     if (event->type == YAML_SCALAR_EVENT) {
         scalar.text = (const char *)event->data.scalar.value;
         scalar.bytes = event->data.scalar.length;
+        scalar.is_plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
     }
     reading->has_key = false;
     return raft_tree_add(reading->builder, &scalar);

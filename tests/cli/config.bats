@@ -60,6 +60,20 @@ teardown() { cluster_down; }
   assert_output --partial "an address of this machine alone"
 }
 
+@test "config names typographic quotes in a recipe, unless they are in quotes" {
+  cd "$RAFTCTL_HOME"
+  recipe() { printf '%s\n' 'put:' '  http: PUT {port}/{key}/{value}' "  ok: $1" > c.yaml; }
+  recipe $'\u2018yes\u2019'
+  run -2 raftctl config c.yaml
+  assert_output --regexp 'c.yaml:3: put.ok: .*U\+2018'
+  recipe $'it\u2019s done'
+  run -0 raftctl config c.yaml
+  assert_output --partial U+2019
+  recipe $'"\u2018yes\u2019"'
+  run -0 raftctl config c.yaml
+  refute_output --partial U+
+}
+
 @test "config reads ./raftctl.yaml, and reports if there is none" {
   cd "$RAFTCTL_HOME"
   run -2 raftctl config
