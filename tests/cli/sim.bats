@@ -276,9 +276,9 @@ teardown() { cluster_down; }
   assert_line --index 0 --regexp "raftctl:figure8_overwritten.story .* 5/5 up  leader n1  term 2"
   LINES=50 run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/figure8_overwritten.story" --top --at 200
   assert_output --regexp 'n5 to n4 +heartbeat +term 5 '
-  run -0 raftctl sim --seed 5 --nodes 4 --time 10 --choices "my choices"
-  run -0 raftctl sim --replay "my choices" --top
-  assert_line --index 0 --regexp "raftctl:my choices .* [0-4]/4 up"
+  run -0 raftctl sim --seed 5 --nodes 4 --time 10 --choices 'my \choices'
+  run -0 raftctl sim --replay 'my \choices' --top
+  assert_line --index 0 --regexp "raftctl:my .+choices .* [0-4]/4 up"
   printf 'nodes 3\nstart all\nexpect leader\n' >failing.story
   run -0 raftctl sim --story failing.story --top
   assert_line --index 0 --partial "failing.story:3: not true: leader"

@@ -419,6 +419,21 @@ static void a_failed_search_leaves_no_marks(void **state)
     raft_player_close(&player);
 }
 
+static void a_typed_word_keeps_its_characters(void **state)
+{
+    char *text = NULL;
+    size_t bytes = 0;
+    (void)state;
+    struct sim_line line = {.player = open_story(three), .out = open_memstream(&text, &bytes)};
+    assert_true(raft_player_go(line.player, raft_player_end(line.player)));
+    assert_int_equal(sim_line_run(&line, "put '\u2013' 'C:\\tmp'"), EXIT_DONE);
+    assert_true(raft_player_save(line.player, line.out));
+    assert_int_equal(fclose(line.out), 0);
+    assert_non_null(strstr(text, "put '\u2013' 'C:\\tmp'\n"));
+    free(text);
+    raft_player_close(&line.player);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -433,6 +448,7 @@ int main(void)
         cmocka_unit_test(every_story_of_the_project_can_be_played),
         cmocka_unit_test(a_search_counts_only_later_events),
         cmocka_unit_test(a_failed_search_leaves_no_marks),
+        cmocka_unit_test(a_typed_word_keeps_its_characters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,11 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/lookalike.h"
 #include "base/quote.h"
 #include "base/text.h"
 #include "control/exits.h"
 #include "new_file.h"
 #include "options.h"
+#include "spec/program.h"
 #include "top/actions.h"
 
 enum { TIME_MAX_MS = 3600 * 1000 };
@@ -128,14 +130,15 @@ static int run_as_story_command(struct sim_line *line, char **words)
     char command[RAFT_PLAYER_TEXT] = "";
     for (size_t used = 0; *words != NULL; words++) {
         char *text = command + used;
-        bool is_plain = **words != '\0' && strpbrk(*words, " \t'\"\\#") == NULL;
+        bool is_plain = **words != '\0' && strpbrk(*words, " \t'\"\\#") == NULL &&
+                        raft_text_find_lookalike(*words) == NULL;
         if (used + strlen(*words) * (is_plain ? 1 : QUOTED_MAX) + MARGIN > sizeof command) {
             return fail(line, EXIT_USAGE, "the command is too long");
         }
         if (is_plain) {
             (void)snprintf(text, sizeof command - used, "%s", *words);
         } else {
-            raft_quote((struct raft_span){*words, strlen(*words)}, text, sizeof command - used);
+            (void)raft_spec_program_append(text, sizeof command - used, *words); /* It fits. */
         }
         used += strlen(text);
         command[used++] = words[1] != NULL ? ' ' : '\0';

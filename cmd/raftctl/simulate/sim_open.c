@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/quote.h"
+#include "spec/program.h"
 #include "top/screen.h"
 
 /* For the message after a failed assertion. */
@@ -69,13 +69,14 @@ int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial)
 int sim_open_replay(const struct call *call, const char *path)
 {
     char full[PATH_MAX];
-    char quoted[RAFT_PLAYER_TEXT - 20];
-    char story[RAFT_PLAYER_TEXT];
+    char story[4 * PATH_MAX] = "replay";
     if (realpath(path, full) == NULL) {
         return complain(call, EXIT_FALSE, "%s: cannot read it: %s", path, strerror(errno));
     }
-    raft_quote((struct raft_span){full, strlen(full)}, quoted, sizeof quoted);
-    (void)snprintf(story, sizeof story, "replay %s\n", quoted);
+    if (!raft_spec_program_append(story, sizeof story, full) || strlen(story) >= RAFT_PLAYER_TEXT) {
+        return complain(call, EXIT_FALSE, "%s: its full path is too long: move the file", path);
+    }
+    append(story, sizeof story, "\n");
     return sim_open_story(call, story, path, NULL);
 }
 
