@@ -47,6 +47,13 @@ void raft_quote(struct raft_span bytes, char *text, size_t room)
                    at < bytes.bytes ? "..." : ""); /* END_BYTES are left for it */
 }
 
+struct raft_quoted raft_quote_word(const char *word)
+{
+    struct raft_quoted quoted;
+    raft_quote((struct raft_span){word, strlen(word)}, quoted.text, sizeof quoted.text);
+    return quoted;
+}
+
 static enum style choose_style(struct raft_span bytes)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"

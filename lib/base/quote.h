@@ -16,4 +16,11 @@
  * at a whole character, and "..." follows the closing quote. */
 void raft_quote(struct raft_span bytes, char *text, size_t room);
 
+struct raft_quoted {
+    char text[4096];
+};
+
+/* The same for an argument of printf(): raft_quote_word(path).text is valid during that call. */
+struct raft_quoted raft_quote_word(const char *word);
+
 #endif

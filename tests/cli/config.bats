@@ -86,6 +86,9 @@ teardown() { cluster_down; }
   assert_output "raftctl: config: two files are given: raftctl.yaml and --file other.yaml"
   run -2 raftctl up raftctl.yaml
   assert_output "raftctl: up: a cluster file is given with -f: raftctl up -f raftctl.yaml"
+  touch 'my file'
+  run -2 raftctl up 'my file'
+  assert_output --partial "raftctl up -f 'my file'"
   mv raftctl.yaml raftctl.yml
   run -0 raftctl config
   assert_line --index 0 "raftctl.yml: cluster of any name, 4 nodes, app kv, timing lan (500/50 ms)"

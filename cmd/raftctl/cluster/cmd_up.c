@@ -10,6 +10,7 @@
 
 #include "app/apps.h"
 #include "base/disk.h"
+#include "base/quote.h"
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "cluster/lab.h"
@@ -176,7 +177,8 @@ static uint64_t read_node_count(const struct call *call, int count)
         return nodes;
     }
     if (access(call->argv[0], F_OK) == 0) {
-        fatal(call, EXIT_USAGE, "a cluster file is given with -f: raftctl up -f %s", call->argv[0]);
+        fatal(call, EXIT_USAGE, "a cluster file is given with -f: raftctl up -f %s",
+              raft_quote_word(call->argv[0]).text);
     }
     fatal(call, EXIT_USAGE, "\"%s\" is not a number of nodes from 1 to %d", call->argv[0],
           RAFT_NODES_MAX);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/quote.h"
 #include "base/text.h"
 #include "cluster/lab.h"
 #include "spec/program.h"
@@ -39,7 +40,7 @@ int up_read_program(struct up *up)
     if (folder != NULL && count == 0) {
         fatal(call, EXIT_USAGE,
               "--folder is where a program of your own runs: raftctl up 3 --folder %s -- PROGRAM",
-              folder);
+              raft_quote_word(folder).text);
     }
     if (folder != NULL && realpath(folder, up->folder) == NULL) {
         fatal(call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));

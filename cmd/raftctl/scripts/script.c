@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/quote.h"
 #include "base/text.h"
 #include "command.h"
 
@@ -87,7 +88,7 @@ static bool check_command(struct parsing *parsing)
     const struct command *command = command_find(name);
     if (begins_story(name)) {
         return fail(parsing, "this is a story for a simulated cluster: raftctl sim --story %s",
-                    parsing->script->file);
+                    raft_quote_word(parsing->script->file).text);
     }
     if (command == NULL) {
         char advice[64];

@@ -13,7 +13,9 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/quote.h"
 #include "base/random.h"
+#include "base/text.h"
 #include "check/audit.h"
 #include "command.h"
 #include "sim/minimise.h"
@@ -395,7 +397,8 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
     say(call,
         "minimised in %" PRIu64 " runs: %" PRIu64 " choices that are not 0 became %" PRIu64
         "; raftctl sim --replay %s, its story is %s",
-        minimise.runs, minimise.answers_before, minimise.answers_after, target, path);
+        minimise.runs, minimise.answers_before, minimise.answers_after,
+        raft_quote_word(target).text, path);
     return EXIT_DONE;
 }
 
@@ -459,7 +462,8 @@ static void note_crash(const char *file, int line, const char *text)
     char command[1000];
     end_without_memory(text);
     if (crash_note.replay != NULL) {
-        (void)snprintf(command, sizeof command, "raftctl sim --replay %s", crash_note.replay);
+        raft_text_format(command, sizeof command, "raftctl sim --replay %s",
+                         raft_quote_word(crash_note.replay).text);
     } else {
         raft_sim_trial_command(crash_note.trial, command, sizeof command);
     }
@@ -469,7 +473,8 @@ static void note_crash(const char *file, int line, const char *text)
             crash_note.result->events + 1); /* The position also counts the seed. */
     if (crash_note.trial->record != NULL && crash_note.path != NULL &&
         sim_crash_write(crash_note.trial->record, crash_note.path)) {
-        fprintf(stderr, "  choices: raftctl sim --replay %s\n", crash_note.path);
+        fprintf(stderr, "  choices: raftctl sim --replay %s\n",
+                raft_quote_word(crash_note.path).text);
     }
     if (crash_note.minimise != NULL && crash_note.trial->record != NULL) {
         bool good =
@@ -477,7 +482,7 @@ static void note_crash(const char *file, int line, const char *text)
         fprintf(stderr,
                 good ? "  minimised: raftctl sim --replay %s\n"
                      : "  it could not be minimised into %s\n",
-                crash_note.minimise);
+                raft_quote_word(crash_note.minimise).text);
     }
     _exit(EXIT_CRASHED);
 }

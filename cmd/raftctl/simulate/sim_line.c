@@ -407,7 +407,8 @@ static int run_save(struct sim_line *line, char **words)
     if (out == NULL || fclose(out) != 0 || !good) {
         return fail(line, EXIT_FALSE, "cannot write %s: %s", words[1], strerror(errno));
     }
-    (void)fprintf(line->out, "saved: raftctl sim --story %s --top opens it\n", words[1]);
+    (void)fprintf(line->out, "saved: raftctl sim --story %s --top opens it\n",
+                  raft_quote_word(words[1]).text);
     return EXIT_DONE;
 }
 

@@ -136,9 +136,7 @@ static int read_plan(struct sim_search *search)
 
 static void add_word(struct sim_search *search, const char *before, const char *word)
 {
-    char quoted[PATH_MAX];
-    raft_quote((struct raft_span){word, strlen(word)}, quoted, sizeof quoted);
-    append(search->words, sizeof search->words, "%s %s", before, quoted);
+    append(search->words, sizeof search->words, "%s %s", before, raft_quote_word(word).text);
 }
 
 /* Sets search->words, and search->name for the files of a finding. The name comes from the last

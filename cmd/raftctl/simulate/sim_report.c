@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/quote.h"
+#include "base/text.h"
 
 static void print_failure(const struct raft_sim_trial *trial, const struct raft_sim_result *result,
                           const char *choices);
@@ -121,11 +123,12 @@ static void print_failure(const struct raft_sim_trial *trial, const struct raft_
     if (trial->replay == NULL) {
         printf("  replay:  %s\n", command);
     } else {
-        (void)snprintf(command, sizeof command, "raftctl sim --replay %s", choices);
+        raft_text_format(command, sizeof command, "raftctl sim --replay %s",
+                         raft_quote_word(choices).text);
     }
     printf("  look:    %s --top --at %" PRIu64 "   (just before it)\n", command, result->events);
     if (choices != NULL) {
-        printf("  choices: raftctl sim --replay %s\n", choices);
+        printf("  choices: raftctl sim --replay %s\n", raft_quote_word(choices).text);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/quote.h"
 #include "base/text.h"
 #include "control/exits.h"
 #include "new_file.h"
@@ -117,6 +118,6 @@ int top_session_save(const struct top_session *session, const char *cluster, con
     }
     snprintf(message, message_bytes, "%u command%s%s; raftctl run %s plays them again",
              session->count, session->count == 1 ? "" : "s",
-             session->is_full ? ", later ones had no room" : "", path);
+             session->is_full ? ", later ones had no room" : "", raft_quote_word(path).text);
     return EXIT_DONE;
 }
