@@ -355,7 +355,8 @@ teardown() { cluster_down; }
   raftctl sim --story alone.story --svg alone.svg
   grep -q '>n3<' alone.svg
   printf '# <b> \xc3\xa9 \x1b[31m\n# %s\nnodes 3\nstart all\nrun until leader\n' "$(printf '\xe2\x82\xac%.0s' {1..99})" >odd.story
-  raftctl sim --story odd.story --svg odd.svg
+  mv odd.story $'odd\xe9.story'
+  raftctl sim --story $'odd\xe9.story' --svg odd.svg
   python3 -c 'import sys, xml.dom.minidom as dom; dom.parse(sys.argv[1])' odd.svg
   printf 'nodes 3\n' >nothing.story
   run -1 raftctl sim --story nothing.story --svg nothing.svg

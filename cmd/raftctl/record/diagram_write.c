@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "record/diagram_internal.h"
 
 static int compare_items(const void *a, const void *b)
@@ -120,14 +121,17 @@ static uint32_t row_y(const struct diagram *diagram, uint32_t row)
 /* Writes a text with the escapes of XML, and then `markup` as it is. */
 static void write_text(FILE *file, const char *text, const char *markup)
 {
-    for (; *text != 0; text++) {
+    for (const char *end = text + strlen(text); text < end;) {
+        uint32_t code = 0;
+        size_t bytes = raft_text_decode((const uint8_t *)text, (size_t)(end - text), &code);
         if (strchr("<>&\"'", *text) != NULL) {
             fprintf(file, "&#%d;", *text);
-        } else if ((unsigned char)*text < ' ' || *text == 0x7f) {
-            fputs("&#65533;", file); /* XML has no control characters. */
+        } else if (bytes == 0 || code < ' ' || code == 0x7f || code == 0xfffe || code == 0xffff) {
+            fputs("&#65533;", file); /* XML does not allow these. */
         } else {
-            fputc(*text, file);
+            fwrite(text, 1, bytes, file);
         }
+        text += bytes != 0 ? bytes : 1;
     }
     fputs(markup, file);
 }
