@@ -155,6 +155,11 @@ static void check_settings(struct raft_fields *fields, const struct raft_tree *r
         raft_fields_complain(fields, raft_tree_find(root, "lease_reads"),
                              "reads by lease want check_quorum: true");
     }
+    if (spec->http_token[0] != 0 && spec->http_token[strlen(spec->http_token) - 1] == ' ') {
+        raft_fields_notice(fields, raft_tree_find(root, "http_token"),
+                           "it ends with a blank, which HTTP drops, so each request would be "
+                           "refused: remove the blank");
+    }
     if (spec->http_open && spec->http_token[0] != 0) {
         raft_fields_complain(fields, raft_tree_find(root, "http_open"),
                              "contradicts http_token, which every request must bring");

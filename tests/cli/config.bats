@@ -74,6 +74,16 @@ teardown() { cluster_down; }
   refute_output --partial U+
 }
 
+@test "config prints each notice as a line" {
+  cd "$RAFTCTL_HOME"
+  echo '{"addresses": [{"ip": "127.0.0.1", "port": 9100}], "one": 1, "two": 2}' > config.json
+  run -0 raftctl config config.json
+  assert_line --regexp '^config.json:1: two: unknown field'
+  echo 'http_token: "abc "' > c.yaml
+  run -0 raftctl config c.yaml
+  assert_line --partial "c.yaml:1: http_token: it ends with a blank"
+}
+
 @test "config reads ./raftctl.yaml, and reports if there is none" {
   cd "$RAFTCTL_HOME"
   run -2 raftctl config

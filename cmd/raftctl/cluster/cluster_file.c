@@ -68,8 +68,8 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
                                                bool has_hosts)
 {
     must(load(call, path, has_hosts));
-    if (file.notices[0] != 0) {
-        say(call, "%.*s", (int)strlen(file.notices) - 1, file.notices);
+    for (const char *at = file.notices; *at != 0; at += strcspn(at, "\n") + 1) {
+        say(call, "%.*s", (int)strcspn(at, "\n"), at); /* Each notice has a line end. */
     }
     return &file;
 }
