@@ -160,7 +160,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
         struct raft_json *init =
             make_init(spec, (without & WITHOUT_EXTRAS) != 0 ? NULL : adapter.common.folder);
         adapter.lines.id = (without & WITHOUT_ID) == 0 ? 1 + raft_random_system() % FIRST_IDS : 0;
-        (void)raft_adapter_send(&adapter.common, &init); /* The queue is empty, so it fits. */
+        (void)raft_adapter_send(&adapter.common, 0, &init); /* The queue is empty, so it fits. */
         error = await_answer(spec, why, why_bytes);
     }
     if (error != RAFT_OK) {

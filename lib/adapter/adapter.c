@@ -5,6 +5,7 @@
  */
 #include "adapter/adapter.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -178,10 +179,25 @@ struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *
     return body;
 }
 
-bool raft_adapter_send(struct raft_adapter *adapter, struct raft_json **body)
+/* The clients of n2 are c2, c102, c202 and so on. The step is a power of ten above all node ids. */
+static uint64_t find_client_step(const struct raft_adapter *adapter)
 {
+    uint64_t step = 100;
+    for (uint32_t i = 0; i < adapter->options.config.count; i++) {
+        while (step <= adapter->options.config.members[i].id) {
+            step *= 10;
+        }
+    }
+    return step;
+}
+
+bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raft_json **body)
+{
+    char src[RAFT_PROGRAM_NAME_BYTES];
     struct raft_json *message = raft_json_object();
-    raft_json_add_id(message, "src", 'c', adapter->id);
+    raft_text_format(src, sizeof src, "c%" PRIu64,
+                     adapter->id + client * find_client_step(adapter));
+    raft_json_add_string(message, "src", src);
     raft_json_add_id(message, "dest", 'n', adapter->id);
     raft_json_add(message, "body", *body);
     *body = NULL;
@@ -253,10 +269,12 @@ void raft_adapter_receive(void *node, const struct raft_packet *packet,
 
 /* -- from the program -------------------------------------------------------------------------- */
 
-/* The adapter of node n2 is the client c2. */
-static raft_id find_client(const char *name)
+/* Returns the node whose adapter has this client; 0 = none. */
+static raft_id find_client(const struct raft_adapter *adapter, const char *name)
 {
-    return name[0] == 'c' && name[1] != 'n' ? raft_text_node(name + 1) : 0;
+    uint64_t number = 0;
+    bool is_client = name[0] == 'c' && raft_text_number(name + 1, &number);
+    return is_client ? (raft_id)(number % find_client_step(adapter)) : 0;
 }
 
 /* Sends a message of the program to its destination. Returns whether it went to another node that
@@ -265,7 +283,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
                       struct raft_span line)
 {
     static const struct raft_address none;
-    raft_id to = message->to != 0 ? message->to : find_client(message->dest);
+    raft_id to = message->to != 0 ? message->to : find_client(adapter, message->dest);
     bool is_reusable = false;
     if (message->to == 0 && to == adapter->id) {
         raft_adapter_requests_answer(adapter, message);

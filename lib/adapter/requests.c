@@ -2,7 +2,7 @@
  *
  * Translates the commands of clients for the program.
  *
- * The adapter of n2 is the client c2 for all programs, so an answer finds it also if the leader
+ * The name of a client shows its node, so an answer finds this adapter also if the leader
  * sends it. If a client repeats a command, it gets the same answer.
  */
 #include <stdio.h>
@@ -26,6 +26,7 @@ struct adapter_request {
     bool is_answered; /* the answer is kept for a repeated request */
     bool has_stray;   /* a stray answer has come while it was open */
     uint8_t op;       /* enum raft_kv_op */
+    uint16_t sender;  /* the client that the program sees, as in raft_adapter_send() */
     uint64_t begun;   /* raft_clock_ms() */
     /* A client over UDP: */
     uint8_t client[16];
@@ -187,6 +188,23 @@ static bool is_sendable(struct raft_span text)
     return true;
 }
 
+/* Returns the first client without an open request. A program may keep only the highest msg_id of
+ * each client (Raft paper, section 8), and would drop a request that a later one has overtaken. */
+static uint16_t find_idle_sender(const struct raft_adapter_requests *requests,
+                                 const struct adapter_request *request)
+{
+    bool is_busy[REQUESTS_MAX] = {false};
+    uint16_t sender = 0;
+    for (uint32_t i = 0; i < REQUESTS_MAX && i < requests->next; i++) {
+        const struct adapter_request *other = &requests->list[i];
+        is_busy[other->sender] |= other != request && other->id != 0 && !other->is_answered;
+    }
+    while (is_busy[sender]) {
+        sender++;
+    }
+    return sender;
+}
+
 static void send_command(struct raft_adapter *adapter, struct adapter_request *request,
                          struct raft_span encoded)
 {
@@ -219,7 +237,8 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
     add_value(body, "key", command.key);
     request->op = (uint8_t)command.op;
     raft_json_add_integer(body, "msg_id", request->id);
-    if (!raft_adapter_send(adapter, &body)) {
+    request->sender = find_idle_sender(adapter->requests, request);
+    if (!raft_adapter_send(adapter, request->sender, &body)) {
         finish(adapter, request, RAFT_REPLY_BUSY, (struct raft_span){0});
     }
 }

@@ -206,7 +206,7 @@ static enum raft_error start(struct raft_node *base, raft_time now)
     node->begin = now + (node->process->lives == 1 ? life.seed % STAGGER_US : 0);
     node->heard = node->begin;
     node->guest->errors[0] = 0;
-    (void)raft_adapter_send(adapter, &init); /* The queue is empty, so it fits. */
+    (void)raft_adapter_send(adapter, 0, &init); /* The queue is empty, so it fits. */
     enum raft_error error = raft_adapter_start(adapter, &promised, now);
     if (can_run(node) && !raft_virtual_start(node->guest->cluster, adapter->id - 1, &life)) {
         report_end(node);

@@ -59,6 +59,7 @@ static void only_an_exact_integer_is_sent_as_one(void **state)
                          "'msg_id':%zu}}",
                          rows[i].json, i + 1);
         assert_string_equal(host.written, wanted);
+        answer("'type':'cas_ok'");
     }
     end();
 }
@@ -186,6 +187,23 @@ static void the_oldest_of_too_many_requests_is_unknown(void **state)
     end();
 }
 
+/* A program may keep only the highest msg_id of each client, as in section 8 of the paper. */
+static void a_client_has_one_open_request(void **state)
+{
+    (void)state;
+    begin();
+    submit(1, 1, &put);
+    submit(2, 1, &put);
+    assert_non_null(strstr(host.written, "'src':'c101'"));
+    pass("n1", "c101", "'type':'write_ok','in_reply_to':2");
+    assert_true(host.packet.kind == RAFT_PACKET_REPLY && reply->client[15] == 2);
+    submit(2, 2, &put);
+    assert_non_null(strstr(host.written, "'src':'c101'"));
+    pass("n1", "c102302", "'type':'write_ok','in_reply_to':9");
+    assert_true(host.packet.kind == RAFT_PACKET_LINE && host.packet.to == 2);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -196,6 +214,7 @@ int main(void)
         cmocka_unit_test(commands_that_the_program_does_not_get),
         cmocka_unit_test(a_follower_names_its_leader),
         cmocka_unit_test(the_oldest_of_too_many_requests_is_unknown),
+        cmocka_unit_test(a_client_has_one_open_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
