@@ -43,6 +43,18 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --partial "search again: raftctl sim -- $python "
 }
 
+@test "sim PROGRAM: a saved story does not pass a program that never elects a leader" {
+  printf 'nodes 3 tries=2\nstart n1\nask n1 write\nrun for 1s\n' > s.story
+  run -0 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
+  refute_output --partial "no election"
+  variant become_candidate 'return self.restart_election_timer()'
+  run -11 raftctl sim --story s.story -- "$python" my.py
+  assert_output --partial "no election was seen"
+  sed -i 's/ tries=2//' s.story
+  run -0 raftctl sim --story s.story -- "$python" my.py
+  assert_output --partial "no election was seen"
+}
+
 @test "sim PROGRAM: a story that holds is played with further seeds" {
   variant on_append_entries 'assert int(time.monotonic() * 1e6) % 16 != 0'
   for seed in $(seq 100); do

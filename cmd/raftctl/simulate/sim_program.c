@@ -366,6 +366,22 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
     }
 }
 
+/* A story may hold only because the program does nothing. But a correct one may have no election in
+ * it either, so a run without faults decides. */
+static void demand_election(struct sim_search *search)
+{
+    static const char text[] = "no election was seen in the messages, neither in the story nor in "
+                               "a run without faults; see MESSAGES in man raftctl-own-nodes";
+    struct sim_run run;
+    sim_play(search, "nodes 3\nstart all\nuntil lead within=60s\n", NULL, &run);
+    if (run.counts.elections == 0 && search->worst.tries > 1) {
+        search->worst.verdict = SIM_UNSEEN;
+        append(search->worst.text, sizeof search->worst.text, "%s", text);
+    } else if (run.counts.elections == 0) { /* A story of the user may test an earlier step. */
+        call_warn(search->call, "%s", text);
+    }
+}
+
 static int run_story(struct sim_search *search, const char *name)
 {
     struct sim_run run;
@@ -381,6 +397,9 @@ static int run_story(struct sim_search *search, const char *name)
         sim_count(search, &run);
         if (run.verdict == SIM_HELD) {
             try_other_seeds(search, story, out);
+        }
+        if (search->worst.verdict == SIM_HELD && search->counts.elections == 0) {
+            demand_election(search);
         }
         code = sim_conclude_story(search, name);
     }

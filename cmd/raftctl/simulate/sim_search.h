@@ -23,7 +23,7 @@
     X(UNSAFE, "unsafe", "UNSAFE", VIOLATED)                                                        \
     X(NOT_LIVE, "not live", "NOT LIVE", NOT_LIVE)                                                  \
     X(CRASHED, "crashed", "CRASHED", CRASHED)                                                      \
-    X(UNSEEN, "inconclusive", "no Raft", INCONCLUSIVE)  /* of a search: no election was seen */    \
+    X(UNSEEN, "inconclusive", "no Raft", INCONCLUSIVE)  /* no election was seen */                 \
     X(REFUSED, "inconclusive", "refused", INCONCLUSIVE) /* it cannot run in virtual time */        \
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
