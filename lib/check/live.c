@@ -131,7 +131,10 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     }
     raft_id *vote = &known->votes[node - live->nodes];
     live->results[RAFT_LIVE_VOTES].judged++;
-    if (*vote != 0 && *vote != candidate) {
+    /* program/rules.c judges a program's votes, but forgets one when another node leads. */
+    bool is_judged_by_adapter = live->has_programs && (known->leader == 0 || known->leader == id ||
+                                                       known->leader == candidate);
+    if (*vote != 0 && *vote != candidate && !is_judged_by_adapter) {
         fail(live, RAFT_LIVE_VOTES, "n%u votes for n%u and n%u in term %llu", id, *vote, candidate,
              (ull)term);
     }

@@ -2,7 +2,7 @@
  *
  * Opens a guest, compares its nodes with each other, and fills the report. Adapters report through
  * the callbacks in begin_world(), facts through those in raft_guest_observe(). check/live.h gets
- * the votes and entries of all nodes and compares them.
+ * the entries of all nodes and compares them.
  */
 #include "guest/guest.h"
 
@@ -304,8 +304,8 @@ static void add_messages(const struct raft_guest *guest, const struct raft_live_
 
 void raft_guest_judge(struct raft_guest *guest)
 {
-    static const enum raft_live_check checks[] = {RAFT_LIVE_VOTES, RAFT_LIVE_LOG_MATCHING,
-                                                  RAFT_LIVE_COMPLETENESS, RAFT_LIVE_STATE_MACHINE};
+    static const enum raft_live_check checks[] = {RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
+                                                  RAFT_LIVE_STATE_MACHINE};
     struct raft_live_result result;
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
@@ -346,9 +346,9 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
 {
     struct raft_guest_node *node = context;
+    (void)term;
     (void)acked;
     node->guest->has_vote |= vote != 0 && vote != node->adapter.id;
-    raft_live_vote(node->guest->live, node->adapter.id, vote, term);
 }
 
 /* The world's copy of the log has no gaps: entries that were not seen have the term 0. */

@@ -59,6 +59,22 @@ static void test_two_leaders_of_one_term(void **state)
     assert_int_equal(find_broken(live), 1 << RAFT_LIVE_ELECTION);
 }
 
+static void test_second_vote_of_a_program(void **state)
+{
+    struct raft_live *live = *state;
+    raft_live_program(live, false);
+    raft_live_vote(live, 1, 3, 5);
+    raft_live_vote(live, 1, 2, 5); /* The event that n2 leads is read later. */
+    raft_live_leader(live, 2, 5);
+    raft_live_vote(live, 4, 3, 5);
+    raft_live_vote(live, 4, 2, 5);
+    raft_live_vote(live, 2, 2, 5); /* It may not have needed its own vote. */
+    raft_live_vote(live, 2, 3, 5);
+    assert_int_equal(find_broken(live), 0);
+    raft_live_vote(live, 1, 4, 5);
+    assert_int_equal(find_broken(live), 1 << RAFT_LIVE_VOTES);
+}
+
 static void test_two_votes_in_one_term(void **state)
 {
     struct raft_live *live = *state;
@@ -258,6 +274,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_two_leaders_of_one_term, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_two_votes_in_one_term, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_second_vote_of_a_program, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_an_edited_cluster_is_never_judged, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_node_that_stopped_itself, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_entries_that_differ, set_up, tear_down),
