@@ -176,7 +176,7 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
     adapter.common.id = options->id;
     adapter.common.host = &adapter_host;
     adapter.common.names = &adapter.names;
-    /* The ids differ from those of former processes. */
+    /* For a folder that does not tell which ids former processes have used. */
     adapter.common.request_id = (int64_t)(raft_clock_ms() % FIRST_IDS);
     adapter.slot = parts->self->slot;
     adapter.shm = parts->shm;

@@ -64,7 +64,7 @@ struct raft_adapter {
     /* Set by the host: */
     const struct raft_adapter_host *host;
     raft_id id;
-    const char *folder; /* keeps the probe for the next process; NULL = only memory does */
+    const char *folder; /* keeps probe and ids for the next process; NULL = only memory does */
     struct raft_program_names *names;   /* borrowed */
     struct raft_adapter_parsed *parsed; /* borrowed; NULL = none */
     int64_t request_id;                 /* msg_id of the newest request of a client */

@@ -5,6 +5,8 @@
  * The name of a client shows its node, so an answer finds this adapter also if the leader
  * sends it. If a client repeats a command, it gets the same answer.
  */
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +15,13 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "program/keys.h"
 
 enum { REQUESTS_MAX = 1024, ANSWER_MS = 10000 }; /* after this time the outcome is unknown */
-enum { STRAY_MS = 1000 }; /* the same, after a "stray" answer: one that fits no request */
+enum { STRAY_MS = 1000 };      /* the same, after a "stray" answer: one that fits no request */
+enum { RESERVED_IDS = 10000 }; /* at a time */
 
 struct adapter_request {
     int64_t id; /* msg_id; 0 = this place is free */
@@ -42,8 +46,9 @@ struct adapter_request {
 
 struct raft_adapter_requests {
     struct adapter_request list[REQUESTS_MAX];
-    uint64_t next;  /* counts the requests */
-    char stray[96]; /* type and in_reply_to of the last answer to no request of this process */
+    uint64_t next;    /* counts the requests */
+    int64_t reserved; /* the highest msg_id that this process may use; 0 = none */
+    char stray[96];   /* type and in_reply_to of the last answer to no request of this process */
 };
 
 static const char *const types[] = {
@@ -135,6 +140,30 @@ static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
     return NULL;
 }
 
+/* A program takes a msg_id that is not above those of former processes for a copy. So a file has a
+ * limit for all ids that were used. */
+static void reserve_ids(struct raft_adapter *adapter)
+{
+    char path[PATH_MAX + 16];
+    char text[200];
+    uint64_t used = 0;
+    raft_text_format(path, sizeof path, "%s/.raftctl-ids", adapter->folder);
+    raft_file_read(path, text, sizeof text);
+    if (adapter->requests->reserved == 0 && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
+        (int64_t)used > adapter->request_id) {
+        adapter->request_id = (int64_t)used;
+    }
+    adapter->requests->reserved = adapter->request_id + RESERVED_IDS;
+    raft_text_format(text, sizeof text, "%lld", (long long)adapter->requests->reserved);
+    if (!raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
+        raft_text_format(
+            text, sizeof text,
+            "raftctl: cannot write .raftctl-ids: %s; clients may repeat a msg_id after a restart",
+            strerror(errno));
+        adapter->host->log(adapter, (struct raft_span){text, strlen(text)});
+    }
+}
+
 /* Replaces the oldest request. */
 static struct adapter_request *make_request(struct raft_adapter *adapter)
 {
@@ -142,6 +171,9 @@ static struct adapter_request *make_request(struct raft_adapter *adapter)
         &adapter->requests->list[adapter->requests->next++ % REQUESTS_MAX];
     if (request->id != 0 && !request->is_answered) {
         finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
+    }
+    if (adapter->folder != NULL && adapter->request_id >= adapter->requests->reserved) {
+        reserve_ids(adapter);
     }
     free(request->result);
     *request = (struct adapter_request){.id = ++adapter->request_id, .begun = raft_clock_ms()};

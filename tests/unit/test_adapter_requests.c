@@ -2,6 +2,9 @@
  *
  * The commands of clients for a user's own program, and its answers.
  */
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "adapter_fixture.h"
 #include "app/kv.h"
 
@@ -204,6 +207,27 @@ static void a_client_has_one_open_request(void **state)
     end();
 }
 
+static void ids_rise_across_restarts(void **state)
+{
+    char folder[] = "ids.XXXXXX";
+    char path[64];
+    int64_t newest = 0;
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    for (int process = 0; process < 3; process++) {
+        begin();
+        adapter.folder = folder;
+        submit(1, 1, &put);
+        assert_true(adapter.request_id > newest);
+        adapter.request_id += 1000000; /* as after many requests */
+        submit(1, 2, &put);
+        newest = adapter.request_id;
+        end();
+    }
+    raft_text_format(path, sizeof path, "%s/.raftctl-ids", folder);
+    assert_true(unlink(path) == 0 && rmdir(folder) == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +239,7 @@ int main(void)
         cmocka_unit_test(a_follower_names_its_leader),
         cmocka_unit_test(the_oldest_of_too_many_requests_is_unknown),
         cmocka_unit_test(a_client_has_one_open_request),
+        cmocka_unit_test(ids_rise_across_restarts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
