@@ -98,9 +98,12 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
 {
     raft_index seen = raft_program_log_last(&facts->log);
     facts->claimed_last = last.index > seen || last.index == facts->claimed_last ? last.index : 0;
+    const struct raft_entry *newest = raft_program_log_at(&facts->log, seen);
+    /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
+    bool may_be_replaced = newest != NULL && seen > facts->commit && newest->term != last.term;
     if (last.index <= seen) {
         raft_facts_take_last(facts, last);
-    } else if (last.index - 1 > seen) {
+    } else if (last.index - 1 > seen || may_be_replaced) {
         skip_to(facts, (struct raft_last){last.index - 1, 0});
     }
     facts->assumed_last = 0;

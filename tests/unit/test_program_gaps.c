@@ -382,6 +382,27 @@ static void snapshot_with_another_type(void **state)
     program_end(&p, "");
 }
 
+static void snapshot_has_replaced_the_known_entries(void **state)
+{
+    (void)state;
+    struct program p;
+    follow(&p, 3);
+    program_gets(&p, 3,
+                 "'type': 'install_snapshot', 'msg_id': 8, 'term': 4, 'last_included_index': 4, "
+                 "'last_included_term': 4");
+    program_sends(&p, 3, "'type': 'install_snapshot_res', 'in_reply_to': 8, 'term': 4");
+    program_sends(&p, 2,
+                  "'type': 'request_vote', 'msg_id': 1, 'term': 5, 'last_log_index': 4, "
+                  "'last_log_term': 4");
+    program_gets(&p, 2,
+                 "'type': 'request_vote_res', 'in_reply_to': 1, 'term': 5, 'vote_granted': true");
+    program_sends(&p, 2,
+                  "'type': 'append_entries', 'msg_id': 2, 'term': 5, 'prev_log_index': 0, "
+                  "'prev_log_term': 0, 'entries': [], 'leader_commit': 4");
+    assert_null(strstr(p.seen, "applied:3"));
+    program_end(&p, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +425,7 @@ int main(void)
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),
         cmocka_unit_test(snapshot_with_another_type),
+        cmocka_unit_test(snapshot_has_replaced_the_known_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
