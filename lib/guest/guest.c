@@ -76,6 +76,17 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
     return &guest->report;
 }
 
+bool raft_guest_unread(const struct raft_guest *guest, enum raft_live_check check, char *why,
+                       size_t why_bytes)
+{
+    for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
+        if (raft_adapter_unread(&guest->list[i].adapter, check, why, why_bytes)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check check, char *why,
                           size_t why_bytes)
 {
@@ -83,13 +94,9 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
     bool needs_log = check != RAFT_LIVE_ELECTION && check != RAFT_LIVE_VOTES;
     why[0] = 0;
     if (guest->live == NULL || check == RAFT_LIVE_SELF ||
-        (check == RAFT_LIVE_STATE_MACHINE && guest->has_compared)) {
+        (check == RAFT_LIVE_STATE_MACHINE && guest->has_compared) ||
+        raft_guest_unread(guest, check, why, why_bytes)) {
         return;
-    }
-    for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
-        if (raft_adapter_unread(&guest->list[i].adapter, check, why, why_bytes)) {
-            return;
-        }
     }
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
     const char *lack = "";

@@ -79,6 +79,9 @@ bool raft_guest_has_file(const struct raft_guest *guest);
 /* As raft_virtual_denied(), for the newest world. NULL gives "". */
 const char *raft_guest_denied(const struct raft_guest *guest);
 
+/* Returns whether a message of the newest world has turned off this check, and says why. */
+bool raft_guest_unread(const struct raft_guest *guest, enum raft_live_check check, char *why,
+                       size_t why_bytes);
 /* Says why the newest world could not make this check; "" if it could. */
 void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check check, char *why,
                           size_t why_bytes);

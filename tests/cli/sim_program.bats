@@ -68,12 +68,13 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
 }
 
 @test "sim PROGRAM: a pass says what was tried, and its seeds repeat in other processes" {
-  cp "$root/clusters/own/raft.py" my.py
+  variant send 'if body["type"] == "request_vote" and body["term"] > 2: body["Who"] = 1'
   run -0 raftctl sim -v --seeds 1..2 --faults all,-crash --report none.html -- "$python" my.py
   assert_line --partial "No page was written"
   assert_line --regexp '^measured: election timeout 5[0-9]{2} ms, heartbeat 100 ms$'
   assert_line --regexp '^No finding in 2 runs with 3 nodes: .* 0 crashes\.$'
   assert_line --regexp '^Not checked: the faults crash; .* a missing fsync\.$'
+  assert_line --partial "one_vote (in at least one run, Who in request_vote "
   hash=$(sed -n 's/^seed 2: held .* hash //p' <<< "$output")
   run -0 raftctl sim --json --seed 2 --faults all,-crash -- "$python" my.py
   assert_equal "$(json '["verdict"]' <<< "$output")" held

@@ -69,6 +69,9 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
                                           .hash = sim->hash};
         run->has_absent = raft_story_asked(story)->has_absent;
         run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
+        for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
+            (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
+        }
     }
     if (sim != NULL && raft_sim_failure(sim) != NULL) {
         run->verdict = find_verdict(search, raft_sim_failure_check(sim));
@@ -133,6 +136,23 @@ static int rank(enum sim_verdict verdict)
     return ranks[verdict];
 }
 
+/* Adds the checks that only this run could not make. Of several reasons it keeps the first in the
+ * alphabet, so that the order of the runs does not matter. */
+static void add_unread(struct sim_search *search, const struct sim_run *run)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        char *kept = search->unchecked[check];
+        char why[sizeof search->unchecked[check]] = "";
+        append(why, sizeof why, "in at least one run, %s", run->unread[check]);
+        bool is_partly = (search->partly_unchecked >> check & 1) != 0;
+        if (run->unread[check][0] != '\0' &&
+            (is_partly ? strcmp(why, kept) < 0 : kept[0] == '\0')) {
+            memcpy(kept, why, sizeof why);
+            search->partly_unchecked |= 1U << check;
+        }
+    }
+}
+
 void sim_count(struct sim_search *search, const struct sim_run *run)
 {
     struct sim_counts *sum = &search->counts;
@@ -140,6 +160,7 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     if (sum->runs == 0 || order > 0 || (order == 0 && run->seed < search->worst.seed)) {
         search->worst = *run;
     }
+    add_unread(search, run);
     search->verdicts[run->verdict]++;
     sum->runs++;
     sum->time += run->counts.time;

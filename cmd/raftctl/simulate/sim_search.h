@@ -59,6 +59,7 @@ struct sim_run {
     bool has_leader_answered;
     char checker[32];
     char text[1000];
+    char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
 };
 
 struct sim_search {
@@ -80,6 +81,7 @@ struct sim_search {
     double begin; /* sim_report_clock() */
     struct sim_counts counts;
     uint64_t verdicts[SIM_FAILED + 1];
+    uint32_t partly_unchecked;  /* a bit for each text of `unchecked` that sim_count() has set */
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */
