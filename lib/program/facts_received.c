@@ -118,6 +118,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
         bool is_answer =
             raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
         peer->heard = is_answer ? now : peer->heard;
+        raft_program_requests_note_unknown(&peer->received, message);
         raft_rules_note_unknown(facts, message, &peer->sent);
         return;
     }

@@ -83,6 +83,16 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
     return request;
 }
 
+void raft_program_requests_note_unknown(struct raft_program_requests *requests,
+                                        const struct raft_program_message *message)
+{
+    bool is_request = message->id >= 0 && message->reply_to < 0;
+    for (uint32_t i = 0; is_request && requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
+        struct raft_program_request *other = &requests->list[i];
+        other->is_unsure |= other->type == RAFT_MESSAGE_VOTE && other->id == message->id;
+    }
+}
+
 void raft_program_request_keep(struct raft_program_request *request,
                                const struct raft_append *append)
 {

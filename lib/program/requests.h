@@ -42,6 +42,10 @@ struct raft_program_requests {
 struct raft_program_request *raft_program_requests_add(struct raft_program_requests *requests,
                                                        const struct raft_program_message *message,
                                                        uint64_t seq);
+/* Notes a message of an unknown type. It may be a pre-vote with the id of an earlier request for a
+ * vote, which then is unsure. */
+void raft_program_requests_note_unknown(struct raft_program_requests *requests,
+                                        const struct raft_program_message *message);
 /* Copies the entries of an append. */
 void raft_program_request_keep(struct raft_program_request *request,
                                const struct raft_append *append);

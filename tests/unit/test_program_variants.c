@@ -247,6 +247,22 @@ static void commit_index_beyond_an_empty_log(void **state)
     program_end(&p, "");
 }
 
+/* n2 has restarted, so its ids begin again. */
+static void pre_vote_has_the_id_of_an_old_request(void **state)
+{
+    (void)state;
+    program_start(&p, 1, 3, NULL);
+    program_gets(&p, 3, VOTE LAST "'term': 4");
+    program_sends(&p, 3, GRANT "'term': 4");
+    program_gets(&p, 2, VOTE LAST "'term': 4");
+    program_sends(&p, 2,
+                  "'type': 'request_vote_res', 'in_reply_to': 1, 'term': 4, 'vote_granted': false");
+    program_gets(&p, 2, "'type': 'PreVote', 'msg_id': 1, " LAST "'term': 5");
+    program_sends(&p, 2,
+                  "'type': 'PreVoteReply', 'in_reply_to': 1, 'term': 4, 'vote_granted': true");
+    program_end(&p, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +282,7 @@ int main(void)
         cmocka_unit_test(last_index_of_minus_one_shifts_nothing),
         cmocka_unit_test(index_before_the_first_entry_may_mean_none),
         cmocka_unit_test(commit_index_beyond_an_empty_log),
+        cmocka_unit_test(pre_vote_has_the_id_of_an_old_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
