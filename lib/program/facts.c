@@ -157,12 +157,15 @@ static void note_vote_request(struct raft_facts *facts, const struct raft_progra
     if (is_new && (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE)) {
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
     }
+    /* The first request may have been a pre-vote, and the log may have changed since. */
+    bool may_follow_pre = message->unread_hash != 0 && meaning->term == facts->term &&
+                          facts->role == RAFT_ROLE_CANDIDATE;
+    if ((is_new || may_follow_pre) && raft_facts_has_last(message->missing)) {
+        facts->shown_last = meaning->term;
+        raft_facts_take_claim(
+            facts, (struct raft_last){meaning->vote.last_index, meaning->vote.last_term});
+    }
     if (is_new) {
-        if (raft_facts_has_last(message->missing)) {
-            facts->shown_last = meaning->term;
-            raft_facts_take_claim(
-                facts, (struct raft_last){meaning->vote.last_index, meaning->vote.last_term});
-        }
         raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_CANDIDATE);
         raft_facts_set_role(facts, RAFT_ROLE_CANDIDATE);
         facts->vote = facts->options.self;

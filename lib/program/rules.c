@@ -247,12 +247,15 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
     if (rules->campaign == 0 && rules->process == 1 && rules->restart_term > 0) {
         rules->unread_term = meaning->term; /* An earlier process may have got votes. */
     }
-    if (meaning->term > rules->campaign) {
+    bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
+    /* The program may count the end of its log one higher. */
+    raft_index least = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
+    least = least < had->last.index ? least : had->last.index;
+    /* After a pre-vote, a leader of an older term may still shorten the log. */
+    if (meaning->term > rules->campaign ||
+        (meaning->term == rules->campaign && least < rules->campaign_last)) {
         rules->campaign = meaning->term;
-        bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
-        /* The program may count the end of its log one higher. */
-        raft_index least = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
-        rules->campaign_last = least < had->last.index ? least : had->last.index;
+        rules->campaign_last = least;
         rules->campaign_id = message->id;
     }
     if (last.index < had->last.index &&

@@ -247,6 +247,27 @@ static void commit_index_beyond_an_empty_log(void **state)
     program_end(&p, "");
 }
 
+static void log_is_repaired_after_a_pre_vote(void **state)
+{
+    (void)state;
+    follow(&p, 3);
+    offer(&p, 11, 3, "{'term': 3}, {'term': 3}, {'term': 3}", true);
+    program_sends(&p, 2, VOTE "'term': 5, 'last_log_index': 6, 'last_log_term': 3, 'round': 0");
+    program_gets(&p, 3,
+                 APPEND "'msg_id': 4, 'term': 4, 'prev_log_index': 3, 'prev_log_term': 3, "
+                        "'entries': [{'term': 4}], 'leader_commit': 3");
+    program_sends(&p, 3, ANSWER "'in_reply_to': 4, 'term': 4, 'success': true");
+    program_sends(&p, 3, VOTE "'term': 5, 'last_log_index': 4, 'last_log_term': 4, 'round': 1");
+    program_gets(&p, 3, GRANT "'term': 5");
+    program_sends(&p, 3,
+                  APPEND "'term': 5, 'prev_log_index': 3, 'prev_log_term': 3, "
+                         "'entries': [], 'leader_commit': 4");
+    program_sends(&p, 3,
+                  APPEND "'term': 5, 'prev_log_index': 3, 'prev_log_term': 3, "
+                         "'entries': [{'term': 4}, {'term': 5}], 'leader_commit': 4");
+    program_end(&p, "");
+}
+
 /* n2 has restarted, so its ids begin again. */
 static void pre_vote_has_the_id_of_an_old_request(void **state)
 {
@@ -282,6 +303,7 @@ int main(void)
         cmocka_unit_test(last_index_of_minus_one_shifts_nothing),
         cmocka_unit_test(index_before_the_first_entry_may_mean_none),
         cmocka_unit_test(commit_index_beyond_an_empty_log),
+        cmocka_unit_test(log_is_repaired_after_a_pre_vote),
         cmocka_unit_test(pre_vote_has_the_id_of_an_old_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
