@@ -46,6 +46,8 @@ struct raft_program_promise adapter_read_promise(void);
 
 /* clock.c: gives the program the time of the cluster, if that has changed. */
 void adapter_follow_clock(void);
+/* Returns the clock of the cluster; it ignores a freeze of this node alone. */
+struct raft_program_time adapter_read_cluster_time(void);
 /* Does the program's clock stand still? */
 bool adapter_is_frozen(void);
 

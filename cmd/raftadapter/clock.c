@@ -28,23 +28,23 @@ static uint64_t find_frozen_time(void)
     return keeps_own_time ? adapter.time.shown + step : now;
 }
 
-static void find_time(struct raft_program_time *time)
+struct raft_program_time adapter_read_cluster_time(void)
 {
     struct raft_shm_clock clock;
-    if (raft_shm_is_gated(adapter.shm, adapter.slot)) {
-        *time = (struct raft_program_time){.shown = find_frozen_time()};
-        return;
+    if (raft_shm_is_frozen(adapter.shm)) {
+        return (struct raft_program_time){.shown = raft_shm_now(adapter.shm) * NS_PER_US};
     }
     raft_shm_clock_read(adapter.shm, &clock);
-    *time = (struct raft_program_time){
+    return (struct raft_program_time){
         .real = clock.base_real, .shown = clock.base_virtual * NS_PER_US, .rate = clock.rate};
 }
 
 void adapter_follow_clock(void)
 {
-    struct raft_program_time time;
     const struct raft_program_time *old = &adapter.time;
-    find_time(&time);
+    struct raft_program_time time = raft_shm_is_gated(adapter.shm, adapter.slot)
+                                        ? (struct raft_program_time){.shown = find_frozen_time()}
+                                        : adapter_read_cluster_time();
     if (time.rate == old->rate && time.shown == old->shown && time.real == old->real) {
         return;
     }

@@ -68,7 +68,8 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                            .end_file = options->end_file,
                                            .has_clock = options->has_clock,
                                            .is_server = options->is_all_log,
-                                           .time = options->time};
+                                           .time = options->time,
+                                           .read_time = options->read_time};
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||
         (options->is_all_log && dup3(program.errors, program.output, O_CLOEXEC) < 0)) {
         (void)snprintf(message, message_bytes, "cannot make a pipe: %s", strerror(errno));

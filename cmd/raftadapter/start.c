@@ -153,6 +153,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
     const struct lines_options lines = {.command = spec->program,
                                         .folder = folder,
                                         .time = adapter.time,
+                                        .read_time = adapter_read_cluster_time,
                                         .has_clock = !spec->program_real_time};
     lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);

@@ -45,6 +45,7 @@ static void launch_program(void *context)
     const struct lines_options lines = {.command = launch->command,
                                         .folder = server_folder(),
                                         .time = adapter.time,
+                                        .read_time = adapter_read_cluster_time,
                                         .end_file = launch->end_file,
                                         .has_clock = !parts->spec.program_real_time,
                                         .is_all_log = true,

@@ -33,6 +33,7 @@ struct keeper {
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
     sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request, which is taken first */
+    struct raft_program_time (*read_time)(void);
 };
 
 /* Writes the failed step and errno to the failure pipe, and exits. */
@@ -168,11 +169,23 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
     return true;
 }
 
-/* Sets each time that waits in the socket. False: the socket is closed or the program has ended. */
+static bool needs_time(const struct keeper *keeper)
+{
+    return keeper->tracer != NULL && raft_tracer_needs_time(keeper->tracer);
+}
+
+/* Sets the time after a pause, and each time that waits in the socket. False: the socket is closed
+ * or the program has ended. */
 static bool take_requests(const struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
     ssize_t got;
+    if (needs_time(keeper)) {
+        time = keeper->read_time();
+        if (!set_time(keeper, &time, end_status)) {
+            return false;
+        }
+    }
     while ((got = recv(SOCKET_FD, &time, sizeof time, MSG_DONTWAIT)) > 0) {
         if (keeper->tracer != NULL && !set_time(keeper, &time, end_status)) {
             return false;
@@ -195,7 +208,7 @@ _Noreturn static void serve(struct keeper *keeper)
     fcntl(SOCKET_FD, F_SETOWN, getpid());
     fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
     while ((events = reap_events(keeper, &end_status)) >= 0 &&
-           (woken_by == SIGCHLD || take_requests(keeper, &end_status))) {
+           ((woken_by == SIGCHLD && !needs_time(keeper)) || take_requests(keeper, &end_status))) {
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
@@ -207,7 +220,7 @@ _Noreturn static void serve(struct keeper *keeper)
 _Noreturn static void run_keeper(const struct raft_program_options *options, int socket,
                                  int failure)
 {
-    struct keeper keeper = {.program = 0};
+    struct keeper keeper = {.read_time = options->read_time};
     sigset_t all;
     sigfillset(&all);
     sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */

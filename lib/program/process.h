@@ -45,6 +45,9 @@ struct raft_program_options {
     bool has_clock; /* false: real time; raft_program_set_time() has no effect */
     bool is_server; /* light filter (calls.h): Go is faster at real speed, slower at others */
     struct raft_program_time time;
+    /* Returns the time with which a paused program continues, if its clock was running. The keeper
+     * calls it, so it sees only shared memory change. NULL = the clock stays as it is. */
+    struct raft_program_time (*read_time)(void);
     /* The date (CLOCK_REALTIME, in ns) when its clock shows 0. Nodes with the same value have the
      * same date. 0: the program starts with the date of this machine. */
     uint64_t date;

@@ -135,7 +135,7 @@ static bool adjust_to_clock(struct raft_timer_fd *timer, uint64_t shown, uint64_
         timer->next += times * timer->interval;
         *ticks += times;
     } else if (left == 0 && timer->next > shown + timer->interval) { /* It fired too early. */
-        timer->next -= timer->interval;
+        timer->next -= (timer->next - shown - 1) / timer->interval * timer->interval;
         --*ticks;
     }
     return true;
@@ -152,12 +152,14 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     uint64_t left;
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
+    uint64_t first = timer->next;
     timer->next = is_on ? find_next(timer, former, left) : 0;
     if (!is_on || !adjust_to_clock(timer, raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)),
                                    left, &ticks)) {
         timer->pid = 0;
         return;
     }
+    timer->next = timer->next > first ? timer->next : first;
     struct itimerspec value = convert(timer, clock, -1);
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);

@@ -29,6 +29,8 @@ struct raft_tracer {
     struct raft_timer_fds timers;
     bool is_light; /* the filter, see calls.h */
     bool is_stopping;
+    uint64_t paused_at; /* real time since which no thread has run, after a pause; 0 = one has */
+    struct raft_program_time (*read_time)(void);
     int count; /* threads from here on are unused */
     struct raft_tracee threads[THREADS_MAX];
 };
@@ -80,6 +82,7 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     tracer->clock = (struct raft_inside){
         .real = time->real, .shown = time->shown, .rate = time->rate, .date = program->date};
     tracer->is_light = program->is_server;
+    tracer->read_time = program->read_time;
     if (program->date == 0) {
         tracer->clock.date = raft_clock_read(CLOCK_REALTIME) -
                              raft_inside_shown(&tracer->clock, raft_clock_read(CLOCK_BOOTTIME));
@@ -96,21 +99,48 @@ static void choose_stops(const struct raft_tracer *tracer, struct raft_tracee *t
 }
 
 /* Resumes a thread after a PTRACE_EVENT_STOP. */
-static void resume(const struct raft_tracer *tracer, struct raft_tracee *thread)
+static void resume(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     choose_stops(tracer, thread);
     if (!thread->is_paused) {
+        tracer->paused_at = 0;
         raft_waits_restart(thread);
     }
     raft_tracee_resume(thread, thread->is_paused ? PTRACE_LISTEN : PTRACE_CONT, 0);
 }
 
+static bool are_all_paused(const struct raft_tracer *tracer)
+{
+    for (int i = 0; i < tracer->count; i++) {
+        if (tracer->threads[i].tid != 0 && !tracer->threads[i].is_paused) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Has the clock missed a change during a pause? A stopped clock cannot get ahead, so it waits for
+ * the next raft_tracer_set(). */
+static bool has_missed_change(const struct raft_tracer *tracer)
+{
+    const struct raft_inside *clock = &tracer->clock;
+    if (tracer->paused_at == 0 || tracer->read_time == NULL || clock->rate == 0) {
+        return false;
+    }
+    struct raft_program_time time = tracer->read_time();
+    return time.rate != clock->rate || time.shown != clock->shown || time.real != clock->real;
+}
+
 /* Handles PTRACE_EVENT_STOP: after PTRACE_INTERRUPT, in a new thread, or after a stop signal. */
-static void note_stop(const struct raft_tracer *tracer, struct raft_tracee *thread, int signal)
+static void note_stop(struct raft_tracer *tracer, struct raft_tracee *thread, int signal)
 {
     thread->must_stop = false;
     thread->has_stopped = true;
     thread->is_paused = signal != SIGTRAP;
+    if (thread->is_paused && tracer->paused_at == 0 && are_all_paused(tracer)) {
+        tracer->paused_at = raft_clock_read(CLOCK_BOOTTIME);
+    }
+    tracer->is_stopping |= !thread->is_paused && has_missed_change(tracer);
     if (!tracer->is_stopping && thread->is_known) {
         resume(tracer, thread);
     }
@@ -252,6 +282,11 @@ bool raft_tracer_has_stopped(const struct raft_tracer *tracer)
     return true;
 }
 
+bool raft_tracer_needs_time(const struct raft_tracer *tracer)
+{
+    return tracer->is_stopping;
+}
+
 /* Sets each timerfd again, through one stopped thread of its process. */
 static void change_timers(struct raft_tracer *tracer, const struct raft_inside *former)
 {
@@ -275,7 +310,9 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     /* The sequence lock of inside.h: a read that this change has interrupted is repeated. */
     clock->begin++;
     clock->end++;
-    clock->least = raft_inside_shown(&former, raft_clock_read(CLOCK_BOOTTIME));
+    /* A paused program has not seen how far the former clock went on. */
+    clock->least = raft_inside_shown(
+        &former, tracer->paused_at != 0 ? tracer->paused_at : raft_clock_read(CLOCK_BOOTTIME));
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;
@@ -331,6 +368,12 @@ bool raft_tracer_has_stopped(const struct raft_tracer *tracer)
 {
     (void)tracer;
     return true;
+}
+
+bool raft_tracer_needs_time(const struct raft_tracer *tracer)
+{
+    (void)tracer;
+    return false;
 }
 
 void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time *time)

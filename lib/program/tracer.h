@@ -26,6 +26,10 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t thread, int status);
 void raft_tracer_stop(struct raft_tracer *tracer);
 bool raft_tracer_has_stopped(const struct raft_tracer *tracer);
 
+/* True: a pause has ended, and read_time() of the options has changed. The threads stay stopped
+ * until the clock is set. */
+bool raft_tracer_needs_time(const struct raft_tracer *tracer);
+
 /* Sets the clock, and lets all threads go on. */
 void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time *time);
 

@@ -44,6 +44,7 @@ static void open_pipes(struct run *run)
 }
 
 static bool is_server; /* what launch() starts */
+static struct raft_program_time (*read_time)(void);
 
 /* rate: of its clock, which begins with 0. */
 static enum raft_error launch(struct run *run, char *const *argv, bool has_clock, uint64_t rate)
@@ -58,6 +59,7 @@ static enum raft_error launch(struct run *run, char *const *argv, bool has_clock
                                            .has_clock = has_clock,
                                            .is_server = is_server,
                                            .time = run->time,
+                                           .read_time = read_time,
                                            .date = 1000 * SECOND};
     enum raft_error error =
         raft_program_start(&options, &run->program, run->message, sizeof run->message);

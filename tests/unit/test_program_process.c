@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
+#include "base/process.h"
 #include "program_fixture.h"
 
 static void start(struct run *run, const char *script, bool has_clock)
@@ -110,6 +111,40 @@ static void its_user_can_stop_it(void **state)
     expect_end(&run, 0, 0);
     raft_program_end(&run.program);
     close(run.out[0]);
+}
+
+static struct raft_program_time read_stopped_time(void)
+{
+    return (struct raft_program_time){.rate = 0};
+}
+
+static void a_pause_ends_with_the_present_clock(void **state)
+{
+    struct run run;
+    char line[256];
+    char process = 0;
+    uint64_t ticks;
+    (void)state;
+    if (!raft_program_test(line, sizeof line)) {
+        skip();
+    }
+    read_time = read_stopped_time;
+    start(&run, "echo ready; while read line; do date +%s%N; done", true);
+    read_time = NULL;
+    expect_line(&run, "ready");
+    pid_t pid = (pid_t)raft_program_pid(run.program);
+    kill(pid, SIGSTOP);
+    while (raft_process_read_state(pid, &process, &ticks) && process != 't') {
+    }
+    assert_true(raft_program_set_time(run.program, &run.time)); /* The keeper sees the pause. */
+    uint64_t date_max = 1000 * SECOND + read_real() - run.time.real;
+    kill(pid, SIGCONT);
+    write_line(&run);
+    read_line(&run, line, sizeof line);
+    assert_in_range(strtoull(line, NULL, 10), 1000 * SECOND, date_max);
+    write_line(&run);
+    expect_line(&run, line);
+    stop(&run);
 }
 
 static char family[] =
@@ -255,6 +290,7 @@ int main(void)
         BOTH(it_has_three_descriptors),
         BOTH(it_gets_its_signals),
         BOTH(its_user_can_stop_it),
+        cmocka_unit_test(a_pause_ends_with_the_present_clock),
         BOTH(all_that_it_starts_ends_with_it),
         BOTH(it_ends_when_its_host_is_killed),
         BOTH(its_group_ends_when_the_keeper_is_killed),
