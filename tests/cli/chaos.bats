@@ -83,6 +83,20 @@ drawn() { grep -oE '"command":"(link|partition)[^"]*' "$1"; }
   grep 'n5 died by itself' "$RAFTCTL_HOME/out"
 }
 
+@test "chaos gives no verdict about a frozen leader or cluster" {
+  raftctl freeze n1,n2,n3,n4,n5
+  run -11 raftctl chaos --faults none --for 0.01 --timeout 1
+  assert_line --regexp 'INCONCLUSIVE: n[1-5] is frozen'
+  raftctl thaw
+  "$RAFTCTL_BIN" chaos --faults none --for 1h > "$RAFTCTL_HOME/out" 2>&1 3>&- &
+  pid=$!
+  until grep -qs 'seed ' "$RAFTCTL_HOME/out"; do kill -0 $pid; poll_pause; done
+  raftctl freeze
+  until grep -q 'the cluster is frozen' "$RAFTCTL_HOME/out"; do kill -0 $pid; poll_pause; done
+  kill $pid
+  wait $pid || (($? == 143))
+}
+
 @test "chaos names what is wrong with its command line, and a stopped cluster" {
   run -2 raftctl chaos 10
   assert_output --partial "write --for 10"

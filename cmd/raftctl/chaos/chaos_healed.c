@@ -137,6 +137,37 @@ static bool has_roles_from_log(const struct raft_recipe *recipe)
     return false;
 }
 
+static int explain_frozen(const struct chaos *chaos, raft_id id)
+{
+    return complain(chaos->call, EXIT_INCONCLUSIVE,
+                    "INCONCLUSIVE: n%u is frozen, so the cluster is not healed (raftctl thaw lets "
+                    "it go on)",
+                    id);
+}
+
+/* Judges a cluster that makes no progress. It is not to blame while a node of the run is frozen, or
+ * a link is cut by a fault that chaos has not made. Prints nothing for EXIT_NOT_LIVE. */
+static int judge_standstill(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    const struct raft_target *nodes = &chaos->before.nodes;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct raft_view_node *node = raft_view_find(view, nodes->ids[i]);
+        if (node != NULL && node->frozen) {
+            return explain_frozen(chaos, node->id);
+        }
+        for (uint32_t k = 0; k < nodes->count; k++) {
+            if (raft_faults_is_cut(&view->faults, view->now, nodes->ids[i], nodes->ids[k])) {
+                return complain(chaos->call, EXIT_INCONCLUSIVE,
+                                "INCONCLUSIVE: the link n%u>n%u is cut, but not by this run, so "
+                                "the cluster is not healed (raftctl heal ends all faults)",
+                                nodes->ids[i], nodes->ids[k]);
+            }
+        }
+    }
+    return EXIT_NOT_LIVE;
+}
+
 /* Without clients, only the roles show that the cluster works. */
 static int await_stable(struct chaos *chaos)
 {
@@ -163,17 +194,25 @@ static int await_stable(struct chaos *chaos)
             "INCONCLUSIVE: several nodes of the healed cluster say that they lead. "
             "Either a former leader does not step down, or the rule for role misses it");
     }
+    const struct raft_view_node *leader =
+        raft_view_find(chaos->call->view, chaos->call->view->leader);
+    if (can_continue(chaos, code) && leader != NULL && leader->frozen) { /* Its role is old. */
+        return explain_frozen(chaos, leader->id);
+    }
     if (code != EXIT_DONE || works) {
         return code;
     }
     return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
-               ? EXIT_NOT_LIVE
+               ? judge_standstill(chaos)
                : complain(chaos->call, EXIT_INCONCLUSIVE,
                           "INCONCLUSIVE: it is not known who leads the healed cluster");
 }
 
 int chaos_demand_work(struct chaos *chaos)
 {
+    if (chaos_look_for_freeze(chaos) != EXIT_DONE) {
+        return EXIT_INCONCLUSIVE;
+    }
     if (chaos->clients == NULL && !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but the recipe shows no leader and no data");
@@ -188,6 +227,7 @@ int chaos_demand_work(struct chaos *chaos)
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
     int code = read_keys(chaos, chaos_patience_ms(chaos));
+    code = code == EXIT_NOT_LIVE ? judge_standstill(chaos) : code;
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 

@@ -44,6 +44,7 @@ struct chaos {
     bool has_few_answers;   /* nothing has failed, but the clients got too few */
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
     bool is_healed;
+    bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */
     struct raft_json *wrong; /* the answers that are not linearizable; NULL = none */
     struct {

@@ -190,6 +190,21 @@ static void update_clients_and_judge(struct chaos *chaos)
     }
 }
 
+int chaos_look_for_freeze(struct chaos *chaos)
+{
+    bool is_frozen = chaos->call->view->frozen;
+    if (is_frozen && chaos->is_healed) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: the cluster is frozen, so it is not known whether it works "
+                        "(raftctl thaw lets it go on)");
+    }
+    if (is_frozen && !chaos->was_frozen) {
+        say(chaos->call, "the cluster is frozen: the faults test little until raftctl thaw");
+    }
+    chaos->was_frozen |= is_frozen;
+    return EXIT_DONE;
+}
+
 int chaos_watch(struct chaos *chaos)
 {
     sleep_briefly(chaos);
@@ -204,7 +219,8 @@ int chaos_watch(struct chaos *chaos)
     }
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
         forget_removed(chaos);
-        return chaos_look_for_deaths(chaos);
+        int code = chaos_look_for_deaths(chaos);
+        return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;
     }
     char path[64];
     (void)snprintf(path, sizeof path, "chaos-%" PRIu64 ".json", chaos->seed);

@@ -27,4 +27,7 @@ int chaos_look_for_deaths(const struct chaos *chaos);
 /* Waits briefly, and runs all checks. Returns an exit code. */
 int chaos_watch(struct chaos *chaos);
 
+/* Returns EXIT_INCONCLUSIVE if the healed cluster is frozen. Warns of an earlier freeze, once. */
+int chaos_look_for_freeze(struct chaos *chaos);
+
 #endif
