@@ -147,8 +147,9 @@ void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *coun
 uint32_t raft_gate_unsent(const struct raft_gate *gate, uint64_t id);
 
 /* Finds the input that the node takes next: raft_gate_open() would begin with it. kinds is a mask
- * of bits 1 << enum raft_gate_kind. The timer is the last one, also if it is not due yet. Returns
- * false if there is none. */
+ * of bits 1 << enum raft_gate_kind. The timer is the last one, also if it is not due yet. If the
+ * delay of a message of these kinds ends earlier, the timer has its id and its time. Returns false
+ * if there is none. */
 bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_gate_message *next);
 /* Which of the next inputs of two nodes comes first? With the same kind it is the one that arrived
  * first, or the timer that is due first. */

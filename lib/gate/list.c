@@ -54,11 +54,18 @@ uint32_t raft_gate_unsent(const struct raft_gate *gate, uint64_t id)
 bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_gate_message *next)
 {
     const struct raft_gate_input *input = raft_gate_ready(gate, kinds);
+    const struct raft_gate_input *delayed = input == NULL ? raft_gate_due(gate) : NULL;
+    bool has_delayed = delayed != NULL && (kinds >> delayed->kind & 1) != 0;
+    input = has_delayed && delayed->due <= *gate->options.now ? delayed : input;
     if (input != NULL) {
         describe(input, next);
         return true;
     }
     *next = (struct raft_gate_message){.kind = RAFT_GATE_TIMER, .due = raft_node_timer(gate->node)};
+    if (has_delayed && delayed->due <= next->due) {
+        next->id = delayed->id;
+        next->due = delayed->due;
+    }
     return (kinds >> RAFT_GATE_TIMER & 1) != 0 && next->due != UINT64_MAX;
 }
 

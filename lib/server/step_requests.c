@@ -214,7 +214,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     struct raft_step *step = raft_step_begin(server);
     if (raft_gate_next(gate, kinds_mask, &next) &&
         (next.kind != RAFT_GATE_TIMER || advance_to_timer(server, next.due))) {
-        if (next.kind == RAFT_GATE_TIMER) {
+        if (next.kind == RAFT_GATE_TIMER && !raft_gate_find(gate, next.id, &next)) {
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
         }

@@ -87,3 +87,11 @@ teardown() { cluster_down; }
   run -2 raftctl step --message --all
   assert_output "raftctl: step: --message excludes --all and --until"
 }
+
+@test "step moves the clock to a message that a breakpoint has delayed" {
+  raftctl up 3 --frozen -d
+  raftctl break add before-send --then delay=1us
+  raftctl step
+  run -0 raftctl step --count 4
+  assert_line --regexp '^n[1-3] sent vote to '
+}
