@@ -206,18 +206,22 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request)
 {
     bool is_freeze = request->goal == RAFT_GOAL_PARKED;
+    bool is_thawed = is_freeze && !raft_shm_is_frozen(supervisor->shm) &&
+                     (request->slots & ~raft_shm_frozen_slots(supervisor->shm)) != 0;
     const char *late_text =
         is_freeze ? "still works on an input (a slow disk?); the clock stands all the same"
                   : "has not gone on, though time does";
     char late[RAFT_CHILD_TEXT];
     uint32_t count = count_done(supervisor, request, late);
-    if (late[0] != 0 && raft_clock_ms() < request->deadline) {
+    if (late[0] != 0 && !is_thawed && raft_clock_ms() < request->deadline) {
         return NULL;
     }
     struct raft_json *answer =
         late[0] == 0 ? raft_control_ok(request->seq)
-                     : raft_control_error(EXIT_FALSE, "%s: after %d s %s %s", request->verb,
-                                          WAIT_MS / 1000, late, late_text);
+        : is_thawed
+            ? raft_control_error(EXIT_FALSE, "freeze: a thaw came before %s had parked", late)
+            : raft_control_error(EXIT_FALSE, "%s: after %d s %s %s", request->verb, WAIT_MS / 1000,
+                                 late, late_text);
     if (late[0] != 0) {
         raft_json_add_count(answer, "seq", request->seq);
     }

@@ -191,6 +191,22 @@ static void nodes_are_frozen_alone_and_together(void **state)
     go_down(place);
 }
 
+/* The fake nodes never park, so the freeze waits. */
+static void a_freeze_fails_if_a_thaw_overtakes_it(void **state)
+{
+    struct place *place = *state;
+    char answer[1024] = "";
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    int fd = call_later(place, "'freeze'");
+    while (call_for(place, "'thaw'", "already")) {
+    }
+    assert_true(recv(fd, answer, sizeof answer - 1, 0) > 0);
+    close(fd);
+    go_down(place);
+    assert_non_null(strstr(answer, "freeze: a thaw came before n1, n2, n3 had parked"));
+}
+
 static void the_rate_leaves_30_ms_for_an_election_timeout(void **state)
 {
     struct place *place = *state;
@@ -368,6 +384,7 @@ int main(int argc, char **argv)
         IN_PLACE(a_fault_has_the_fields_of_its_request),
         IN_PLACE(a_breakpoint_has_the_fields_of_its_request),
         IN_PLACE(nodes_are_frozen_alone_and_together),
+        IN_PLACE(a_freeze_fails_if_a_thaw_overtakes_it),
         IN_PLACE(the_rate_leaves_30_ms_for_an_election_timeout),
         IN_PLACE(a_node_that_is_removed_during_its_restart_has_not_started),
         IN_PLACE(overlapping_requests_are_answered_and_the_last_one_counts),
