@@ -143,6 +143,15 @@ process_all() {
   screen_keys 'save ~/home.raft' Enter
   screen_until 'home.raft: 2 commands'
   cmp "$BATS_TEST_TMPDIR/session.raft" "$HOME/home.raft"
+  screen_keys :
+  screen_until '^:'
+  screen_keys 'thaw; resume n9; kill n1' Enter
+  screen_until 'exit 4'
+  screen_keys :
+  screen_until '^:'
+  screen_keys 'save failed.raft' Enter
+  screen_until 'failed.raft: 3 commands'
+  [[ $(tail -n 2 "$BATS_TEST_TMPDIR/failed.raft") == $'thaw\n! resume n9' ]]
 }
 
 @test "a saved session can run again: faults get new numbers, and w creates new topics" {

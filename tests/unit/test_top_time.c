@@ -264,7 +264,13 @@ static void test_session(void **state)
     run_line(&session, "put a 1; get b", 1, 0);
     assert_string_equal(session.text,
                         "kill n2\nkill n3\nstart n3\nwait leader\nput 'a; b' \\$x\\#\n"
-                        "! get none\n! get 'a; b'\n! get a;b\nput a 1\nget b\n");
+                        "! get none\n! get 'a; b'\n! get a;b\nput a 1\n! get b\n");
+    session.text[0] = '\0';
+    struct top_outcome end = {"freeze; ; get b; thaw", true, .exit_code = 1, .steps_skipped = 1};
+    top_session_add(&session, &end, &tf_model);
+    end.exit_code = 143; /* ended by Esc */
+    top_session_add(&session, &end, &tf_model);
+    assert_string_equal(session.text, "freeze\n! get b\nfreeze\n");
     for (int i = 0; i < 40000; i++) {
         run_line(&session, "freeze", 0, 0);
     }

@@ -118,16 +118,25 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     return count;
 }
 
-bool top_actions_is_one_step(const char *line)
+/* Counts the steps from this word on, in the words of top_actions_parse(). */
+static size_t count_steps(char *const *words)
+{
+    size_t count = 0;
+    for (size_t i = 0; words[i] != NULL; i++) {
+        while (words[i] != NULL) {
+            i++;
+        }
+        count++;
+    }
+    return count;
+}
+
+size_t top_actions_count_steps(const char *line)
 {
     char text[TOP_COMMAND_BYTES * 2];
     char *words[WORDS_MAX];
-    size_t count = top_actions_parse(line, text, sizeof text, words, WORDS_MAX);
-    size_t first_end = 0;
-    while (first_end < count && words[first_end] != NULL) {
-        first_end++;
-    }
-    return first_end + 2 == count; /* Only the two NULLs follow the first step. */
+    return top_actions_parse(line, text, sizeof text, words, WORDS_MAX) > 0 ? count_steps(words)
+                                                                            : 0;
 }
 
 /* -- running ----------------------------------------------------------------------------------- */
@@ -221,6 +230,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         .exit_code = actions->exit_code,
         .was_killed = actions->cancelled,
         .result = raft_spawn_result_take(actions->result_fd),
+        .steps_skipped = count_steps(&actions->words[actions->next_step]),
     };
     return true;
 }

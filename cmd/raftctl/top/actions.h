@@ -42,7 +42,7 @@ void top_actions_cancel(struct top_actions *actions);
 size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, char **words,
                          size_t words_max);
 
-/* Is the line one command? A ';' in quotes or inside a word separates no steps. */
-bool top_actions_is_one_step(const char *line);
+/* Counts the commands of a line. A ';' in quotes or inside a word separates no steps. */
+size_t top_actions_count_steps(const char *line);
 
 #endif

@@ -93,7 +93,7 @@ static bool is_client_command(const char *line)
     size_t length = strcspn(line, " \t");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strlen(verbs[i]) == length && strncmp(line, verbs[i], length) == 0) {
-            return top_actions_is_one_step(line);
+            return top_actions_count_steps(line) == 1;
         }
     }
     return false;

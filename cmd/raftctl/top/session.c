@@ -20,26 +20,32 @@ static bool needs_escape(char character, char quote)
            (character == '\\' || character == '$' || (character == '#' && quote == 0));
 }
 
-/* Writes one line for each step of a command line: "kill n3; start n3". A single step that has
- * failed begins with "! ". Of several steps it is not known which one has failed. */
-static void add_steps(struct top_session *session, const char *line, bool has_failed)
+static bool ends_step(const char *at)
 {
-    char quote = 0;
-    raft_text_append(session->text, sizeof session->text, "%s",
-                     has_failed && top_actions_is_one_step(line) ? "! " : "");
-    for (const char *at = line; *at != '\0'; at++) {
-        if (quote == 0 && *at == ';' && (at[1] == ' ' || at[1] == '\0')) {
-            raft_text_append(session->text, sizeof session->text, "\n");
-            at += at[1] == ' ' ? 1 : 0;
-            continue;
+    return at[0] == '\0' || (at[0] == ';' && (at[1] == ' ' || at[1] == '\0'));
+}
+
+/* Writes one line for each of the first `count` steps of a command line: "kill n3; start n3". If
+ * the last of them has failed, it begins with "! ". */
+static void add_steps(struct top_session *session, const char *line, size_t count, bool has_failed)
+{
+    const char *at = line;
+    for (size_t i = 1; i <= count; i++) {
+        char quote = 0;
+        while (*at != '\0' && (*at == ' ' || *at == '\t' || ends_step(at))) {
+            at++;
         }
-        if (quote != 0 ? *at == quote : (*at == '\'' || *at == '"')) {
-            quote = quote != 0 ? 0 : *at;
+        raft_text_append(session->text, sizeof session->text, "%s",
+                         has_failed && i == count ? "! " : "");
+        for (; *at != '\0' && (quote != 0 || !ends_step(at)); at++) {
+            if (quote != 0 ? *at == quote : (*at == '\'' || *at == '"')) {
+                quote = quote != 0 ? 0 : *at;
+            }
+            raft_text_append(session->text, sizeof session->text, "%s%c",
+                             needs_escape(*at, quote) ? "\\" : "", *at);
         }
-        raft_text_append(session->text, sizeof session->text, "%s%c",
-                         needs_escape(*at, quote) ? "\\" : "", *at);
+        raft_text_append(session->text, sizeof session->text, "\n");
     }
-    raft_text_append(session->text, sizeof session->text, "\n");
 }
 
 /* Returns "heal --newest" for a line that has healed the newest fault by its id, as the key u does.
@@ -88,13 +94,16 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
     } else if (outcome->is_beside) {
         raft_text_append(session->text, sizeof session->text,
                          "# In the frozen cluster, beside the steps: %s\n", line);
-    } else if (outcome->exit_code < EXIT_SIGNAL) { /* Else Esc has ended it. */
+    } else {
+        bool is_interrupted = outcome->exit_code >= EXIT_SIGNAL; /* Esc has ended the last step. */
+        size_t count = top_actions_count_steps(line) - outcome->steps_skipped;
+        count -= is_interrupted && count > 0;
         if (outcome->exit_code != EXIT_DONE) {
-            add_steps(session, line, true);
+            add_steps(session, line, count, !is_interrupted);
         } else if (!add_topic(session, line)) {
-            add_steps(session, rename_fault(outcome, model), false);
+            add_steps(session, rename_fault(outcome, model), count, false);
         }
-        session->count++;
+        session->count += count > 0;
     }
 }
 

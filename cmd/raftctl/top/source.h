@@ -38,6 +38,7 @@ struct top_outcome {
     int exit_code; /* exits.h; 128 + n after signal n */
     bool was_killed;
     struct raft_spawn_result result;
+    size_t steps_skipped; /* the last steps of "a; b; c", which have not begun */
 };
 
 struct top_source {
