@@ -172,8 +172,8 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
     line[strcspn(line, "\n")] = 0;
 }
 
-/* In the child of raft_spawn_self(). */
-_Noreturn static void exec_self(char *const *argv, int output, int kept)
+/* In the child of raft_spawn_self(). It gets SIGINT when `parent` ends; 0 = it gets no signal. */
+_Noreturn static void exec_self(char *const *argv, int output, int kept, pid_t parent)
 {
     int null = open("/dev/null", O_RDONLY);
     int out = fcntl(output, F_DUPFD, 10); /* out of the way of 0 to 3, which are replaced */
@@ -183,16 +183,20 @@ _Noreturn static void exec_self(char *const *argv, int output, int kept)
         dup2(out, 2) >= 0 && dup2(copy, KEPT_FD) >= 0) {
         raft_process_close(kept >= 0 ? KEPT_FD + 1 : KEPT_FD, INT_MAX);
         reset_signals();
+        if (parent != 0 && prctl(PR_SET_PDEATHSIG, SIGINT) == 0 && getppid() != parent) {
+            _exit(126);
+        }
         execv("/proc/self/exe", argv);
     }
     dprintf(STDERR_FILENO, "raftctl: cannot run itself: %s\n", strerror(errno));
     _exit(126);
 }
 
-enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
+enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
                                 char *message, size_t message_bytes)
 {
     int ends[2];
+    pid_t parent = self->outlives_us ? 0 : getpid();
     if (pipe2(ends, O_CLOEXEC) != 0) {
         snprintf(message, message_bytes, "no pipe: %s", strerror(errno));
         return RAFT_LIMIT;
@@ -200,7 +204,7 @@ enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
     process->pid = fork();
     if (process->pid == 0) {
-        exec_self(argv, ends[1], kept);
+        exec_self(self->argv, ends[1], self->kept, parent);
     }
     close(ends[1]);
     process->ready = ends[0];

@@ -46,10 +46,15 @@ enum raft_error raft_spawn_child(const struct raft_spawn *spawn, struct raft_pro
 enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_process *process,
                                   char *message, size_t message_bytes) RAFT_MUST_USE;
 
+struct raft_spawn_self {
+    char *const *argv;
+    int kept;         /* the child gets this descriptor as number 3; -1 = none */
+    bool outlives_us; /* false: it gets SIGINT when the calling thread ends, also by kill -9 */
+};
+
 /* Starts this program again as a child, with our environment and a process group of its own. Its
- * stdin is empty; stdout and stderr are a pipe (process->ready, non-blocking). It gets the
- * descriptor `kept` as number 3; -1 = none. */
-enum raft_error raft_spawn_self(char *const *argv, int kept, struct raft_process *process,
+ * stdin is empty; stdout and stderr are a pipe (process->ready, non-blocking). */
+enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
 /* Forks a copy of this process, which is killed when the calling thread ends. Returns as fork()

@@ -179,6 +179,15 @@ EOF
   run -1 raftctl get a
 }
 
+@test "the command of run ends when run is killed" {
+  cluster_up 1
+  "$RAFTCTL_BIN" run - <<< 'wait leader=n9 --timeout 1h' > /dev/null 3>&- &
+  runner=$!
+  until child=$(pgrep -P "$runner" -f 'leader=n9'); do kill -0 "$runner" && poll_pause || return; done
+  slay "$runner"
+  await_exit "$child"
+}
+
 @test "\$run is a number that is new each time a script runs" {
   cluster_up 1
   # The second script ends with exit code 1 if it finds the key of the first one.

@@ -112,7 +112,8 @@ void chaos_guard_start(struct call *call, const struct chaos_before *before,
     chaos_write_nodes(before, UINT64_MAX, nodes, sizeof nodes);
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
     char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
-    if (raft_spawn_self(argv, -1, guard, message, sizeof message) != RAFT_OK) {
+    const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
+    if (raft_spawn_self(&self, guard, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
     }
 }

@@ -122,7 +122,8 @@ static bool spawn_command(struct web *web, struct web_act *act, char *message, s
          word = strtok_r(NULL, " ", &rest)) {
         argv[count++] = word;
     }
-    return raft_spawn_self(argv, -1, &act->process, message, message_bytes) == RAFT_OK;
+    const struct raft_spawn_self self = {.argv = argv, .kept = -1};
+    return raft_spawn_self(&self, &act->process, message, message_bytes) == RAFT_OK;
 }
 
 static struct raft_json *render(const struct web_act *act)

@@ -83,8 +83,11 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     struct raft_process process;
     child->bytes = 0;
     child->output[0] = 0;
-    int kept = child->guard != NULL ? child->guard->ready : child->result;
-    if (raft_spawn_self(argv, kept, &process, message, message_bytes) != RAFT_OK) {
+    bool has_guard = child->guard != NULL;
+    const struct raft_spawn_self self = {.argv = argv,
+                                         .kept = has_guard ? child->guard->ready : child->result,
+                                         .outlives_us = has_guard};
+    if (raft_spawn_self(&self, &process, message, message_bytes) != RAFT_OK) {
         return -1;
     }
     int code = 0;

@@ -53,8 +53,8 @@ static bool run_child(const char *path, bool trace, FILE *out, int *code)
     int signal;
     struct raft_process process;
     const char *argv[] = {"raftctl", "sim", "--replay", path, trace ? "--trace" : NULL, NULL};
-    if (raft_spawn_self((char *const *)(uintptr_t)argv, -1, &process, message, sizeof message) !=
-        RAFT_OK) {
+    const struct raft_spawn_self self = {.argv = (char *const *)(uintptr_t)argv, .kept = -1};
+    if (raft_spawn_self(&self, &process, message, sizeof message) != RAFT_OK) {
         return false;
     }
     copy_output(process.ready, out);

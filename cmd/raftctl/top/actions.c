@@ -173,8 +173,8 @@ static void start_step(struct top_actions *actions)
     argv[count] = NULL;
     actions->next_step++;
     char message[256];
-    if (raft_spawn_self(argv, actions->result_fd, &actions->child, message, sizeof message) !=
-        RAFT_OK) {
+    const struct raft_spawn_self self = {.argv = argv, .kept = actions->result_fd};
+    if (raft_spawn_self(&self, &actions->child, message, sizeof message) != RAFT_OK) {
         actions->child = no_child;
         actions->exit_code = COULD_NOT_RUN;
         actions->output_length =
