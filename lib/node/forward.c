@@ -68,7 +68,10 @@ raft_time raft_node_forward_due(const struct raft_native *node)
 {
     const struct raft_forwards *forwards = &node->forwards;
     raft_time due = forwards->count > 0 ? forwards->due : UINT64_MAX;
-    due = forwards->reads_end != 0 && forwards->reads_end < due ? forwards->reads_end : due;
+    /* An open request needs no timer here: the core answers or refuses it. */
+    if (forwards->reads_end != 0 && forwards->reads_end < due && node->reads.asked == 0) {
+        due = forwards->reads_end;
+    }
     return forwards->pending_end != 0 && forwards->pending_end < due ? forwards->pending_end : due;
 }
 
@@ -86,7 +89,7 @@ void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
-        raft_node_read_timeout(node);
+        raft_node_read_again(node);
     }
     if (forwards->pending_end != 0 && node->now >= forwards->pending_end) {
         forwards->pending_end = 0;

@@ -86,7 +86,6 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
 void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status status);
 /* In query.c, for reads that wait for a leader: a leader is known, or their time is over. */
 void raft_node_read_again(struct raft_native *node);
-void raft_node_read_timeout(struct raft_native *node);
 
 /* Takes the commands that another node has forwarded. */
 void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet);

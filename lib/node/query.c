@@ -71,14 +71,18 @@ void raft_node_read_got_index(struct raft_native *node, const struct raft_effect
     raft_id leader = effect->read.leader;
     ASSERT(node->reads.asked > 0 && effect->read.id == node->reads.id);
     if (effect->read.refusal == RAFT_REFUSAL_NONE && is_contradicted(node, effect->read.index)) {
+        node->forwards.reads_end = 0;
         refuse_reads(node, &(struct raft_reply){.status = RAFT_REPLY_NO_LEADER}, true);
         raft_node_folders_contradicted(node, leader, effect->read.index + 1);
     } else if (effect->read.refusal == RAFT_REFUSAL_NONE) {
         raft_reads_know(&node->reads, effect->read.index);
         node->forwards.reads_end = 0;
     } else if (waits_for_leader(node, effect->read.refusal)) {
-        node->reads.asked = 0; /* raft_node_read_again() repeats the request. */
-        return;
+        node->reads.asked = 0;
+        if (leader == 0 || effect->read.refusal != RAFT_REFUSAL_NO_LEADER) {
+            return; /* raft_node_read_again() repeats the request. */
+        }
+        /* The leader has stayed, so the request or its reply may be lost. */
     } else {
         node->forwards.reads_end = 0;
         struct raft_reply reply = {
@@ -110,15 +114,6 @@ static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal
 void raft_node_read_again(struct raft_native *node)
 {
     if (node->forwards.reads_end != 0) {
-        request_index(node);
-    }
-}
-
-void raft_node_read_timeout(struct raft_native *node)
-{
-    if (node->reads.asked > 0) { /* The leader will answer. */
-        node->forwards.reads_end = 0;
-    } else {
         request_index(node);
     }
 }

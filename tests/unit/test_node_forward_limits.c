@@ -310,6 +310,26 @@ static void a_read_waits_for_a_leader_as_long_as_a_command(void **state)
     assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
 }
 
+/* n2 leads, but does not answer. */
+static void a_read_is_repeated_until_its_time_is_over(void **state)
+{
+    const struct raft_packet *sent = NULL;
+    (void)state;
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    for (unsigned tenths = 1; tenths <= 120; tenths++) {
+        assert_true(tenths > 100 || answers[RAFT_REPLY_NO_LEADER] == 0);
+        now += SECOND / 10;
+        f->sent_count = 0;
+        raft_node_advance(f->node, now);
+        raft_node_run(f->node);
+        sent = find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_READ);
+        assert_true(tenths != 10 || sent != NULL);
+        pass(0);
+        assert_true(raft_node_deadline(f->node) > now);
+    }
+    assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
+}
+
 /* The next leader may have its command. */
 static void a_former_leader_waits_for_the_outcome_of_its_command(void **state)
 {
@@ -390,6 +410,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_former_leader_waits_for_the_outcome_of_its_command, begin,
                                         tear_down),
+        FOLLOWER(a_read_is_repeated_until_its_time_is_over),
         FOLLOWER(each_reply_has_its_outcome),
         FOLLOWER(an_expired_command_gets_a_new_name_only_after_one_copy),
         cmocka_unit_test_setup_teardown(a_leader_of_an_older_version_gets_nothing, begin,
