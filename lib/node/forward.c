@@ -72,6 +72,7 @@ raft_time raft_node_forward_due(const struct raft_native *node)
     if (forwards->reads_end != 0 && forwards->reads_end < due && node->reads.asked == 0) {
         due = forwards->reads_end;
     }
+    due = forwards->stall_check != 0 && forwards->stall_check < due ? forwards->stall_check : due;
     return forwards->pending_end != 0 && forwards->pending_end < due ? forwards->pending_end : due;
 }
 
@@ -90,6 +91,9 @@ void raft_node_forward_run(struct raft_native *node)
     struct raft_forwards *forwards = &node->forwards;
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
         raft_node_read_again(node);
+    }
+    if (forwards->stall_check != 0 && node->now >= forwards->stall_check) {
+        raft_node_read_check_stall(node);
     }
     if (forwards->pending_end != 0 && node->now >= forwards->pending_end) {
         forwards->pending_end = 0;

@@ -64,6 +64,7 @@ struct raft_forwards {
     raft_term term;        /* in which it leads */
     raft_time since;       /* when this node learned of that leader */
     raft_time reads_end;   /* when waiting reads are refused; 0 = none wait for a leader */
+    raft_time stall_check; /* when to check the reads that have an index; 0 = there are none */
     raft_time pending_end; /* when a former leader gives up its pending commands; 0 = none */
     enum raft_forward_copies copies;
 };
@@ -86,6 +87,8 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
 void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status status);
 /* In query.c, for reads that wait for a leader: a leader is known, or their time is over. */
 void raft_node_read_again(struct raft_native *node);
+/* In query.c: refuses the reads that wait for entries which the node cannot get. */
+void raft_node_read_check_stall(struct raft_native *node);
 
 /* Takes the commands that another node has forwarded. */
 void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet);

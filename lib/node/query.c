@@ -118,6 +118,27 @@ void raft_node_read_again(struct raft_native *node)
     }
 }
 
+/* A node that has a leader and room on its disk may only be slow, so its reads go on waiting. */
+void raft_node_read_check_stall(struct raft_native *node)
+{
+    struct raft_waiting_reads *reads = &node->reads;
+    struct raft_waiting_read read;
+    struct raft_status status;
+    raft_status(node->core, &status);
+    bool is_full = status.disk_full || node->fetch.is_full;
+    const struct raft_reply reply = {.status =
+                                         is_full ? RAFT_REPLY_DISK_FULL : RAFT_REPLY_NO_LEADER,
+                                     .leader = status.leader,
+                                     .index = node->commit};
+    while ((is_full || status.leader == 0) && reads->known > 0 &&
+           reads->list[reads->head].index > node->commit &&
+           raft_reads_take(reads, UINT64_MAX, &read)) {
+        raft_node_reply(node, &read.caller, &reply);
+        free(read.command);
+    }
+    node->forwards.stall_check = reads->known > 0 ? node->now + raft_node_forward_timeout(node) : 0;
+}
+
 /* The app answers from its present state, which may be newer than the read's index. */
 void raft_node_read_serve(struct raft_native *node)
 {
@@ -125,6 +146,10 @@ void raft_node_read_serve(struct raft_native *node)
     while (raft_reads_take(&node->reads, node->applied, &read)) {
         answer_read(node, &read, (struct raft_span){read.command, read.command_bytes});
         free(read.command);
+        node->forwards.stall_check = 0;
+    }
+    if (node->options.forwards && node->reads.known > 0 && node->forwards.stall_check == 0) {
+        node->forwards.stall_check = node->now + raft_node_forward_timeout(node);
     }
 }
 

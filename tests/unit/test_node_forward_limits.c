@@ -330,6 +330,39 @@ static void a_read_is_repeated_until_its_time_is_over(void **state)
     assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
 }
 
+/* Starts a read, and gives it the index of an entry that the node lacks. */
+static void read_ahead(void)
+{
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    struct raft_packet packet = *find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_READ);
+    packet.message = (struct raft_message){.type = RAFT_MESSAGE_READ_REPLY,
+                                           .from = 2,
+                                           .to = 1,
+                                           .term = term,
+                                           .id = packet.message.id,
+                                           .read_reply.index = 1};
+    deliver(packet);
+}
+
+static void a_read_with_an_index_ends_if_its_entries_cannot_come(void **state)
+{
+    (void)state;
+    read_ahead();
+    for (unsigned halves = 0; halves < 60; halves++) {
+        if (halves == 30) {
+            assert_int_equal(answers[RAFT_REPLY_NO_LEADER] + answers[RAFT_REPLY_DISK_FULL], 0);
+            raft_node_space(f->node, true);
+        }
+        pass(SECOND / 2);
+    }
+    assert_int_equal(answers[RAFT_REPLY_DISK_FULL], 1);
+    raft_node_space(f->node, false);
+    read_ahead();
+    raft_node_advance(f->node, now + PATIENCE);
+    raft_node_run(f->node);
+    assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
+}
+
 /* The next leader may have its command. */
 static void a_former_leader_waits_for_the_outcome_of_its_command(void **state)
 {
@@ -411,6 +444,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_former_leader_waits_for_the_outcome_of_its_command, begin,
                                         tear_down),
         FOLLOWER(a_read_is_repeated_until_its_time_is_over),
+        FOLLOWER(a_read_with_an_index_ends_if_its_entries_cannot_come),
         FOLLOWER(each_reply_has_its_outcome),
         FOLLOWER(an_expired_command_gets_a_new_name_only_after_one_copy),
         cmocka_unit_test_setup_teardown(a_leader_of_an_older_version_gets_nothing, begin,
