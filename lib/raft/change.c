@@ -208,12 +208,14 @@ static enum raft_refusal check_can_append(const struct raft *r)
 }
 
 /* Whether a majority of the new voters answers. A node that is no member yet has never replied. A
- * new peer has an election timeout for its first reply: until then the refusal is not final. */
+ * new peer has an election timeout for its first reply: until then the refusal is not final. A
+ * peer with a full disk answers, but could not store the change. */
 static enum raft_refusal check_quorum(const struct raft *r, const struct raft_config *target,
                                       uint32_t within_ms)
 {
     struct raft_ids heard = {0};
     struct raft_ids possible = {0};
+    struct raft_ids with_full = {0};
     if (within_ms == 0 || count_changed_votes(raft_members(r), target) == 0) {
         return RAFT_REFUSAL_NONE;
     }
@@ -223,19 +225,27 @@ static enum raft_refusal check_quorum(const struct raft *r, const struct raft_co
         if (votes_of(target, peer->id) == 0 || silence >= r->options.election_timeout) {
             continue;
         }
+        raft_ids_add(&with_full, peer->id);
+        if (peer->full) {
+            continue;
+        }
         raft_ids_add(&possible, peer->id);
         if (peer->replied && silence < (raft_time)within_ms * 1000) {
             raft_ids_add(&heard, peer->id);
         }
     }
     if (votes_of(target, r->options.id) != 0) {
+        raft_ids_add(&with_full, r->options.id);
         raft_ids_add(&possible, r->options.id);
         raft_ids_add(&heard, r->options.id);
     }
     if (raft_quorum_has(target, &heard)) {
         return RAFT_REFUSAL_NONE;
     }
-    return raft_quorum_has(target, &possible) ? RAFT_REFUSAL_NOT_HEARD_YET : RAFT_REFUSAL_NO_QUORUM;
+    if (raft_quorum_has(target, &possible)) {
+        return RAFT_REFUSAL_NOT_HEARD_YET;
+    }
+    return raft_quorum_has(target, &with_full) ? RAFT_REFUSAL_DISK_FULL : RAFT_REFUSAL_NO_QUORUM;
 }
 
 /* Whether at most one voter is added or removed. */

@@ -204,6 +204,11 @@ static void add_refusal(struct raft_json *answer, const struct raft_server *serv
             "%s, so the cluster would stop: check the ids, start the nodes that are down, "
             "add new nodes as joining, or use force",
             raft_refusal_text(refusal));
+    } else if (refusal == RAFT_REFUSAL_DISK_FULL) {
+        (void)snprintf(
+            why, sizeof why,
+            "%s on the leader, or on a voter that the new majority needs: make room first",
+            raft_refusal_text(refusal));
     } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
         (void)snprintf(why, sizeof why, "%s: try again", raft_refusal_text(refusal));
     }

@@ -45,6 +45,22 @@ static void a_voter_counts_for_an_election_timeout(void **state)
     fx_finish(&fx);
 }
 
+/* It could not store the change, so nothing would be committed after it. */
+static void a_voter_with_a_full_disk_does_not_count(void **state)
+{
+    struct fx fx;
+    (void)state;
+    lose_n3(&fx, 1);
+    fx_receive(&fx, (struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY,
+                                          .from = 3,
+                                          .term = fx.status.term,
+                                          .id = fx.raft->next_id - 1,
+                                          .append_reply = {.ok = true, .full = true}});
+    assert_int_equal(request(&fx, 2, 0, RECENTLY), RAFT_REFUSAL_DISK_FULL);
+    assert_int_equal(request(&fx, 3, 0, RECENTLY), RAFT_REFUSAL_NONE);
+    fx_finish(&fx);
+}
+
 static void a_forced_change_is_not_checked(void **state)
 {
     struct fx fx;
@@ -110,6 +126,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_voter_counts_for_an_election_timeout),
+        cmocka_unit_test(a_voter_with_a_full_disk_does_not_count),
         cmocka_unit_test(a_forced_change_is_not_checked),
         cmocka_unit_test(a_new_node_counts_after_its_first_reply),
         cmocka_unit_test(a_new_leader_counts_only_replies),
