@@ -4,7 +4,11 @@
 
 #include "raft/state.h"
 
-enum { SLOW_FACTOR = 4 }; /* multiplies the election timeout while the disk is slow */
+enum {
+    SLOW_FACTOR = 4,    /* multiplies the election timeout while a disk is slow */
+    LATE_ELECTIONS = 3, /* so many elections with a late vote show that a voter is slow */
+    LATE_DOUBLINGS = 2  /* so many further ones each double the factor */
+};
 
 static void report_change(struct raft *r, enum raft_trace_code code);
 static void report_config(struct raft *r);
@@ -108,10 +112,16 @@ bool raft_members_may_campaign(const struct raft *r)
 }
 
 /* Raft paper 5.2: each election timeout is drawn at random from [T, 2T). It must be much longer
- * than sending a request and storing the answer (5.6), so T is longer while the disk is slow. */
+ * than sending a request and storing the answer (5.6), so T is longer while the disk is slow. A
+ * candidate also waits for the disks of its voters, and knows of them only by late votes. */
 void raft_members_reset_timer(struct raft *r)
 {
-    raft_time timeout = r->options.election_timeout * (raft_persist_is_slow(r) ? SLOW_FACTOR : 1);
+    raft_time factor = raft_persist_is_slow(r) ? SLOW_FACTOR : 1;
+    if (r->role == RAFT_ROLE_CANDIDATE && !r->candidate.pre && r->late_count >= LATE_ELECTIONS) {
+        uint32_t more = r->late_count - LATE_ELECTIONS;
+        factor = (raft_time)SLOW_FACTOR << (more < LATE_DOUBLINGS ? more : LATE_DOUBLINGS);
+    }
+    raft_time timeout = r->options.election_timeout * factor;
     r->election_deadline = RAFT_NEVER;
     if (raft_members_may_campaign(r)) {
         r->election_deadline = r->now + timeout + r->entropy % timeout;

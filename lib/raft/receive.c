@@ -119,6 +119,8 @@ static void refuse_stale(struct raft *r, const struct raft_message *message)
         raft_receive_read(r, message);
         break;
     case RAFT_MESSAGE_VOTE_REPLY:
+        raft_receive_late_vote(r, message);
+        break;
     case RAFT_MESSAGE_APPEND_REPLY:
     case RAFT_MESSAGE_READ_REPLY:
     case RAFT_MESSAGE_TIMEOUT_NOW:

@@ -12,6 +12,8 @@ struct raft;
 void raft_receive(struct raft *r, const struct raft_message *message);
 void raft_receive_vote(struct raft *r, const struct raft_message *message);
 void raft_receive_vote_reply(struct raft *r, const struct raft_message *message);
+/* Notes a reply that has come after the end of its election. */
+void raft_receive_late_vote(struct raft *r, const struct raft_message *message);
 void raft_receive_append(struct raft *r, const struct raft_message *message);
 void raft_receive_append_reply(struct raft *r, const struct raft_message *message);
 void raft_receive_timeout_now(struct raft *r, const struct raft_message *message);

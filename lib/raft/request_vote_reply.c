@@ -12,6 +12,7 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
     bool pre = message->vote_reply.pre;
     struct raft_ids granted;
     if (!is_of_this_campaign(r, message)) {
+        raft_receive_late_vote(r, message);
         raft_effect_stale(r, message);
         return;
     }
@@ -25,6 +26,16 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
     raft_effect_trace(r, RAFT_TRACE_VOTE_RECEIVED, message->from,
                       raft_quorum_count(raft_members(r), &granted), pre);
     raft_election_count(r, message->from);
+}
+
+/* Late votes make the next elections longer; see raft_members_reset_timer(). */
+void raft_receive_late_vote(struct raft *r, const struct raft_message *message)
+{
+    if (r->role == RAFT_ROLE_CANDIDATE && message->vote_reply.granted && !message->vote_reply.pre &&
+        message->term != r->late_term) {
+        r->late_term = message->term;
+        r->late_count++;
+    }
 }
 
 static bool is_of_this_campaign(const struct raft *r, const struct raft_message *message)

@@ -54,6 +54,7 @@ void raft_role_leader(struct raft *r)
     ASSERT(r->vote == r->options.id);
     r->leader = r->options.id;
     r->had_leader = true;
+    r->late_count = 0;
     change_role(r, RAFT_ROLE_LEADER);
     raft_role_set_substate(r, RAFT_SUBSTATE_BECAME_LEADER);
 }
@@ -100,6 +101,7 @@ void raft_role_set_leader(struct raft *r, raft_id leader)
     ASSERT(r->role == RAFT_ROLE_FOLLOWER && r->leader == 0);
     r->leader = leader;
     r->had_leader = true;
+    r->late_count = 0;
     raft_role_set_substate(r, RAFT_SUBSTATE_JOINED);
 }
 

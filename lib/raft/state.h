@@ -128,6 +128,8 @@ struct raft {
     bool differs;        /* our state is not that of the majority */
     bool had_leader;     /* a leader was known since the start */
     bool vote_requested; /* a candidate with an older log has asked; see request_vote.c */
+    uint32_t late_count; /* own elections since the last leader in which a vote came too late */
+    raft_term late_term; /* the one that was counted last */
 
     struct raft_terms log_terms;
     struct raft_persists persists;
