@@ -186,6 +186,16 @@ static long get_folder(const union shim_word *a)
     return result < 0 ? result : bytes > a[1].bytes ? -ERANGE : copy_to_buffer(shown, bytes, a);
 }
 
+/* A link holds the real path of the folder, so that the kernel can follow it. */
+static long read_link(int at, const union shim_word *a)
+{
+    char real[PATH_MAX] = "";
+    char buffer[PATH_MAX];
+    long result = a[2].i <= 0 ? -EINVAL : REAL(readlinkat, at, a[0].p, real, sizeof real - 1);
+    const char *shown = replace_folder(real, folder, RAFT_VIRTUAL_FOLDER, buffer);
+    return result < 0 ? result : copy_to_buffer(shown, strlen(shown), a + 1);
+}
+
 /* Returns a descriptor with a fixed text, or NOT_OURS. Node.js throws an exception if it cannot
  * read its use of memory. The C library counts the processors when a thread needs memory. */
 static long open_fake_file(const char *path)
@@ -356,6 +366,9 @@ long path_call(long number, union shim_word *a)
         (size_t)number < sizeof uses / sizeof *uses ? resolve_paths(number, a, buffers) : NOT_OURS;
     if (result != NOT_OURS) {
         return result;
+    }
+    if (number == SYS_readlink || number == SYS_readlinkat) {
+        return number == SYS_readlink ? read_link(AT_FDCWD, a) : read_link(a[0].fd, a + 1);
     }
     result = call_kernel(number, a);
     if (result == -ENOSPC) { /* The crash that follows would look like the program's fault. */

@@ -358,6 +358,9 @@ static void misbehave(const char *line, const char *text)
         setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {0, 1}}, NULL);
     } else if (is("syscall", line)) {
         call(text);
+    } else if (is("target", line)) {
+        char target[64] = "";
+        puts(readlink(text, target, sizeof target - 1) < 0 ? "failed" : target);
     } else if (is("pipes", line)) {
         for (int ends[2]; pipe(ends) == 0;) {
         }

@@ -141,6 +141,9 @@ static void links_and_descriptors_do_not_hide_a_change_outside(void **state)
         raft_virtual_kill(cluster, 0);
         start(0, 1, 0);
     }
+    assert_string_equal(order("target inner"), RAFT_VIRTUAL_FOLDER "/own\n");
+    assert_string_equal(order("target third"), "missing\n");
+    assert_string_equal(order("target own"), "failed\n");
 #endif
     (void)state;
 }
