@@ -177,7 +177,7 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
     adapter.common.id = options->id;
     adapter.common.host = &adapter_host;
     adapter.common.names = &adapter.names;
-    /* For a folder that does not tell which ids former processes have used. */
+    /* In case no file tells which ids former processes have used. */
     adapter.common.request_id = (int64_t)(raft_clock_ms() % FIRST_IDS);
     adapter.slot = parts->self->slot;
     adapter.shm = parts->shm;

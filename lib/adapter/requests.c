@@ -141,13 +141,13 @@ static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
 }
 
 /* A program takes a msg_id that is not above those of former processes for a copy. So a file has a
- * limit for all ids that were used. */
+ * limit for all ids that were used. It is beside the folder, because the folder may be lost. */
 static void reserve_ids(struct raft_adapter *adapter)
 {
     char path[PATH_MAX + 16];
     char text[200];
     uint64_t used = 0;
-    raft_text_format(path, sizeof path, "%s/.raftctl-ids", adapter->folder);
+    raft_text_format(path, sizeof path, "%s.ids", adapter->folder);
     raft_file_read(path, text, sizeof text);
     if (adapter->requests->reserved == 0 && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
         (int64_t)used > adapter->request_id) {
@@ -158,8 +158,8 @@ static void reserve_ids(struct raft_adapter *adapter)
     if (!raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
         raft_text_format(
             text, sizeof text,
-            "raftctl: cannot write .raftctl-ids: %s; clients may repeat a msg_id after a restart",
-            strerror(errno));
+            "raftctl: cannot write n%u.ids: %s; clients may repeat a msg_id after a restart",
+            adapter->id, strerror(errno));
         adapter->host->log(adapter, (struct raft_span){text, strlen(text)});
     }
 }

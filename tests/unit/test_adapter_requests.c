@@ -3,6 +3,7 @@
  * The commands of clients for a user's own program, and its answers.
  */
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "adapter_fixture.h"
@@ -223,8 +224,9 @@ static void ids_rise_across_restarts(void **state)
         submit(1, 2, &put);
         newest = adapter.request_id;
         end();
+        assert_true(rmdir(folder) == 0 && mkdir(folder, 0700) == 0); /* The disk is lost. */
     }
-    raft_text_format(path, sizeof path, "%s/.raftctl-ids", folder);
+    raft_text_format(path, sizeof path, "%s.ids", folder);
     assert_true(unlink(path) == 0 && rmdir(folder) == 0);
 }
 
