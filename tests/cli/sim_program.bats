@@ -53,6 +53,10 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   sed -i 's/ tries=2//' s.story
   run -0 raftctl sim --story s.story -- "$python" my.py
   assert_output --partial "no election was seen"
+  printf 'nodes 3 tries=2\nstart n1\n' > s.story
+  variant become_candidate 'raise SystemExit(7)'
+  run -11 raftctl sim --story s.story -- "$python" my.py
+  assert_output --regexp "has ended before one: n[1-3]: the program ended with exit code 7"
 }
 
 @test "sim PROGRAM: a story that holds is played with further seeds" {

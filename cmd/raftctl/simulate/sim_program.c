@@ -370,14 +370,25 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
  * it either, so a run without faults decides. */
 static void demand_election(struct sim_search *search)
 {
-    static const char text[] = "no election was seen in the messages, neither in the story nor in "
-                               "a run without faults; see MESSAGES in man raftctl-own-nodes";
     struct sim_run run;
+    char text[sizeof run.text] = "";
     sim_play(search, "nodes 3\nstart all\nuntil lead within=60s\n", NULL, &run);
-    if (run.counts.elections == 0 && search->worst.tries > 1) {
+    if (run.counts.elections != 0) {
+        return;
+    }
+    if (run.checker[0] != '\0' && run.verdict != SIM_NOT_LIVE) {
+        append(text, sizeof text,
+               "the story shows no election, and a run without faults has ended before one: %.*s",
+               (int)strcspn(run.text, "\n"), run.text);
+    } else {
+        append(text, sizeof text,
+               "no election was seen in the messages, neither in the story nor in "
+               "a run without faults; see MESSAGES in man raftctl-own-nodes");
+    }
+    if (search->worst.tries > 1) {
         search->worst.verdict = SIM_UNSEEN;
         append(search->worst.text, sizeof search->worst.text, "%s", text);
-    } else if (run.counts.elections == 0) { /* A story of the user may test an earlier step. */
+    } else { /* A story of the user may test an earlier step. */
         call_warn(search->call, "%s", text);
     }
 }
