@@ -270,6 +270,9 @@ static void test_session(void **state)
     top_session_add(&session, &end, &tf_model);
     end.exit_code = 143; /* ended by Esc */
     top_session_add(&session, &end, &tf_model);
+    /* A write begins while a line runs in which the term has risen. */
+    tf_model.view.term++;
+    top_session_add(&session, &(struct top_outcome){"put a b", .is_beside = true}, &tf_model);
     assert_string_equal(session.text, "freeze\n! get b\nfreeze\n");
     for (int i = 0; i < 40000; i++) {
         run_line(&session, "freeze", 0, 0);

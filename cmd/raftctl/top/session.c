@@ -86,14 +86,16 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
     const char *line = outcome->command;
     if (strlen(session->text) + ROOM_MIN > sizeof session->text) {
         session->is_full = true;
+    } else if (outcome->is_beside) {
+        if (outcome->has_ended) {
+            raft_text_append(session->text, sizeof session->text,
+                             "# In the frozen cluster, beside the steps: %s\n", line);
+        }
     } else if (!outcome->has_ended) {
         if (session->count > 0 && model->view.term > session->term && model->view.leader != 0) {
             raft_text_append(session->text, sizeof session->text, "wait leader\n");
         }
         session->term = model->view.term;
-    } else if (outcome->is_beside) {
-        raft_text_append(session->text, sizeof session->text,
-                         "# In the frozen cluster, beside the steps: %s\n", line);
     } else {
         bool is_interrupted = outcome->exit_code >= EXIT_SIGNAL; /* Esc has ended the last step. */
         size_t count = top_actions_count_steps(line) - outcome->steps_skipped;
