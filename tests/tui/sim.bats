@@ -66,6 +66,8 @@ type_line() {
   screen_keys N N N N N N
   screen_until 'no comment before this'
   screen_until '0/5 up' # The story begins before its nodes start.
+  type_line 'step; rate 1 2'
+  screen_until 'rate 1 2  usage: rate X .exit 2'
   screen_keys q
   screen_until 'exit=0'
 }

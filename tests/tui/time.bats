@@ -146,7 +146,7 @@ process_all() {
   screen_keys :
   screen_until '^:'
   screen_keys 'thaw; resume n9; kill n1' Enter
-  screen_until 'exit 4'
+  screen_until 'kill n1  .*n9.*exit 4'
   screen_keys :
   screen_until '^:'
   screen_keys 'save failed.raft' Enter

@@ -81,6 +81,7 @@ int sim_line_run(struct sim_line *line, const char *text)
 {
     char buffer[2 * LINE_BYTES];
     char *words[WORDS_MAX];
+    line->failure_at = 0;
     if (top_actions_parse(text, buffer, sizeof buffer, words, WORDS_MAX) == 0) {
         return fail(line, EXIT_USAGE, "not a command: an open quote, or too long");
     }
@@ -88,7 +89,9 @@ int sim_line_run(struct sim_line *line, const char *text)
     char **step = words;
     while (*step != NULL && code == EXIT_DONE) {
         step += strcmp(step[0], "raftctl") == 0 && step[1] != NULL ? 1 : 0;
+        long at = ftell(line->out);
         code = run_words(line, step);
+        line->failure_at = code != EXIT_DONE && at > 0 ? at : 0;
         while (*step != NULL) {
             step++;
         }

@@ -14,9 +14,10 @@
 
 struct sim_line {
     struct raft_player *player;
-    double rate; /* of the world's time to real time; 0 = it stands */
-    bool goes;   /* time passes without commands */
-    FILE *out;   /* gets the answer */
+    double rate;     /* of the world's time to real time; 0 = it stands */
+    bool goes;       /* time passes without commands */
+    FILE *out;       /* gets the answer */
+    long failure_at; /* where in `out` the answer of a failed command begins; else 0 */
 };
 
 /* Runs a line, which may have several commands separated by "; ". Returns an exit code. */

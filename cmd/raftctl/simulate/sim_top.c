@@ -186,11 +186,13 @@ static bool work(void *context, struct top_outcome *outcome)
     top->has_started = false;
     top->has_changed = true;
     top->clock_ms = 0;
-    *outcome = (struct top_outcome){.command = top->command,
-                                    .has_ended = true,
-                                    .output = top->output != NULL ? top->output : "",
-                                    .output_bytes = top->output != NULL ? top->output_bytes : 0,
-                                    .exit_code = code};
+    size_t first = (size_t)top->line.failure_at;
+    *outcome =
+        (struct top_outcome){.command = top->command,
+                             .has_ended = true,
+                             .output = top->output != NULL ? top->output + first : "",
+                             .output_bytes = top->output != NULL ? top->output_bytes - first : 0,
+                             .exit_code = code};
     return true;
 }
 

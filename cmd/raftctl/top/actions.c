@@ -28,6 +28,7 @@ struct top_actions {
     bool cancelled;
     int exit_code;
     size_t output_length;
+    size_t step_at; /* where the output of the last step begins */
     char output[OUTPUT_BYTES];
 };
 
@@ -172,11 +173,13 @@ static void start_step(struct top_actions *actions)
     }
     argv[count] = NULL;
     actions->next_step++;
+    actions->step_at = actions->output_length;
     char message[256];
     const struct raft_spawn_self self = {.argv = argv, .kept = actions->result_fd};
     if (raft_spawn_self(&self, &actions->child, message, sizeof message) != RAFT_OK) {
         actions->child = no_child;
         actions->exit_code = COULD_NOT_RUN;
+        actions->step_at = 0;
         actions->output_length =
             (size_t)snprintf(actions->output, sizeof actions->output, "raftctl: %s\n", message);
     }
@@ -222,11 +225,12 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         return false;
     }
     actions->running = false;
+    size_t first = actions->exit_code != 0 ? actions->step_at : 0;
     *outcome = (struct top_outcome){
         .command = actions->line,
         .has_ended = true,
-        .output = actions->output,
-        .output_bytes = actions->output_length,
+        .output = actions->output + first,
+        .output_bytes = actions->output_length - first,
         .exit_code = actions->exit_code,
         .was_killed = actions->cancelled,
         .result = raft_spawn_result_take(actions->result_fd),

@@ -32,8 +32,10 @@ enum { TOP_SOURCE_FDS = 6 + RAFT_NODES_MAX };
 struct top_outcome {
     const char *command; /* the line; valid until the next call */
     bool has_ended;
-    bool is_beside;     /* a client's command that waits in a frozen cluster while others run */
-    const char *output; /* stdout and stderr, NUL-terminated; valid until the next call */
+    bool is_beside; /* a client's command that waits in a frozen cluster while others run */
+    /* stdout and stderr, NUL-terminated; valid until the next call. If a step has failed, only its
+     * own. */
+    const char *output;
     size_t output_bytes;
     int exit_code; /* exits.h; 128 + n after signal n */
     bool was_killed;
