@@ -22,7 +22,7 @@ teardown() { cluster_down; }
   refute_output --partial "does not watch"
   until_true raftctl -c far put colour blue
   assert_equal "$(raftctl ls --json | json '["clusters"][0]["app"], value["clusters"][1]["timing"]')" "(None, None)"
-  for command in "kill n1" "partition n1" freeze chaos "member remove n1" transfer; do
+  for command in "kill n1" "partition n1" freeze chaos "member remove n1" transfer "load --for 0.1" "bench --for 0.1"; do
     # shellcheck disable=SC2086
     run -5 raftctl -c far $command
   done
@@ -31,6 +31,8 @@ teardown() { cluster_down; }
   run -11 raftctl -c far assert down n3
   run -11 raftctl -c far assert not down n3
   raftctl -c far down
+  run -5 raftctl -c far up 3 -d
+  assert_output --partial "cluster far runs elsewhere"
   run -0 raftctl get colour
   assert_output blue
 }

@@ -47,7 +47,8 @@ const struct command command_connect = {
     .details = "FILE is the cluster.json of raftctl export (man raftctl-hosts), or a recipe with\n"
                "hosts and without run (man raftctl-servers). Then status, top, events, timeline,\n"
                "report, web, wait, put and get work, and for raftctl's own nodes member and\n"
-               "transfer. Faults are refused. raftctl down only ends the watching.",
+               "transfer. Faults, up, load and bench are refused. raftctl down only ends the\n"
+               "watching.",
     .options = connect_options,
     .completes = "files",
     .args_min = 1,

@@ -103,6 +103,7 @@ const struct command command_up = {
 
 static uint64_t read_node_count(const struct call *call, int count);
 static void read_file(struct up *up);
+static void refuse_watched(const struct call *call);
 static void make_current(const struct up *up);
 static void warn_of_data_folder(const struct call *call);
 static int print_result(struct call *call, uint64_t seq, bool resumed);
@@ -124,6 +125,9 @@ static int run_up(struct call *call)
         (void)unlink(call->paths.current);
     }
     read_file(&up);
+    if (!fresh) {
+        refuse_watched(call);
+    }
     if (lab != NULL) {
         lab_plan(call, lab, fresh || !call_exists(call), up.program);
     }
@@ -211,6 +215,22 @@ static void read_file(struct up *up)
     }
     if (is_named_by_file(up)) {
         must(call_choose(call, up->file->spec.name));
+    }
+}
+
+/* Else the user would take the servers of `connect` for a cluster of this machine. */
+static void refuse_watched(const struct call *call)
+{
+    static struct raft_spec spec;
+    char path[PATH_MAX];
+    char unused[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    if (raft_spec_read(path, &spec, unused, sizeof unused) == RAFT_OK &&
+        raft_spec_is_watched(&spec)) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s runs elsewhere (raftctl connect FILE watches it; raftctl -c NAME up "
+              "makes another one on this machine)",
+              call->paths.name);
     }
 }
 

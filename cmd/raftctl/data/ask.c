@@ -114,6 +114,13 @@ static void check_app(const struct call *call)
               "raftctl-rest)",
               call->paths.name, app);
     }
+    if (!raft_view_can(call->view, RAFT_CAN_CONTROL) &&
+        (call->command == &command_load || call->command == &command_bench)) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s runs elsewhere, and %s would overwrite keys there (raftctl -c NAME "
+              "chooses a cluster of this machine)",
+              call->paths.name, call->command->name);
+    }
     if (needed == NULL || strcmp(app, needed) == 0) { /* NULL: any app */
         return;
     }
