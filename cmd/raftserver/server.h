@@ -28,6 +28,9 @@ extern const struct raft_node_kind server_kind;
 enum raft_error start_server(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 /* Returns the working folder of the program. */
 const char *server_folder(void);
+/* Keeps the first text of each key about traffic that faults miss. The commands that make faults
+ * print it, also after a restart of the node. */
+void server_note_missed(const char *key, const char *text);
 
 /* node.c: writes an event CLUSTER with a RAFT_SHM_CHANGE_* and the field a (shm/event.h). */
 void server_tell_change(uint32_t change, uint64_t a, const char *text);

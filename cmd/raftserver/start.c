@@ -53,16 +53,19 @@ static void launch_program(void *context)
     launch->error = lines_start(&adapter.lines, &lines, parts->message, sizeof parts->message);
 }
 
-/* Reports traffic that faults miss, and keeps the text in a note. The commands that make faults
- * print that note again, also after a restart of the node. */
+void server_note_missed(const char *key, const char *text)
+{
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
+    note = note != NULL ? note : raft_json_object();
+    raft_json_add_string(note, key, raft_json_string(note, key, text));
+    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* The event remains. */
+}
+
 static void report_missed(uint32_t kind, const char *text)
 {
     char key[16];
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
-    note = note != NULL ? note : raft_json_object();
     (void)snprintf(key, sizeof key, "%u", kind);
-    raft_json_add_string(note, key, raft_json_string(note, key, text));
-    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* The event remains. */
+    server_note_missed(key, text);
     adapter_tell(&adapter.common, 0, text);
 }
 
@@ -182,6 +185,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     } else if (calls >= 0) {
         error = open_relay(parts, calls);
     } else {
+        server_note_missed(RAFT_SOCKETS_OFF, why);
         adapter_tell(&adapter.common, 0, why);
     }
     if (error == RAFT_OK) {

@@ -30,6 +30,9 @@ int raft_sockets_watch(void (*start)(void *context), void *context, char *why, s
 /* Tries whether raft_sockets_watch() works here. */
 bool raft_sockets_test(char *why, size_t why_bytes);
 
+/* The key for that reason in the note RAFT_SHM_NOTE_MISSED of a node that is not watched. */
+#define RAFT_SOCKETS_OFF "off"
+
 /* Takes a call without blocking. Returns false if none waits. */
 bool raft_sockets_next(int calls, struct raft_sockets_call *call);
 

@@ -208,4 +208,7 @@ PYTHON
   assert_line --regexp 'n1 .*Network faults are off: .*--cap-add=SYS_PTRACE'
   run ! ./contained partition n1
   assert_output --partial '--cap-add=SYS_PTRACE'
+  run -5 raftctl partition n1
+  assert_output --partial '--cap-add=SYS_PTRACE'
+  run -5 raftctl chaos --faults partition --for 1
 }

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
-#include "program/sockets.h"
+#include "chaos/fault_make.h"
 
 static struct raft_spec spec; /* of the cluster, if chaos->recipe is set */
 
@@ -36,7 +36,7 @@ void chaos_choose(struct chaos *chaos)
     }
     chaos->faults &= ~excluded;
     const uint64_t network_faults = CHAOS_BIT(PARTITION) | CHAOS_LINKS;
-    if ((chaos->faults & network_faults) != 0 && !raft_sockets_test(message, sizeof message)) {
+    if ((chaos->faults & network_faults) != 0 && !fault_test_links(call, message, sizeof message)) {
         if (given != NULL) {
             fatal(call, EXIT_REFUSED, "%s (--faults crash,pause needs no links)", message);
         }

@@ -151,7 +151,7 @@ static void print_network(const struct chaos *chaos, struct raft_json *not_check
     if (chaos->lacks_links) {
         report_fact(
             chaos, not_checked, "not checked:", "network",
-            "partitions and bad links cannot be made on this machine (man raftctl-servers)");
+            "partitions and bad links cannot be made in this cluster (man raftctl-servers)");
         return;
     }
     struct raft_json *missed = fault_find_missed(chaos->call);

@@ -39,7 +39,7 @@ struct chaos {
     uint64_t readers; /* the leaders under which all keys were read; bit i is before.nodes.ids[i] */
     bool asks_leader; /* see chaos_clients */
     uint32_t failed_before; /* checks that had failed before the run */
-    bool lacks_links;       /* network faults do not work on this machine */
+    bool lacks_links;       /* network faults do not work in this cluster */
     bool is_unjudged;       /* the servers work, but no rule and no or few answers were checked */
     bool has_few_answers;   /* nothing has failed, but the clients got too few */
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */

@@ -103,11 +103,25 @@ struct raft_json *fault_find_missed(const struct call *call)
     return all;
 }
 
+bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
+{
+    struct raft_json *missed = fault_find_missed(call);
+    const char *off = raft_json_string(missed, RAFT_SOCKETS_OFF, NULL);
+    bool is_off = off != NULL;
+    if (is_off) {
+        snprintf(why, why_bytes,
+                 "%s That was so when it started; raftctl down, then up, tries again.", off);
+    }
+    raft_json_free(&missed);
+    return !is_off &&
+           (raft_view_can(call->view, RAFT_CAN_CUT) || raft_sockets_test(why, why_bytes));
+}
+
 void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault)
 {
     char text[RAFT_SIDES_TEXT];
     char why[512];
-    if (!raft_view_can(call->view, RAFT_CAN_CUT) && !raft_sockets_test(why, sizeof why)) {
+    if (!fault_test_links(call, why, sizeof why)) {
         fatal(call, EXIT_REFUSED, "%s", why);
     }
     struct raft_json *missed = fault_find_missed(call);

@@ -34,4 +34,7 @@ void fault_send(struct call *call, struct raft_json *request, const struct raft_
  * kind of such traffic: the report of the first node that has seen it. */
 struct raft_json *fault_find_missed(const struct call *call);
 
+/* Can the links of all nodes be cut? False: `why` says why not. */
+bool fault_test_links(const struct call *call, char *why, size_t why_bytes);
+
 #endif
