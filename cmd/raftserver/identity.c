@@ -34,6 +34,7 @@ static bool is_unbroken;     /* it has shown the right cluster, and answered eve
 static bool is_asked;        /* the probe for `cluster` has answered or failed */
 static bool has_failed;      /* the last request of that probe has failed */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
+static bool is_raftnode; /* the last answer names this node, or rejects the token */
 
 uint32_t identity_find_probe(void)
 {
@@ -240,6 +241,7 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
         why = text;
     } else if (probes.recipe.has_rest) {
         why = check_raftnode(self, answer);
+        is_raftnode = why == NULL && answer->failure == NULL;
     }
     free(self);
     return why;
@@ -248,7 +250,10 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
 const char *identity_find_doubt(struct raft_probe_answer *answer)
 {
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX) {
-        return NULL;
+        bool must_name_itself =
+            probes.recipe.has_rest &&
+            raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+        return must_name_itself && !is_raftnode ? "does not answer at its HTTP address" : NULL;
     }
     uint64_t value = answer != NULL ? hash_rule(RAFT_RECIPE_CLUSTER, answer) : shown.cluster;
     bool is_silent = answer != NULL ? answer->failure != NULL : has_failed || !is_asked;

@@ -94,6 +94,18 @@ teardown() { cluster_down; }
   assert_output blue
 }
 
+@test "connect: reads and writes nothing at a server that is no node" {
+  raftctl up 1 -d -- python3 -m http.server -b 127.0.0.1 -d "$PWD" '{port}'
+  printf '%s\n' "name: far" "nodes: [{host: 127.0.0.1, port: 9100, http: '$(raftctl port)'}]" > far.yaml
+  raftctl export systemd -f far.yaml -o far
+  run -124 raftctl -c far connect far/cluster.json -t 0.1
+  until far_says status "names no node"; do poll_pause; done
+  run -6 raftctl -c far get colour -t 0.3
+  raftctl -c far down
+  run -0 raftctl logs n1
+  refute_output --partial /kv/
+}
+
 @test "connect: config says whether the hosts of a recipe are local" {
   for row in 127.0.0.1=True 10.9.0.1=False db.example.org=False; do
     printf '%s\n' "probe: $STATUS" "nodes: [{host: 127.0.0.1, port: 9100}, {host: ${row%=*}, port: 9101}]" > far.yaml
