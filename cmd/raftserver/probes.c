@@ -22,6 +22,7 @@
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
+#include "wire.h"
 
 /* The pause between two requests of a probe: QUICK_MS without a leader, CALM_MS with one, WIRE_MS
  * while messages show the state. A slow probe pauses PAUSE_FACTOR times its own duration. */
@@ -426,10 +427,9 @@ void probes_poll(void)
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
-/* Tells the safety checks what they cannot compare, although the fields may be known. */
-static void note_unchecked(void)
+void probes_note_unchecked(void)
 {
-    struct raft_json *note = raft_json_object();
+    struct raft_json *note = wire_list_unchecked();
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
             (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
@@ -483,7 +483,7 @@ enum raft_error probes_open(struct parts *parts)
     probes.is_set_up = probes.recipe.setup.source == RAFT_RECIPE_NONE ||
                        parts->spec.program[0] == 0 || access(path, F_OK) == 0;
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
-    note_unchecked();
+    probes_note_unchecked();
     lines_watch(server.ready, raft_probe_fd(probes.asker));
     raft_probe_wake(probes.asker, 0);
     return RAFT_OK;

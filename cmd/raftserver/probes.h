@@ -39,6 +39,8 @@ void probes_status(struct raft_node_status *status);
 
 /* Publishes what the probes have read. */
 void probes_write_note(void);
+/* Tells the safety checks what they cannot compare, although the fields may be known. */
+void probes_note_unchecked(void);
 
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 

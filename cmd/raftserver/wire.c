@@ -41,7 +41,7 @@ struct wire_link {
 };
 
 static struct {
-    char marker[PATH_MAX + 32]; /* a file; it stops the rules of all nodes, also after a restart */
+    bool has_ended; /* the rules have ended in this process */
     bool is_awaited;
     bool is_running;     /* else messages are lost */
     bool is_plain;       /* new connections are not decoded */
@@ -52,6 +52,28 @@ static struct {
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
     uint32_t unknown;    /* the mask of the last record that messages gave, or 0 */
 } wire;
+
+/* Returns the path of a file that stops the rules of all nodes, also after a restart. */
+static const char *find_marker(void)
+{
+    static char path[PATH_MAX + 32];
+    (void)snprintf(path, sizeof path, "%s/../unchecked", adapter.common.folder);
+    return path;
+}
+
+struct raft_json *wire_list_unchecked(void)
+{
+    static const enum raft_live_check checks[] = {RAFT_LIVE_VOTES,        RAFT_LIVE_APPEND_ONLY,
+                                                  RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
+                                                  RAFT_LIVE_PROMISES,     RAFT_LIVE_SELF};
+    struct raft_json *note = raft_json_object();
+    bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(find_marker(), F_OK) == 0);
+    for (size_t i = 0; has_ended && i < sizeof checks / sizeof checks[0]; i++) {
+        raft_json_add_string(note, raft_live_name(checks[i]),
+                             "etcd's messages are not checked until down --wipe");
+    }
+    return note;
+}
 
 /* Keeps the mask of the node's record if messages gave its facts. */
 static void read_unknown(void)
@@ -68,6 +90,8 @@ static void change_to_probes(void)
 {
     read_unknown();
     probes.has_wire_facts = false;
+    wire.has_ended = true;
+    probes_note_unchecked();
     if (wire.unknown != 0) {
         server_tell_change(RAFT_SHM_CHANGE_PROBED, wire.unknown,
                            "its state is read by probes, not from messages");
@@ -82,7 +106,7 @@ static void stop_rules(const char *why)
     if (!probes.has_wire_facts) {
         return;
     }
-    int fd = open(wire.marker, O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int fd = open(find_marker(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
         (void)snprintf(text, sizeof text, "etcd's messages are not checked until down --wipe: %s",
@@ -95,7 +119,7 @@ static void stop_rules(const char *why)
 /* Learns whether another node has stopped the rules. Returns whether they still apply. */
 static bool check_rules_apply(void)
 {
-    if (probes.has_wire_facts && access(wire.marker, F_OK) == 0) {
+    if (probes.has_wire_facts && access(find_marker(), F_OK) == 0) {
         change_to_probes();
     }
     return probes.has_wire_facts;
@@ -267,7 +291,6 @@ const struct raft_relay_decoder *wire_open(void)
 {
     static const struct raft_relay_decoder decoder = {open_link, take_sent, take_received,
                                                       close_link};
-    (void)snprintf(wire.marker, sizeof wire.marker, "%s/../unchecked", adapter.common.folder);
     wire.id = (uint64_t)adapter.common.request_id; /* The ids differ from earlier ones. */
     probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.nodes_count > 1;
     return probes.recipe.is_etcd ? &decoder : NULL;

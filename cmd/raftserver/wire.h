@@ -9,11 +9,15 @@
 
 #include "server.h"
 
+struct raft_json;
+
 /* Returns the decoder for the relay; NULL if the recipe has no `wire`. */
 const struct raft_relay_decoder *wire_open(void);
 bool wire_is_used(void);
 /* Has etcd asked a peer for messages? They are lost until the node runs, so it must start. */
 bool wire_is_awaited(void);
+/* Returns a new object. If the rules have ended, it has a reason for each check that needs them. */
+struct raft_json *wire_list_unchecked(void);
 
 /* For the table of the kind. Without `wire` in the recipe they have no effect. */
 void wire_create(const struct raft_node_options *options, const struct raft_node_ports *ports);

@@ -123,7 +123,9 @@ up_with_failing_etcd() {
   etcdctl --endpoints "$(raftctl port)" member update "$id" --peer-urls "$url"
   [ "$(raftctl events | grep -c 'not checked until down --wipe: a change of its members was proposed')" = 1 ]
   must_put colour green
-  raftctl check | grep -E '^one_vote +not checked'
+  # A check that has seen votes before a restart needs this reason.
+  raftctl check | grep -E "^one_vote +not checked .* etcd's messages"
+  raftctl check | grep -E '^monotone +not checked'
   raftctl kill all
   raftctl start all # The promises in earlier messages are not compared with the probes.
   raftctl kill all
