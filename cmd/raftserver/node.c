@@ -105,6 +105,9 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
+    if (has_ended) {
+        server_note_end();
+    }
     server.is_removed =
         has_ended && signal == 0 && (members_is_removed(code) || (code == 0 && voters_has_left()));
     if (server.is_removed) {

@@ -28,9 +28,10 @@ enum { SETTLE_MS = 200, IDLE_MS = 1000, START_MS = 10000, CHECK_MS = 20 };
 struct launch {
     struct parts *parts;
     char *command;
-    int end_file;
     enum raft_error error;
 };
+
+static int end_file = -1; /* FOLDER.ended, until the server has ended */
 
 const char *server_folder(void)
 {
@@ -46,7 +47,7 @@ static void launch_program(void *context)
                                         .folder = server_folder(),
                                         .time = adapter.time,
                                         .read_time = adapter_read_cluster_time,
-                                        .end_file = launch->end_file,
+                                        .end_file = end_file,
                                         .has_clock = !parts->spec.program_real_time,
                                         .is_all_log = true,
                                         .logged = probes_take_output};
@@ -104,6 +105,15 @@ static int note_edited_folder(void)
     }
     (void)unlink(path); /* The former server may still be ending. */
     return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+void server_note_end(void)
+{
+    struct stat end;
+    if (end_file >= 0 && fstat(end_file, &end) == 0 && end.st_size == 0) {
+        (void)!ftruncate(end_file, 1); /* It needs no free block. */
+    }
+    raft_file_close(&end_file);
 }
 
 /* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
@@ -166,11 +176,12 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
-    struct launch launch = {.parts = parts, .end_file = note_edited_folder()};
+    struct launch launch = {.parts = parts};
+    end_file = note_edited_folder();
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
-        raft_file_close(&launch.end_file);
+        server_note_end();
         return error;
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
@@ -178,7 +189,6 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     lines_block_sigterm();
     int calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
     free(launch.command);
-    raft_file_close(&launch.end_file);
     error = launch.error;
     if (error != RAFT_OK) {
         raft_file_close(&calls);
@@ -195,6 +205,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     if (error != RAFT_OK) {
         raft_relay_close(&server.relay);
         lines_end(&adapter.lines);
+        server_note_end();
     }
     return error;
 }

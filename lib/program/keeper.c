@@ -212,7 +212,7 @@ _Noreturn static void serve(struct keeper *keeper)
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
-    (void)!write(END_FD, "\n", 1); /* It is closed if there is no end_file. */
+    (void)!ftruncate(END_FD, 1); /* It needs no free block, and fails without an end_file. */
     send_event(RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }

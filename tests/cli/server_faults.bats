@@ -192,6 +192,34 @@ tail -f /dev/null & wait"
   for pid in "${started[@]}"; do await_exit "$pid"; done
 }
 
+@test "servers: a changed folder is noticed after a failed start, and after kill -9 of the keeper" {
+  ended=$RAFTCTL_HOME/data/default/n1.ended
+  echo 'import os, signal, socket, sys; print(os.getppid(), file=open(sys.argv[2], "w"), flush=True)
+s = socket.create_server(("127.0.0.1", int(sys.argv[1]))); signal.pause()' > server.py
+  printf '%s\n' "run: python3 -S '$PWD/server.py' {port} '$PWD/keeper'" 'files: {conf/a: text}' > recipe.yaml
+  for cause in start keeper; do
+    raftctl up 1 -d -f recipe.yaml
+    if [[ $cause == start ]]; then
+      mv "${ended%.*}/conf" . && ln -s "$PWD/conf" "${ended%.*}"
+      raftctl kill n1
+      until [[ -s $ended ]]; do poll_pause; done
+      rm -r conf # The start cannot write the file of the recipe.
+      run ! raftctl start n1
+      mkdir conf
+    else
+      until [[ -s keeper ]]; do poll_pause; done
+      kill -9 "$(< keeper)"
+      raftctl wait down n1 -t 60
+    fi
+    until [[ ${ended%.*} -nt $ended ]]; do touch "${ended%.*}"; done
+    raftctl start n1
+    run -0 raftctl events
+    assert_output --partial 'its folder was changed'
+    raftctl down --wipe --yes
+    rm keeper
+  done
+}
+
 @test "servers: where a container forbids pidfd_getfd they run, and cuts are refused" {
   cat > contained << PYTHON
 #!/usr/bin/env python3
