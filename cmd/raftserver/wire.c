@@ -259,6 +259,10 @@ static void take_sent(void *state, struct raft_span bytes)
     struct wire_link *link = state;
     wire.is_awaited = wire.is_awaited || memmem(bytes.data, bytes.bytes, "GET /raft/", 10) != NULL;
     raft_etcd_flow_write(&link->flow, bytes);
+    if (link->flow.problem != NULL && !wire.is_plain) {
+        server_note_missed("wire", "loss, dup, reorder and corrupt have no effect on traffic that "
+                                   "is not read as etcd's messages; delays and cuts have");
+    }
     if (link->flow.problem != NULL) {
         wire.is_plain = true;
         stop_rules(link->flow.problem);

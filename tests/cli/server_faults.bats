@@ -75,6 +75,25 @@ sys.stdin.read()"'
   assert_line --regexp 'n2 .* no effect on the TCP connections from n1'
 }
 
+@test "servers: link says that loss misses the traffic that wire cannot read" {
+  cat > plain.py << 'END'
+import select, socket, sys
+own, peer = (("127.0.0.1", int(port)) for port in sys.argv[1:])
+listener = socket.create_server(own)
+while (link := socket.socket()).connect_ex(peer) != 0:
+    select.select([], [], [], 0.02)
+link.send(b"no HTTP")
+select.select([], [], [])
+END
+  printf '%s\n' "run: python3 -S '$PWD/plain.py' {port} {peers}" "each: '{port}'" 'wire: etcd' > plain.yaml
+  raftctl up 2 -d -f plain.yaml -t 0.1 || true # It has no leader.
+  raftctl wait up all -t 60
+  need_faults
+  raftctl wait event 'messages are not checked' --after 0 -t 60
+  run -0 raftctl link all loss=100%
+  assert_output --partial 'no effect on traffic that is not read'
+}
+
 @test "servers: bytes wait at a frozen node, and pass step by step" {
   up_chatter
   need_faults
