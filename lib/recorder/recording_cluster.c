@@ -183,7 +183,7 @@ static bool has_probed_node(const struct raft_scene *scene)
 }
 
 /* Records that a change of a member is committed. The scene has shown the change since its entry
- * was appended. Adds no step if the members have changed again since. */
+ * was appended, unless that trace is lost. Adds no step if the members have changed again since. */
 static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
@@ -194,6 +194,8 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
     if (node != NULL && has_probed_node(&recording->present)) { /* Probes show no entry. */
         note_other_voters(recording);
+        set_member(recording, node, member);
+    } else if (node != NULL && recording->lacks_configs) {
         set_member(recording, node, member);
     }
     if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
@@ -242,6 +244,7 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
         raft_facts_add(recording, &fact);
     }
     recording->config_index = index;
+    recording->lacks_configs &= is_first;
     for (uint32_t i = 0; i < config->count && !is_first; i++) {
         (void)raft_recording_info(recording, config->members[i].id); /* It may not run yet. */
     }

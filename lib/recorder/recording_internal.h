@@ -125,6 +125,7 @@ struct raft_recording {
     char *about;                /* owned; NULL = nothing */
     bool is_whole;              /* it has the first event of the cluster */
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
+    bool lacks_configs;         /* traces of the members may be lost, and none was seen yet */
     bool has_other_voters;      /* a server has shown other voters, at an inexact time */
     bool has_servers; /* the nodes are servers with ports, so messages are those of etcd */
     bool is_cut;      /* the beginning was left out */

@@ -86,6 +86,7 @@ static void find_first_members(struct raft_recording_table *table, const struct 
         is_all |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
     }
     table->recording->members = is_all ? (struct raft_config){.count = 0} : config;
+    table->recording->lacks_configs = table->events_cursor.lost > 0;
     table->recording->config_index = has_pending_config(table) ? 0 : view->config_index;
 }
 

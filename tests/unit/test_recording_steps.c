@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "raft/config.h"
 #include "raft/effect.h"
 #include "recorder/recording_table.h"
 
@@ -80,23 +81,59 @@ static void a_step_does_not_get_the_time_of_a_much_later_change(void **state)
     raft_recording_free(&recording);
 }
 
-static void the_log_of_a_node_without_a_record_is_not_called_empty(void **state)
+static struct raft_view view;
+static struct raft_shm *shm;
+static struct raft_recording_table table;
+
+/* Begins a table in which so many voters start. */
+static void begin(uint32_t count)
 {
-    static struct raft_view view = {.nodes_count = 2};
-    struct raft_shm *shm = raft_shm_private(2);
-    struct raft_recording_table table;
-    (void)state;
-    raft_recording_table_begin(&table, shm, &view);
-    for (uint32_t i = 0; i < 2; i++) {
-        struct raft_shm_event event = {
+    view = (struct raft_view){.nodes_count = count, .config_committed = true};
+    shm = raft_shm_private(2);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct raft_shm_event start = {
             .type = RAFT_SHM_EVENT_PROCESS, .node = i + 1, .a = RAFT_SHM_PROCESS_STARTING};
-        view.nodes[i] = (struct raft_view_node){.id = i + 1, .slot = i, .service.incarnation = 7};
-        (void)raft_shm_event_write(shm, i, &event);
+        view.nodes[i] = (struct raft_view_node){
+            .id = i + 1, .slot = i, .process = RAFT_SHM_PROCESS_STARTING, .service.incarnation = 7};
+        (void)raft_config_set(&view.config, i + 1, RAFT_MEMBER_VOTER);
+        (void)raft_shm_event_write(shm, RAFT_SHM_RING_SUPERVISOR, &start);
     }
-    raft_recording_table_read(&table, &view, true);
-    assert_has(table.recording, "\"2 nodes start.\"");
+    raft_recording_table_begin(&table, shm, &view);
+}
+
+static int finish(void **state)
+{
+    (void)state;
     raft_recording_table_free(&table);
     raft_shm_close(&shm);
+    return 0;
+}
+
+static void the_log_of_a_node_without_a_record_is_not_called_empty(void **state)
+{
+    (void)state;
+    begin(2);
+    raft_recording_table_read(&table, &view, true);
+    assert_has(table.recording, "\"2 nodes start.\"");
+}
+
+static void a_change_of_members_counts_if_its_traces_are_lost(void **state)
+{
+    (void)state;
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER,
+        .node = 4,
+        .data = {.change = RAFT_SHM_CHANGE_MEMBER, .member_now = RAFT_MEMBER_VOTER}};
+    begin(4);
+    view.config_index = 5;
+    (void)raft_shm_event_write(shm, RAFT_SHM_RING_SUPERVISOR, &event);
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .c = 1};
+    for (int i = 0; i < 5000; i++) {
+        (void)raft_shm_event_write(shm, 0, &event);
+    }
+    raft_recording_table_read(&table, &view, true);
+    assert_true(table.events_cursor.lost > 0);
+    assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), 4);
 }
 
 int main(void)
@@ -104,7 +141,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_step_joins_the_events_within_50_ms_of_its_first_one),
         cmocka_unit_test(a_step_does_not_get_the_time_of_a_much_later_change),
-        cmocka_unit_test(the_log_of_a_node_without_a_record_is_not_called_empty),
+        cmocka_unit_test_teardown(the_log_of_a_node_without_a_record_is_not_called_empty, finish),
+        cmocka_unit_test_teardown(a_change_of_members_counts_if_its_traces_are_lost, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
