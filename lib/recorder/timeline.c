@@ -57,15 +57,6 @@ static uint32_t find_place(const struct raft_timeline *timeline, raft_id id)
     return place;
 }
 
-const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *timeline,
-                                                    raft_id id)
-{
-    uint32_t place = find_place(timeline, id);
-    return place < timeline->nodes_count && timeline->nodes[place].id == id
-               ? &timeline->nodes[place]
-               : NULL;
-}
-
 static enum raft_timeline_state last_state(const struct raft_timeline_node *node)
 {
     return node->count > 0 ? node->spans[node->count - 1].state : RAFT_TIMELINE_UNKNOWN;
@@ -244,12 +235,14 @@ static void forget_assumed_role(struct raft_timeline_node *node)
 
 void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost)
 {
-    for (uint32_t i = 0; i < timeline->nodes_count && lost > 0 && timeline->is_complete; i++) {
-        if (last_term(&timeline->nodes[i]) == 0) {
+    for (uint32_t i = 0; i < timeline->nodes_count && lost > timeline->lost; i++) {
+        timeline->nodes[i].is_new = false;
+        if (timeline->is_complete && last_term(&timeline->nodes[i]) == 0) {
             forget_assumed_role(&timeline->nodes[i]);
         }
     }
     timeline->is_complete = lost == 0;
+    timeline->lost = lost;
 }
 
 /* Handles the event LEADER. For a node of unknown role, the named leader shows the role. */
@@ -337,11 +330,6 @@ struct raft_timeline_election raft_timeline_election(const struct raft_timeline 
     return goes_on ? (struct raft_timeline_election){.begin = timeline->contested} : timeline->won;
 }
 
-uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time)
-{
-    return time > timeline->end ? time : timeline->end;
-}
-
 /* A new candidate counts as asking for votes, until its first substate shows what it asks for. */
 static void take_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
                       const struct raft_shm_event *event, uint64_t time)
@@ -357,6 +345,15 @@ static void take_role(struct raft_timeline *timeline, struct raft_timeline_node 
     }
 }
 
+/* As the first event of a node, does it show that the node has not run before? */
+static bool shows_new_node(const struct raft_shm_event *event)
+{
+    return event->data.change == RAFT_SHM_CHANGE_EXTENDED ||
+           (event->data.change == RAFT_SHM_CHANGE_MEMBER && event->data.member_was == 0) ||
+           (event->type == RAFT_SHM_EVENT_PROCESS &&
+            raft_shm_process_of(event) == RAFT_SHM_PROCESS_STARTING);
+}
+
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
                          uint64_t time)
 {
@@ -369,7 +366,8 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         return;
     }
     bool is_watcher = event->data.change == RAFT_SHM_CHANGE_WATCHER;
-    if (node->count == 0 && time > timeline->begin &&
+    node->is_new |= node->count == 0 && !is_watcher && shows_new_node(event);
+    if (node->count == 0 && !node->is_new && time > timeline->begin &&
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }

@@ -54,6 +54,7 @@ struct raft_timeline_node {
     bool lacks_majority; /* an event has said that no majority follows this leader */
     bool is_unsure;      /* an event has said that this is not known */
     raft_id leader;      /* the one that it has named last; 0 = none */
+    bool is_new;         /* it was seen to join or start, and no event was lost since */
     bool has_forgotten;  /* older spans were dropped */
     uint32_t count;
     size_t room;
@@ -75,6 +76,7 @@ struct raft_timeline {
     uint64_t begin;     /* of the first event */
     uint64_t end;       /* of the last one, or raft_timeline_end() */
     uint64_t seq;       /* of the last event */
+    uint64_t lost;      /* number of overwritten events */
     raft_term term;     /* of the newest leader */
     uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
     struct raft_timeline_election won; /* the last election that was won */

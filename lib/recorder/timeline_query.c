@@ -24,6 +24,22 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
     return names[state];
 }
 
+const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *timeline,
+                                                    raft_id id)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        if (timeline->nodes[i].id == id) {
+            return &timeline->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time)
+{
+    return time > timeline->end ? time : timeline->end;
+}
+
 uint64_t raft_timeline_known(const struct raft_timeline *timeline)
 {
     uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
@@ -36,7 +52,7 @@ uint64_t raft_timeline_known(const struct raft_timeline *timeline)
         while (s + 1 < node->count && node->spans[s].state == RAFT_TIMELINE_UNKNOWN) {
             s++;
         }
-        if (s > 0 && !timeline->is_complete && node->spans[s].begin > known) {
+        if (s > 0 && !node->is_new && !timeline->is_complete && node->spans[s].begin > known) {
             known = node->spans[s].begin;
         }
     }

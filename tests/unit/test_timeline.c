@@ -253,6 +253,21 @@ static void after_lost_events_no_role_is_assumed(void **state)
     assert_null(raft_timeline_find(&timeline, 4)); /* It is no member and has never run. */
 }
 
+static void a_node_that_joins_after_a_loss_hides_no_time(void **state)
+{
+    (void)state;
+    raft_timeline_note_lost(&timeline, 1);
+    turn(1, RAFT_ROLE_LEADER, 1, 10);
+    process(4, RAFT_SHM_PROCESS_STARTING, 40);
+    turn(4, RAFT_ROLE_FOLLOWER, 1, 41);
+    assert_int_equal(raft_timeline_known(&timeline), 10);
+    expect_spans(4, "40 unknown 0, 41 follower 1");
+    process(5, RAFT_SHM_PROCESS_STARTING, 50);
+    raft_timeline_note_lost(&timeline, 2); /* It may be an event of n5. */
+    turn(5, RAFT_ROLE_FOLLOWER, 1, 60);
+    assert_int_equal(raft_timeline_known(&timeline), 60);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +283,7 @@ int main(void)
         TEST(a_node_keeps_its_term_through_a_pause_and_an_exit),
         TEST(a_leader_that_dies_at_once_has_led),
         TEST(after_lost_events_no_role_is_assumed),
+        TEST(a_node_that_joins_after_a_loss_hides_no_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
