@@ -45,7 +45,8 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
         [RAFT_FACT_RESUMES] = {"goes on", "go on"},
         [RAFT_FACT_PAUSED] = {"is paused", "are paused"},
         [RAFT_FACT_DOWN] = {"goes down", "go down"},
-        [RAFT_FACT_KILLED] = {"is killed", "are killed"}};
+        [RAFT_FACT_KILLED] = {"is killed", "are killed"},
+        [RAFT_FACT_FOUND_DOWN] = {"is found down", "are found down"}};
     uint32_t process = recording->facts.list[0].process;
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool has_led = false;
@@ -60,6 +61,8 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     SAY("%s %s.", group.names, verbs[process][group.count > 1]);
     if (process == RAFT_FACT_RESTARTS || process == RAFT_FACT_REBOOTS) {
         WHY("A node must keep its term, its vote and its log on its disk. ");
+    } else if (process == RAFT_FACT_FOUND_DOWN) {
+        WHY("No supervisor saw the end, so its time is not known. Earlier pictures may lack it. ");
     } else if (has_led && raft_scene_leader(&recording->past) == NULL) {
         WHY("The heartbeats of the leader end. ");
     }

@@ -47,7 +47,8 @@ enum raft_fact_process {
     RAFT_FACT_RESUMES,
     RAFT_FACT_PAUSED,
     RAFT_FACT_DOWN,
-    RAFT_FACT_KILLED
+    RAFT_FACT_KILLED,
+    RAFT_FACT_FOUND_DOWN
 };
 
 /* Why a node asks for votes. */

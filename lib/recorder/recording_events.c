@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "raft/effect.h"
 #include "recorder/recording_internal.h"
+#include "recorder/timeline.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 
@@ -270,6 +271,7 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
         bool is_error = exit_signal != 0 ? exit_signal != SIGKILL && exit_signal != SIGTERM
                                          : (int64_t)event->c > 0; /* the exit code */
         fact.process = exit_signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
+        fact.process = raft_shm_is_found_dead(event) ? RAFT_FACT_FOUND_DOWN : fact.process;
         if (is_error) {
             raft_shm_event_text(event, fact.text, sizeof fact.text);
         }
@@ -278,5 +280,21 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
         raft_facts_add(recording, &fact);
         raft_recording_set_node(recording, event->node, role, node->term, node->vote);
         raft_facts_mark_end(recording);
+    }
+}
+
+void raft_recording_vanished(struct raft_recording *recording, const struct raft_view *view,
+                             uint64_t now)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_shm_event found_dead = {.type = RAFT_SHM_EVENT_PROCESS,
+                                                  .node = view->nodes[i].id,
+                                                  .a = RAFT_SHM_PROCESS_DOWN,
+                                                  .c = UINT64_MAX};
+        const struct raft_scene_node *node = raft_scene_find(&recording->present, found_dead.node);
+        if (node != NULL && node->role != RAFT_SCENE_DOWN &&
+            raft_timeline_has_vanished(view, &view->nodes[i])) {
+            raft_recording_event(recording, &found_dead, now);
+        }
     }
 }

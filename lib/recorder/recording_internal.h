@@ -192,6 +192,9 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
                              enum raft_scene_role role, raft_term term, raft_id vote);
 /* A node that learns of a higher term becomes a follower. */
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term);
+/* Records the end of the nodes that have died while no supervisor runs. */
+void raft_recording_vanished(struct raft_recording *recording, const struct raft_view *view,
+                             uint64_t now);
 
 /* recording_traces.c */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event);

@@ -444,6 +444,9 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
         take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
+    if (table->events_count == 0 && (is_last || view->seq + 1 >= table->events_cursor.next)) {
+        raft_recording_vanished(table->recording, view, now);
+    }
     update_flights(table->recording, view, now);
     /* The view was read before the events, so its members may be older than the recorded ones. */
     bool is_current = view->config_index > table->recording->config_index ||

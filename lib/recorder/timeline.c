@@ -201,10 +201,22 @@ static void restore_majority_leader(struct raft_timeline *timeline, uint64_t tim
 
 /* -- events and samples -------------------------------------------------------------------------*/
 
+/* The node has ended at an unknown time after its last event. */
+static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
+{
+    if (node->count > 0 && last_state(node) != RAFT_TIMELINE_DOWN) {
+        uint64_t begin = node->spans[node->count - 1].begin + 1; /* The last span stays. */
+        begin = node->seen > begin ? node->seen : begin;
+        add_span(node, begin < time ? begin : time, RAFT_TIMELINE_UNKNOWN, last_term(node));
+        add_span(node, time, RAFT_TIMELINE_DOWN, last_term(node));
+    }
+}
+
 /* Handles the event PROCESS. A node that starts is a follower, unless events may be missing. */
 static void take_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                         uint64_t process, uint64_t time)
+                         const struct raft_shm_event *event, uint64_t time)
 {
+    uint64_t process = raft_shm_process_of(event);
     enum raft_timeline_state last = last_state(node);
     raft_term term = last_term(node);
     bool runs = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_STARTING;
@@ -220,6 +232,9 @@ static void take_process(struct raft_timeline *timeline, struct raft_timeline_no
                  term);
     } else if (!runs && process != RAFT_SHM_PROCESS_STOPPING) {
         node->lacks_role = false;
+        if (raft_shm_is_found_dead(event)) {
+            add_unseen_end(node, time);
+        }
         add_span(node, time, RAFT_TIMELINE_DOWN, term);
     }
 }
@@ -371,6 +386,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
+    node->seen = event->type <= RAFT_SHM_EVENT_TRACE ? time : node->seen; /* ROLE to TRACE */
     timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
     timeline->term = timeline->is_watched ? 0 : timeline->term;
     switch (event->type) {
@@ -402,7 +418,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         break;
     case RAFT_SHM_EVENT_PROCESS:
         if (!is_watcher) {
-            take_process(timeline, node, raft_shm_process_of(event), time);
+            take_process(timeline, node, event, time);
         } else if (raft_shm_process_of(event) != RAFT_SHM_PROCESS_UP) { /* No probes run. */
             add_span(node, time, RAFT_TIMELINE_UNKNOWN, last_term(node));
         }
@@ -410,16 +426,6 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         break;
     default:
         break;
-    }
-}
-
-void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *shm)
-{
-    struct raft_shm_cursor cursor = {.next = 1};
-    struct raft_shm_event event;
-    while (raft_shm_event_next(shm, &cursor, &event)) {
-        raft_timeline_note_lost(timeline, cursor.lost);
-        raft_timeline_event(timeline, &event, event.real);
     }
 }
 
@@ -471,6 +477,9 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
+        if (node != NULL && raft_timeline_has_vanished(view, seen)) {
+            add_unseen_end(node, time);
+        }
         /* A program that has never shown a term or a role is not known to be a follower. */
         bool is_silent = node != NULL && !raft_view_is_polled(seen) &&
                          !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
@@ -480,12 +489,4 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             }
         }
     }
-}
-
-void raft_timeline_free(struct raft_timeline *timeline)
-{
-    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        free(timeline->nodes[i].spans);
-    }
-    *timeline = (struct raft_timeline){.nodes_count = 0};
 }

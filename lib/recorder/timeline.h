@@ -37,6 +37,9 @@ const char *raft_timeline_role_name(enum raft_timeline_state state);  /* "candid
 /* Returns the present state of a node. */
 enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node);
 
+/* Has the process of this node ended without an event, because no supervisor runs? */
+bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node);
+
 /* A time in which a node has one state and term. It ends where the node's next span begins. */
 struct raft_timeline_span {
     uint64_t begin;
@@ -56,6 +59,7 @@ struct raft_timeline_node {
     raft_id leader;      /* the one that it has named last; 0 = none */
     bool is_new;         /* it was seen to join or start, and no event was lost since */
     bool has_forgotten;  /* older spans were dropped */
+    uint64_t seen;       /* time of the last event that it wrote itself */
     uint32_t count;
     size_t room;
     struct raft_timeline_span *spans;

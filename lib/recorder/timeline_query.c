@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Answers questions about a timeline that timeline.c has made.
+ * Answers questions about a timeline that timeline.c has made. Also reads and frees it.
  */
 #include "recorder/timeline.h"
+
+#include <stdlib.h>
 
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
@@ -22,6 +24,14 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
 #undef X
     };
     return names[state];
+}
+
+bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node)
+{
+    return !view->supervised && raft_view_can(view, RAFT_CAN_CONTROL) &&
+           node->process == RAFT_SHM_PROCESS_DOWN &&
+           node->service.process != RAFT_SHM_PROCESS_DOWN &&
+           node->service.process != RAFT_SHM_PROCESS_NONE;
 }
 
 const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *timeline,
@@ -90,4 +100,22 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
         best = node->spans[i].state >= best.state ? node->spans[i] : best;
     }
     return best;
+}
+
+void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *shm)
+{
+    struct raft_shm_cursor cursor = {.next = 1};
+    struct raft_shm_event event;
+    while (raft_shm_event_next(shm, &cursor, &event)) {
+        raft_timeline_note_lost(timeline, cursor.lost);
+        raft_timeline_event(timeline, &event, event.real);
+    }
+}
+
+void raft_timeline_free(struct raft_timeline *timeline)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        free(timeline->nodes[i].spans);
+    }
+    *timeline = (struct raft_timeline){.nodes_count = 0};
 }

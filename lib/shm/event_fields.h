@@ -32,6 +32,13 @@ static inline uint64_t raft_shm_process_of(const struct raft_shm_event *event)
  * events of an older supervisor. */
 enum { RAFT_SHM_DOWN_ASKED = 1, RAFT_SHM_DOWN_UNASKED };
 
+/* PROCESS, if the node is DOWN: has it ended while no supervisor ran? Then the event has no pid,
+ * exit code or signal, and its time is not that of the end. */
+static inline bool raft_shm_is_found_dead(const struct raft_shm_event *event)
+{
+    return event->b == 0 && event->c == UINT64_MAX && event->d == 0;
+}
+
 /* TRACE: enum raft_trace_code */
 static inline uint64_t raft_shm_trace_of(const struct raft_shm_event *event)
 {

@@ -53,3 +53,18 @@ for node in json.load(sys.stdin)["nodes"]:
   raftctl down
   run -3 raftctl timeline
 }
+
+@test "a node that dies while no supervisor runs has no role after its last event" {
+  pid=$(node_pid n2)
+  slay "$(supervisor_pid)"
+  slay "$pid"
+  for command in status "start n2"; do
+    # shellcheck disable=SC2086
+    raftctl $command || true
+    raftctl --json timeline | python3 -c '
+import json, sys
+states = [span["state"] for span in json.load(sys.stdin)["nodes"][1]["spans"]]
+assert (states + ["down"])[(states + ["down"]).index("down") - 1] == "unknown", states'
+    raftctl report - | grep -c 'n2 is found down'
+  done
+}
