@@ -204,6 +204,46 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
     }
 }
 
+static void show_config(struct raft_recording *recording, raft_index index,
+                        const struct raft_config *config)
+{
+    recording->config_index = index;
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_scene_node *node = &recording->present.nodes[i];
+        set_member(recording, node, raft_recording_member(config, node->id));
+    }
+    raft_recording_hide_majorities(recording, raft_config_is_joint(config));
+}
+
+void raft_recording_use_config_of(struct raft_recording *recording, raft_id id)
+{
+    const struct raft_recording_info *info = raft_recording_info(recording, id);
+    if (info->config.count > 0) {
+        show_config(recording, info->config_index, &info->config);
+    }
+}
+
+/* A real node reports no members when it starts. If its events are seen and none has changed its
+ * members, it has those of the scene. */
+static void infer_configs(struct raft_recording *recording)
+{
+    const struct raft_scene *scene = &recording->present;
+    struct raft_config config = {.count = 0};
+    for (uint32_t i = 0; i < scene->count && !scene->is_joint; i++) {
+        const struct raft_scene_node *node = &scene->nodes[i];
+        uint32_t flags = node->learns ? RAFT_MEMBER_LEARNER : 0;
+        /* All nodes have room. */
+        (void)raft_config_set(&config, node->id, node->votes ? RAFT_MEMBER_VOTER : flags);
+    }
+    for (uint32_t i = 0; i < scene->count; i++) {
+        struct raft_recording_info *info = &recording->infos[i];
+        if (info->has_role && info->config.count == 0 && info->config_index == 0) {
+            info->config = config;
+            info->config_index = recording->config_index;
+        }
+    }
+}
+
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event)
 {
@@ -213,6 +253,8 @@ void raft_recording_config_event(struct raft_recording *recording,
         /* In this event `sides` holds the member flags. All members have room. */
         (void)raft_config_set(&config, members->ids[i], members->sides[i]);
     }
+    infer_configs(recording);
+    raft_recording_info(recording, event->node)->config = config;
     if (config.count == 0 && raft_shm_index_of(event) > recording->config_index) {
         raft_recording_hide_majorities(recording, true);
     }
@@ -231,6 +273,12 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     bool is_current = leader != NULL ? leader->id == id && index != recording->config_index
                                      : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
+    struct raft_recording_info *info =
+        recording->is_simulated ? raft_recording_info(recording, id) : NULL;
+    if (info != NULL) {
+        info->config = *config;
+        info->config_index = index;
+    }
     if (config->count == 0 || (!is_first && !is_current)) {
         return;
     }
@@ -243,16 +291,11 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
-    recording->config_index = index;
     recording->lacks_configs &= is_first;
     for (uint32_t i = 0; i < config->count && !is_first; i++) {
         (void)raft_recording_info(recording, config->members[i].id); /* It may not run yet. */
     }
-    for (uint32_t i = 0; i < recording->present.count; i++) {
-        const struct raft_scene_node *node = &recording->present.nodes[i];
-        set_member(recording, node, raft_recording_member(config, node->id));
-    }
-    raft_recording_hide_majorities(recording, raft_config_is_joint(config));
+    show_config(recording, index, config);
     if (needs_step) {
         raft_facts_mark_end(recording);
     }

@@ -94,6 +94,7 @@ struct raft_recording_info {
     raft_id unelected;           /* a peer that got its append without an election; or 0 */
     raft_index deleted;          /* the first entry that it was last seen to delete */
     raft_index config_index;     /* the last entry that has changed its members */
+    struct raft_config config;   /* its members; count 0 = not known */
     uint64_t commanded;          /* when a person last told it to campaign; 0 = never */
     uint64_t record;             /* number of the last record from its ring of messages */
     raft_index acked;            /* it has acknowledged this entry, which the scene lacked; or 0 */
@@ -209,6 +210,8 @@ void raft_recording_cluster_event(struct raft_recording *recording,
 /* Records the trace event of a real node that has changed its members. */
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event);
+/* Shows the members of a node that has won. It may lack the last change of the former leader. */
+void raft_recording_use_config_of(struct raft_recording *recording, raft_id id);
 
 /* facts.c */
 /* To record a fact, call raft_facts_add(), add the changes of the fact, and call

@@ -452,6 +452,10 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     bool is_current = view->config_index > table->recording->config_index ||
                       view->seq + 1 >= table->events_cursor.next;
     if (view->leader != 0 && is_current && !has_pending_config(table)) {
+        bool is_untraced = view->config_index != table->recording->config_index;
+        for (uint32_t i = 0; is_untraced && i < RAFT_NODES_MAX; i++) {
+            table->recording->infos[i].config.count = 0; /* It may be out of date. */
+        }
         raft_recording_hide_majorities(table->recording, view->joint);
         raft_recording_config(table->recording, view->leader, view->config_index, &view->config,
                               now);

@@ -197,6 +197,7 @@ static void take_win(struct raft_recording *recording, const struct raft_shm_eve
     raft_facts_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
     raft_recording_set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
+    raft_recording_use_config_of(recording, event->node);
     raft_facts_mark_end(recording);
 }
 

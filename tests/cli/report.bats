@@ -58,6 +58,14 @@ print(eval("data" + sys.argv[2]))' "$@"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][0]["candidates"][0]["ending"]')" "it went down"
 }
 
+@test "a change of the members that the next leader lacks leaves the picture" {
+  printf '%s\n' 'nodes 3' 'start all' 'run until n1,n2,n3 commit=1' 'isolate n1' 'change n1 voters=n1,n2' \
+    'kill n1' 'run until leader' > "$RAFTCTL_HOME/lost.story"
+  raftctl sim --story "$RAFTCTL_HOME/lost.story" --report "$RAFTCTL_HOME/page.html"
+  run -0 data "$RAFTCTL_HOME/page.html" '["recordings"][0]["events"]'
+  assert_equal "$(grep -o "'members', [[][0-9, ]*]" <<< "$output" | tail -n 1)" "'members', [1, 2, 3]"
+}
+
 @test "the report of a seed has its whole time and all checks" {
   run -0 raftctl sim --seed 7 --time 10 --report "$RAFTCTL_HOME/page.html"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["length_ms"] > 9000')" True

@@ -136,6 +136,31 @@ static void a_change_of_members_counts_if_its_traces_are_lost(void **state)
     assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), 4);
 }
 
+static void a_new_leader_ends_a_change_of_members_that_it_lacks(void **state)
+{
+    (void)state;
+    const struct raft_shm_event events[] = {
+        {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 1},
+        {.type = RAFT_SHM_EVENT_TRACE,
+         .node = 1,
+         .a = RAFT_TRACE_CONFIG_ADOPTED,
+         .c = 2,
+         .data.nodes = {.nodes_count = 2,
+                        .ids = {1, 2},
+                        .sides = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}}},
+        {.type = RAFT_SHM_EVENT_TRACE, .node = 2, .a = RAFT_TRACE_WON, .c = 2, .d = 3}};
+    static const uint32_t voters[] = {3, 2, 3};
+    begin(3);
+    for (size_t i = 0; i < 3; i++) {
+        view.nodes[i].has_record = true;
+    }
+    for (size_t i = 0; i < 3; i++) {
+        (void)raft_shm_event_write(shm, events[i].node - 1, &events[i]);
+        raft_recording_table_read(&table, &view, true);
+        assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), voters[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +168,7 @@ int main(void)
         cmocka_unit_test(a_step_does_not_get_the_time_of_a_much_later_change),
         cmocka_unit_test_teardown(the_log_of_a_node_without_a_record_is_not_called_empty, finish),
         cmocka_unit_test_teardown(a_change_of_members_counts_if_its_traces_are_lost, finish),
+        cmocka_unit_test_teardown(a_new_leader_ends_a_change_of_members_that_it_lacks, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
