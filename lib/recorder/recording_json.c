@@ -73,13 +73,15 @@ static void begin_term(struct raft_recording_writer *writer, size_t first)
     }
 }
 
-/* Writes what a reader needs before the first change: the state if asked, and who does not vote. */
+/* Writes what a reader needs before the first change: the state if asked, and the members if
+ * not all nodes vote, or if the head has a later quorum. */
 static void write_start(struct raft_recording_writer *writer, bool has_state)
 {
     if (has_state) {
         raft_recording_write_state(writer, writer->begin);
     }
-    if (raft_scene_voters(writer->scene) < writer->scene->count) {
+    if (raft_scene_voters(writer->scene) < writer->scene->count ||
+        raft_scene_quorum(writer->scene) != raft_scene_quorum(&writer->recording->present)) {
         raft_recording_write_members(writer, writer->begin);
     }
 }

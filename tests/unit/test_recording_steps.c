@@ -161,6 +161,17 @@ static void a_new_leader_ends_a_change_of_members_that_it_lacks(void **state)
     }
 }
 
+static void the_beginning_has_its_own_quorum(void **state)
+{
+    (void)state;
+    begin(4);
+    raft_recording_table_read(&table, &view, true);
+    (void)raft_config_set(&view.config, 4, 0);
+    raft_recording_config(table.recording, 1, 2, &view.config, raft_shm_wall(shm));
+    raft_recording_end(table.recording, raft_shm_wall(shm));
+    assert_has(table.recording, "\"members\",[1,2,3,4]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +180,7 @@ int main(void)
         cmocka_unit_test_teardown(the_log_of_a_node_without_a_record_is_not_called_empty, finish),
         cmocka_unit_test_teardown(a_change_of_members_counts_if_its_traces_are_lost, finish),
         cmocka_unit_test_teardown(a_new_leader_ends_a_change_of_members_that_it_lacks, finish),
+        cmocka_unit_test_teardown(the_beginning_has_its_own_quorum, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
