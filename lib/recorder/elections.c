@@ -158,7 +158,18 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     struct raft_candidacy *candidacy = find_last(elections, event->node);
-    if (candidacy == NULL || candidacy->term != raft_shm_term_of(event) || candidacy->is_elected) {
+    bool is_same =
+        candidacy != NULL && candidacy->term == raft_shm_term_of(event) && !candidacy->is_elected;
+    if (is_same && !candidacy->has_requested_votes && !can_replace(&candidacy->ending) &&
+        node->trigger.kind != RAFT_TRIGGER_UNSEEN) {
+        /* Its pre-vote has failed. A node has one candidacy in a term, so the new one replaces it.
+         */
+        size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
+        memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
+        candidacy = NULL;
+        is_same = false;
+    }
+    if (!is_same) {
         const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
                                                        ? RAFT_ENDING_UNSEEN
                                                        : RAFT_ENDING_AGAIN};

@@ -347,6 +347,22 @@ static void a_fault_is_named_if_it_lasts_a_fifth_of_the_gap(void **state)
     assert_string_equal(gaps[0].reasons[1], "Then n1 went on as the leader of term 1.");
 }
 
+static void an_election_does_not_get_the_reason_of_a_failed_pre_vote(void **state)
+{
+    (void)state;
+    trace(3, RAFT_TRACE_TIMEOUT, 0, 0, 10);
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 10);
+    pre_vote(3, RAFT_TRACE_VOTE_DENIED, 2, 1, 20);
+    turn(3, RAFT_ROLE_FOLLOWER, 1, 30);
+    trace(3, RAFT_TRACE_TRANSFER_ASKED, 1, 0, 500);
+    trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 2, 500);
+    assert_int_equal(report.elections.count, 1);
+    const struct raft_candidacy *own = &report.elections.list[0];
+    assert_int_equal(own->trigger.kind, RAFT_TRIGGER_TRANSFER);
+    assert_int_equal(own->begin, 500);
+    assert_null(raft_elections_answer(own, 2, true));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +384,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_longest_gaps_are_kept, begin, finish),
         cmocka_unit_test_setup_teardown(a_fault_is_named_if_it_lasts_a_fifth_of_the_gap, begin,
                                         finish),
+        cmocka_unit_test_setup_teardown(an_election_does_not_get_the_reason_of_a_failed_pre_vote,
+                                        begin, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
