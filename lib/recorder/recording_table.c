@@ -71,6 +71,18 @@ static bool has_pending_config(const struct raft_recording_table *table)
     return has_change;
 }
 
+/* Do our own nodes still load their members? Until then the view assumes that all nodes vote. */
+static bool awaits_members(const struct raft_view *view)
+{
+    bool awaits = raft_view_can(view, RAFT_CAN_MANAGE);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        awaits &= !(node->has_record && raft_config_is_valid(&node->node.config)) &&
+                  (node->process == RAFT_SHM_PROCESS_STARTING || node->service.incarnation == 0);
+    }
+    return awaits;
+}
+
 /* Finds the members at the beginning, by undoing the changes that the events report. */
 static void find_first_members(struct raft_recording_table *table, const struct raft_view *view)
 {
@@ -434,6 +446,9 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     fetch_new(table);
     ASSERT(table->events_count == 0 || table->events != NULL);
     if (raft_recording_present(table->recording)->count == 0) {
+        if (!is_last && awaits_members(view)) {
+            return;
+        }
         find_first_members(table, view);
         for (uint32_t i = 0; i < view->nodes_count && table->events_cursor.lost > 0; i++) {
             record_if_running(table, &view->nodes[i]);

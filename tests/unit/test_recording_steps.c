@@ -172,6 +172,18 @@ static void the_beginning_has_its_own_quorum(void **state)
     assert_has(table.recording, "\"members\",[1,2,3,4]");
 }
 
+static void the_voters_are_not_guessed_while_the_nodes_start(void **state)
+{
+    (void)state;
+    begin(4);
+    raft_recording_table_read(&table, &view, false);
+    (void)raft_config_set(&view.config, 4, RAFT_MEMBER_LEARNER);
+    view.nodes[0].has_record = true;
+    view.nodes[0].node.config = view.config;
+    raft_recording_table_read(&table, &view, true);
+    assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +193,7 @@ int main(void)
         cmocka_unit_test_teardown(a_change_of_members_counts_if_its_traces_are_lost, finish),
         cmocka_unit_test_teardown(a_new_leader_ends_a_change_of_members_that_it_lacks, finish),
         cmocka_unit_test_teardown(the_beginning_has_its_own_quorum, finish),
+        cmocka_unit_test_teardown(the_voters_are_not_guessed_while_the_nodes_start, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
