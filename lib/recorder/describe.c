@@ -41,6 +41,12 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
     WHY("A network may lose any message, and does not tell its sender.");
 }
 
+static void describe_edit(const struct raft_recording *recording, struct raft_describe *out)
+{
+    SAY("n%u is edited by hand.", recording->facts.list[0].node);
+    WHY("An edit may remove what the node has promised, so Raft's guarantees may be lost.");
+}
+
 static void describe_probed(const struct raft_recording *recording, struct raft_describe *out)
 {
     SAY("From here on, only probes show the state of %s.", raft_describe_nodes(recording).names);
@@ -84,7 +90,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_TIME] = raft_describe_time,         [RAFT_FACT_DELETE] = raft_describe_delete,
         [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
         [RAFT_FACT_LOSS] = raft_describe_loss,         [RAFT_FACT_DROP] = describe_drop,
-        [RAFT_FACT_PROBED] = describe_probed,
+        [RAFT_FACT_PROBED] = describe_probed,          [RAFT_FACT_EDIT] = describe_edit,
     };
     *out = (struct raft_describe){.text = ""};
     describe_source(recording, out);

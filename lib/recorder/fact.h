@@ -32,6 +32,7 @@
     X(BUSY, "busy")     /* much replication, shown as one step */                                  \
     X(ROLE, "role")     /* only the state was seen */                                              \
     X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
+    X(EDIT, "edit")     /* by `poke` */                                                            \
     X(PROBED, "probed") /* probes take the place of a node's messages */
 
 enum raft_fact_kind {

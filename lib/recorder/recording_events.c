@@ -32,6 +32,17 @@ static void take_print(struct raft_recording *recording, const struct raft_shm_e
         .time = recording->now, .node = event->node, .text = raft_strdup(text)};
 }
 
+/* Records a `poke`. The event of an older node has no numbers. */
+static void take_edit(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
+    raft_facts_add(recording, &(struct raft_fact){.kind = RAFT_FACT_EDIT, .node = node->id});
+    if (event->a != 0) {
+        raft_recording_set_node(recording, node->id, node->role, event->c, (raft_id)event->b);
+    }
+    raft_facts_mark_end(recording);
+}
+
 void raft_recording_event(struct raft_recording *recording, const struct raft_shm_event *event,
                           uint64_t time)
 {
@@ -63,6 +74,9 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
         break;
     case RAFT_SHM_EVENT_TRACE:
         raft_recording_trace(recording, event);
+        break;
+    case RAFT_SHM_EVENT_EDIT:
+        take_edit(recording, event);
         break;
     default:
         break;

@@ -389,10 +389,11 @@ static const char *read_edit(const struct raft_json *request, raft_term terms[TE
 /* Writes "edited by hand: term 5, vote n3, log up to 4^2". */
 static void publish_edit(struct raft_server *server)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_EDIT};
     struct raft_node_status now;
     char vote[24] = "no vote";
     raft_node_status(server->node, &now);
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_EDIT, .a = 1, .b = now.core.vote, .c = now.core.term};
     if (now.core.vote != 0) {
         (void)snprintf(vote, sizeof vote, "vote n%u", now.core.vote);
     }

@@ -29,7 +29,7 @@ enum { RAFT_SHM_TEXT = 120, RAFT_SHM_DETAIL = 512, RAFT_SHM_PROOFS = 2 };
                                a: 2: a node loses messages because too many wait */                \
     X(BREAK, "break")       /* a: breakpoint id, b: enum raft_point, c: peer, d: message type;     \
                                a node has hit it. Node 0: it was added or removed */               \
-    X(EDIT, "edit")         /* text: what `poke` has changed */                                    \
+    X(EDIT, "edit")         /* `poke`; a: 1 = b is the new vote, c the term */                     \
     X(CLUSTER, "cluster")   /* text: created, adopted, supervisor started ... */                   \
     X(CAUSE, "cause")       /* a: enum raft_shm_cause_kind, 0 = it is over; see cause.h */         \
     X(PROGRAM, "program")   /* text: an error of a user's program; a: 0, or 1 + enum               \

@@ -27,6 +27,7 @@ terms() { raftctl log "$1" --json | grep -o '"term":[0-9]*' | cut -d: -f2 | past
   raftctl poke n2 log=1,8 vote=none
   assert_equal "$(raftctl status n2 -o term,vote | tr '\t' ' ')" "8 -"
   run -0 raftctl assert "frozen all"
+  raftctl report - | grep -c '"node",2,"follower",5,3].*n2 is edited by hand'
   raftctl thaw
   run -0 raftctl wait converged
   run -0 raftctl status
