@@ -82,7 +82,13 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     }
     raft_recording_advance(recording, time);
     recording->hit = is_frozen ? recording->hit : 0;
-    raft_facts_record(recording, &fact, &change);
+    if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
+        recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START) {
+        raft_recording_change(recording, &change); /* The first step waits for the loaded logs. */
+        raft_facts_mark_end(recording);
+    } else {
+        raft_facts_record(recording, &fact, &change);
+    }
 }
 
 static void take_freeze(struct raft_recording *recording, const struct raft_shm_event *event)

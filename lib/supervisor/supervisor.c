@@ -73,6 +73,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                         : "supervisor started: cluster resumed");
         raft_fault_begin(&supervisor);
     }
+    bool freezes = options->frozen && !raft_shm_is_frozen(supervisor.shm);
     if (options->frozen) {
         (void)raft_shm_freeze(supervisor.shm); /* It may be frozen already. */
     } else if (!has_processes(&supervisor)) {
@@ -80,6 +81,11 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
         raft_child_start(&supervisor, &supervisor.children[i]);
+    }
+    if (freezes) { /* The event follows the starts, so that its readers know the nodes. */
+        const struct raft_shm_event event = {
+            .type = RAFT_SHM_EVENT_FREEZE, .a = 1, .data.change = RAFT_SHM_CHANGE_FROZEN};
+        raft_shm_event_write(supervisor.shm, RAFT_SHM_RING_SUPERVISOR, &event);
     }
     report_ready(options, "ok");
     run_loop(&supervisor);

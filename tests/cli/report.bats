@@ -49,6 +49,9 @@ print(eval("data" + sys.argv[2]))' "$@"
   assert_output --regexp "'node', ${old#n}, 'follower', [1-9][0-9]*, ${old#n}]"
   assert_output --partial "The network gets a fault"
   assert_equal "$(grep -o "'sides', [][0-9, ]*]]" <<< "$output" | tail -n 1)" "'sides', [[1], [2, 3]]]"
+  assert_output --partial "'frozen', 1, [1, 2, 3]]"
+  raftctl thaw
+  raftctl report - | grep -c 'Time goes on'
 }
 
 @test "a restart in a story is a fault, and ends the time of a leader" {
