@@ -58,8 +58,8 @@ const struct command command_chaos = {
                "faults: crash pause partition loss duplicate reorder corrupt. The default is\n"
                "all, but without crash while the nodes have written no file, and for a server\n"
                "without duplicate and corrupt.\n"
-               "Exit codes: 10 a check failed, 11 safety could not be judged, 12 the healed\n"
-               "cluster does not work, 20 a node died by itself.",
+               "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
+               "judged, 12 the healed cluster does not work, 20 a node died by itself.",
     .options = chaos_options,
     .args_max = 1, /* for a better error */
     .run = run_chaos,
