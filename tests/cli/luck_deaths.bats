@@ -77,6 +77,24 @@ teardown() { cluster_down; }
   raftctl wait 'up n2' 'down n3'
 }
 
+@test "chaos does not report a death from before its run, when no supervisor saw it" {
+  for restart in "" crash; do
+    raftctl up 3 -d --timing fast ${restart:+--restart "$restart"}
+    slay "$(supervisor_pid)" "$(node_pid n3)"
+    out=$RAFTCTL_HOME/out$restart
+    "$RAFTCTL_BIN" chaos --faults none --for 1h > "$out" 2>&1 3>&- &
+    pid=$!
+    until grep -qs 'seed ' "$out"; do kill -0 $pid; poll_pause; done
+    raftctl heal # It starts a supervisor.
+    [[ -z $restart ]] || raftctl wait 'up n3'
+    raftctl freeze # chaos reports this only after it has looked for deaths.
+    until grep -q 'the cluster is frozen' "$out"; do kill -0 $pid; poll_pause; done
+    kill $pid
+    wait $pid || (($? == 143))
+    raftctl down --wipe --yes
+  done
+}
+
 @test "SIGTERM to the supervisor stops everything; SIGHUP changes nothing" {
   raftctl up 3 -d --timing fast
   pid=$(supervisor_pid)

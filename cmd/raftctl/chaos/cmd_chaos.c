@@ -237,7 +237,13 @@ static void note_before(struct chaos *chaos)
     struct raft_target *nodes = &chaos->before.nodes;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        chaos->services[node->slot] = node->service;
+        struct raft_shm_service *former = &chaos->services[node->slot];
+        *former = node->service;
+        if (node->process == RAFT_SHM_PROCESS_DOWN && former->process != RAFT_SHM_PROCESS_DOWN) {
+            /* No supervisor has seen its end. The next one may start it again. */
+            former->pid = 0;
+            former->restarts += former->desired_up != 0 && former->exit_asked == 0;
+        }
         bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
                         (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
                          node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
