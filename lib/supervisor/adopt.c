@@ -132,6 +132,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
         child->exit_signal = 0;
         child->ended = raft_shm_wall(supervisor->shm);
         raft_child_report(supervisor, child, "found dead");
+        raft_child_keep_verdict(supervisor, child); /* A restart replaces the node's record. */
         if (!supervisor->options->start_all && has_crashed(supervisor, child)) {
             child->restarts -= record.process == RAFT_SHM_PROCESS_BACKOFF; /* It was counted. */
             raft_child_deliver(supervisor, child, RAFT_SERVICE_CRASHED);

@@ -32,23 +32,47 @@ static void a_crashed_node_stays_down(void **state)
     go_down(place);
 }
 
-static void a_violated_invariant_is_known_after_the_next_start(void **state)
+static void go_down_with_failed_self_check(struct place *place)
 {
-    struct place *place = *state;
     struct raft_view_checks checks;
     struct raft_live_result result;
-    set_mode(place, 2, "wrong");
-    begin(place, true);
-    assert_int_equal(ask(place, "start", 0xe), 0);
-    assert_int_equal(kill((pid_t)look(place, 2).pid, SIGUSR2), 0);
-    await(place, 2, RAFT_SHM_PROCESS_DOWN);
-    assert_int_equal(ask(place, "start", 1 << 2), 0);
     raft_view_checks_init(&checks);
     raft_view_checks_read(&checks, place->shm);
     raft_live_result(checks.live, RAFT_LIVE_SELF, &result);
     raft_view_checks_finish(&checks);
     go_down(place);
     assert_int_equal(result.state, RAFT_LIVE_BROKEN);
+}
+
+static void a_violated_invariant_is_known_after_the_next_start(void **state)
+{
+    struct place *place = *state;
+    set_mode(place, 2, "wrong");
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    assert_int_equal(kill((pid_t)look(place, 2).pid, SIGUSR2), 0);
+    await(place, 2, RAFT_SHM_PROCESS_DOWN);
+    assert_int_equal(ask(place, "start", 1 << 2), 0);
+    go_down_with_failed_self_check(place);
+}
+
+static void a_violated_invariant_is_known_after_the_restart_by_a_new_supervisor(void **state)
+{
+    struct place *place = *state;
+    write_restart_crash(place);
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    struct raft_shm_service before = look(place, 2);
+    const struct raft_shm_node last = {
+        .id = 2, .incarnation = before.incarnation, .exit_reason = RAFT_SHM_EXIT_INVARIANT};
+    assert_int_equal(kill(place->supervisor, SIGKILL), 0);
+    assert_true(WIFSIGNALED(end_supervisor(place)));
+    raft_shm_node_write(place->shm, 1, &last);
+    assert_int_equal(kill((pid_t)before.pid, SIGKILL), 0);
+    assert_int_equal(waitpid((pid_t)before.pid, NULL, 0), (pid_t)before.pid);
+    begin(place, false);
+    await(place, 2, RAFT_SHM_PROCESS_UP);
+    go_down_with_failed_self_check(place);
 }
 
 static void with_restart_crash_a_crashed_node_starts_again(void **state)
@@ -394,6 +418,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         IN_PLACE(a_crashed_node_stays_down),
         IN_PLACE(a_violated_invariant_is_known_after_the_next_start),
+        IN_PLACE(a_violated_invariant_is_known_after_the_restart_by_a_new_supervisor),
         IN_PLACE(with_restart_crash_a_crashed_node_starts_again),
         IN_PLACE(a_node_that_starts_gets_no_signal),
         IN_PLACE(a_failed_start_is_explained),
