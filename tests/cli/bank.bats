@@ -103,3 +103,18 @@ teardown() { cluster_down; }
   run -2 raftctl -c bank put key value
   assert_output --partial "(for bank there is: bank query|credit N|debit N)"
 }
+
+@test "bank: a refusal by a node with a full disk is 5 only for a debit" {
+  cluster_up 1 --app bank --timing fast
+  raftctl bank credit 5
+  pid=$(node_pid n1)
+  prlimit --pid "$pid" --fsize=4096:
+  raftctl bank credit 1 3>&- &
+  raftctl wait "substate n1=disk_full"
+  run raftctl bank credit 1 --at n1
+  credit=$status
+  run raftctl bank debit 1 --at n1
+  prlimit --pid "$pid" --fsize=unlimited:
+  wait $!
+  assert_equal "$credit $status" "1 5"
+}

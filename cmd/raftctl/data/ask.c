@@ -291,10 +291,10 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         /* EXIT_FALSE is a result, such as "no such key", so a refusal needs another code. A busy
          * node was asked until the timeout. */
         if (code == EXIT_FALSE && answer->status == RAFT_REPLY_BUSY &&
-            (!asking->is_put || !raft_view_can(call->view, RAFT_CAN_CUT))) {
+            (!asking->is_never_false || !raft_view_can(call->view, RAFT_CAN_CUT))) {
             code = EXIT_TIMEOUT;
         }
-        end_program(code == EXIT_FALSE && !asking->is_put ? EXIT_REFUSED : code);
+        end_program(code == EXIT_FALSE && !asking->is_never_false ? EXIT_REFUSED : code);
     }
     if (answer->result.bytes == 0) {
         fatal(call, EXIT_FALSE, "n%u sent an empty answer", answer->node);

@@ -24,7 +24,7 @@ struct asking {
     struct raft_client *client;
     struct client_id id;
     enum raft_read_kind kind;
-    bool is_put; /* A refusal may end with EXIT_FALSE, which is no result of a put. */
+    bool is_never_false; /* EXIT_FALSE is no result, as for a put, so a refusal may end with it. */
     struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 

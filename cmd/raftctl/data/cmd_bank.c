@@ -109,6 +109,7 @@ static int run_bank(struct call *call)
         fatal(call, EXIT_USAGE, "--stale is for query: a %s goes through the log", verb->name);
     }
     ask_open(call, !verb->reads, &asking);
+    asking.is_never_false = command.op != RAFT_BANK_DEBIT;
     struct raft_span encoded = {bytes, raft_bank_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, &command, &answer);

@@ -201,11 +201,11 @@ static int run_kv(struct call *call)
     check_command(call, &command);
     check_recipe(call, command.op);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
-    asking.is_put = command.op == RAFT_KV_PUT;
+    asking.is_never_false = command.op == RAFT_KV_PUT;
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, command.op, &answer);
-    code = asking.is_put ? code : ask_check_output(call, &asking, code);
+    code = asking.is_never_false ? code : ask_check_output(call, &asking, code);
     ask_close(&asking);
     return code;
 }

@@ -225,7 +225,7 @@ static int run_queue(struct call *call)
     check_options(call, verb);
     struct raft_queue_command command = read_command(call, verb);
     ask_open(call, !verb->reads, &asking);
-    asking.is_put = command.op == RAFT_QUEUE_PUT;
+    asking.is_never_false = verb->reads || command.op == RAFT_QUEUE_PUT;
     if (verb->reads) {
         read_pages(call, &asking, &command);
     } else {
