@@ -165,8 +165,14 @@ write_history() {
   write_history "$put" "${put/x/y}" "${get/\"a\"/\"b\"}"
   run -0 raftctl check --history "$RAFTCTL_HOME/history"
   write_history "$put" "${put/x/y}" "$get"
-  run -2 raftctl check --history "$RAFTCTL_HOME/history"
-  assert_output --partial 'line 5: the file names several clusters, so this call needs a "cluster"'
+  run -0 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_output --regexp 'warning: .*line 5: the file names several clusters'
+  lost='"cluster":"x","verb":"get","key":"a";"status":"not_found"'
+  write_history "$put" "${put/x/y}" '"verb":"del","key":"a";"status":"ok"' "$lost"
+  run -11 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_line 'undecided: 1. A call without "cluster" may explain the answers there'
+  write_history "${put/\"a\"/\"b\"}" "${put/x/y}" "$get" "${lost/\"a\"/\"b\"}"
+  run -10 raftctl check --history "$RAFTCTL_HOME/history"
 }
 
 @test "check --history refuses a value that is no text" {

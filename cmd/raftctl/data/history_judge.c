@@ -31,6 +31,7 @@ struct totals {
     uint32_t unknown;
     uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
     uint32_t foreign;           /* undecided objects with data that no recorded client wrote */
+    uint32_t ambiguous;         /* undecided objects whose key a call without a cluster uses */
     const char *cause;          /* why the last search that gave up did so */
     uint32_t accounts;          /* how many of the objects are bank accounts */
     struct raft_json *conflict; /* texts of operations */
@@ -227,6 +228,9 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
             may_have_had_value(part)) {
             totals->foreign++;
             report.verdict = RAFT_HISTORY_UNDECIDED;
+        } else if (part->operations[0]->is_ambiguous) {
+            totals->ambiguous++;
+            report.verdict = RAFT_HISTORY_UNDECIDED;
         } else {
             list_conflict(part, &report, totals->conflict);
             totals->unlisted += raft_history_unlisted(&report);
@@ -292,9 +296,13 @@ static int print_verdict(const struct call *call, struct totals totals)
             printf("undecided: %u. Answers there show data that no recorded client wrote\n",
                    totals.foreign);
         }
-        if (undecided > totals.foreign) {
+        if (totals.ambiguous > 0) {
+            printf("undecided: %u. A call without \"cluster\" may explain the answers there\n",
+                   totals.ambiguous);
+        }
+        if (undecided > totals.foreign + totals.ambiguous) {
             printf("undecided: %u. The search for an order gave up; the last one had %s\n",
-                   undecided - totals.foreign, totals.cause);
+                   undecided - totals.foreign - totals.ambiguous, totals.cause);
         }
         if (illegal > 0) {
             printf("no order of these operations explains their answers:\n");

@@ -224,26 +224,40 @@ static bool is_key_of_cluster(const struct history *record, uint64_t key)
     return false;
 }
 
-/* Adds the cluster to each object. A call that names none belongs to the file's only cluster. */
+static void mark_ambiguous(struct history *record, uint64_t key)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        record->operations[i].is_ambiguous |= record->operations[i].facts.object == key;
+    }
+}
+
+/* Adds the cluster to each object. A call that names none belongs to the file's only cluster. If
+ * the file has several, such calls are judged apart. */
 static void add_clusters(const struct call *call, const char *path, struct history *record)
 {
     struct history_operation *end = record->operations + record->count;
     uint64_t last = 0;
+    uint64_t line = 0; /* of the first ambiguous call without a cluster */
     bool has_several = false;
     for (const struct history_operation *at = record->operations; at < end; at++) {
         has_several |= at->cluster != 0 && last != 0 && at->cluster != last;
         last = at->cluster != 0 ? at->cluster : last;
     }
     for (const struct history_operation *at = record->operations; has_several && at < end; at++) {
-        if (at->cluster == 0 && is_key_of_cluster(record, at->facts.object)) {
-            fatal(call, EXIT_USAGE,
-                  "%s, line %" PRIu64
-                  ": the file names several clusters, so this call needs a \"cluster\"",
-                  path, at->facts.call);
+        if (at->cluster == 0 && !at->is_ambiguous && is_key_of_cluster(record, at->facts.object)) {
+            mark_ambiguous(record, at->facts.object);
+            line = line != 0 ? line : at->facts.call;
         }
     }
+    if (line != 0) {
+        call_warn(call,
+                  "%s, line %" PRIu64 ": the file names several clusters, so calls without "
+                  "\"cluster\" are judged apart (add it to judge them with the others)",
+                  path, line);
+    }
+    uint64_t only = has_several ? 0 : last;
     for (struct history_operation *at = record->operations; at < end; at++) {
-        at->facts.object = raft_hash_u64(at->cluster != 0 ? at->cluster : last, at->facts.object);
+        at->facts.object = raft_hash_u64(at->cluster != 0 ? at->cluster : only, at->facts.object);
     }
 }
 

@@ -17,6 +17,7 @@ struct history_operation {
     uint64_t answered;    /* line of the answer; 0 = none yet */
     char text[LINE_TEXT]; /* "put colour green -> ok" */
     bool is_dropped;      /* certainly not executed */
+    bool is_ambiguous;    /* its key is used with and without a cluster, in a file with several */
     struct raft_history_operation facts;
 };
 
