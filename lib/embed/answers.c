@@ -21,7 +21,7 @@ struct raft_embed_answer {
     struct raft_embed_answer *next;
     struct raft_embed_request request;
     enum raftctl_error error;
-    bool blocks_thread; /* the first refusal in the queue for its thread */
+    bool blocks_thread; /* the first refusal in the queue for its thread slot */
     size_t bytes;
     uint8_t result[];
 };
@@ -58,11 +58,7 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
         *answer =
             (struct raft_embed_answer){.request = *request, .error = error, .bytes = result.bytes};
         uint32_t bit = 1U << request->thread_slot;
-        pthread_t *blocked_for = &answers->blocked_for[request->thread_slot];
-        bool is_blocked =
-            (answers->blocked & bit) != 0 && pthread_equal(*blocked_for, request->thread) != 0;
-        if (request->is_command && is_refusal(error) && !is_blocked) {
-            *blocked_for = request->thread;
+        if (request->is_command && is_refusal(error) && (answers->blocked & bit) == 0) {
             answer->blocks_thread = true;
             answers->blocked |= bit;
             raft_mailbox_block_thread(request->node->server, request->thread_slot);
@@ -92,49 +88,10 @@ static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
     return answer;
 }
 
-/* After a callback, the node may be closed, also by another thread. */
-static void unblock_thread(struct raftctl_node *node, uint32_t slot)
-{
-    raft_lock(&node->answers.lock);
-    if (!node->answers.is_closed) {
-        raft_mailbox_unblock_thread(node->server, slot);
-    }
-    raft_unlock(&node->answers.lock);
-}
-
-/* The calling thread may submit again in done. Another thread knows of its refusal only after
- * done, so it stays blocked until then. */
-static void deliver_answer(struct raftctl_node *node, const struct raft_embed_answer *answer)
-{
-    const struct raft_embed_request *request = &answer->request;
-    bool is_own = pthread_equal(request->thread, pthread_self()) != 0;
-    if (answer->blocks_thread && is_own) {
-        unblock_thread(node, request->thread_slot);
-    }
-    request->done(request->context, answer->error, answer->result, answer->bytes);
-    if (answer->blocks_thread && !is_own) {
-        unblock_thread(node, request->thread_slot);
-    }
-}
-
-/* The last dispatch of a closed node frees it. */
-static void end_dispatch(struct raftctl_node *node)
-{
-    struct raft_embed_answers *answers = &node->answers;
-    raft_lock(&answers->lock);
-    bool is_last = --answers->dispatches == 0 && answers->is_closed;
-    raft_unlock(&answers->lock);
-    if (is_last) {
-        int failed = pthread_mutex_destroy(&answers->lock);
-        ASSERT(failed == 0);
-        raft_file_close(&answers->fd);
-        free(node);
-    }
-}
-
 /* Delivers the answers that wait at its start. Each stays in the queue until its turn, so that a
- * callback which closes the node lets raftctl_close deliver the rest. */
-static void deliver_waiting(struct raftctl_node *node)
+ * callback which closes the node lets raftctl_close deliver the rest. The last dispatch of a closed
+ * node frees it. */
+void raftctl_dispatch(struct raftctl_node *node)
 {
     struct raft_embed_answers *answers = &node->answers;
     struct raft_embed_answer *answer;
@@ -145,32 +102,26 @@ static void deliver_waiting(struct raftctl_node *node)
         count++;
     }
     answers->blocked = 0;
+    answers->dispatches++;
     if (answers->fd >= 0) {
         (void)!read(answers->fd, &ignored, sizeof ignored);
     }
     raft_unlock(&answers->lock);
     for (; count > 0 && (answer = pop_answer(answers)) != NULL; count--) {
-        deliver_answer(node, answer);
+        const struct raft_embed_request *request = &answer->request;
+        if (answer->blocks_thread) {
+            raft_mailbox_unblock_thread(node->server, request->thread_slot);
+        }
+        request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);
     }
-}
-
-void raftctl_dispatch(struct raftctl_node *node)
-{
-    raft_lock(&node->answers.lock);
-    node->answers.dispatches++;
-    raft_unlock(&node->answers.lock);
-    deliver_waiting(node);
-    end_dispatch(node);
-}
-
-void raft_embed_answers_close(struct raftctl_node *node)
-{
-    raft_lock(&node->answers.lock);
-    node->answers.is_closed = true;
-    node->answers.dispatches++; /* Another dispatch must not free the node yet. */
-    raft_unlock(&node->answers.lock);
-    raft_server_free(&node->server); /* answers the remaining requests */
-    deliver_waiting(node);
-    end_dispatch(node);
+    raft_lock(&answers->lock);
+    bool is_last = --answers->dispatches == 0 && answers->is_closed;
+    raft_unlock(&answers->lock);
+    if (is_last) {
+        int failed = pthread_mutex_destroy(&answers->lock);
+        ASSERT(failed == 0);
+        raft_file_close(&answers->fd);
+        free(node);
+    }
 }

@@ -13,7 +13,6 @@
 
 #include "embed/raftctl_node.h"
 #include "server/embed.h"
-#include "server/mailbox.h"
 
 /* The results that wait for the program's loop. */
 struct raft_embed_answers {
@@ -21,9 +20,8 @@ struct raft_embed_answers {
     int fd;               /* eventfd; -1 = nothing is queued, done is called at once */
     struct raft_embed_answer *first;
     struct raft_embed_answer **last;
-    uint32_t blocked; /* one bit for each thread slot that a queued answer blocks */
-    pthread_t blocked_for[RAFT_MAILBOX_THREAD_SLOTS]; /* the thread of the newest such answer */
-    uint32_t dispatches; /* calls of dispatch and close that have not returned */
+    uint32_t blocked;    /* one bit for each thread slot that a queued answer blocks */
+    uint32_t dispatches; /* calls of raftctl_dispatch that have not returned */
     bool is_closed;      /* the last of them frees the node */
 };
 
@@ -71,14 +69,10 @@ struct raft_embed_request {
     void *context;
     bool is_command;
     uint32_t thread_slot; /* of the thread that sent it (server/mailbox.h) */
-    pthread_t thread;     /* that sent it */
 };
 
 /* Calls done now, or queues a copy of the result for dispatch. */
 void raft_embed_answers_give(const struct raft_embed_request *request, enum raftctl_error error,
                              struct raft_span result);
-
-/* Frees the server, dispatches the remaining answers, and lets the last dispatch free the node. */
-void raft_embed_answers_close(struct raftctl_node *node);
 
 #endif

@@ -140,8 +140,7 @@ static enum raftctl_error send(struct raftctl_node *node, send_function send_to_
                                                .done = done,
                                                .context = context,
                                                .is_command = send_to_server == raft_server_submit,
-                                               .thread_slot = raft_mailbox_thread_slot(),
-                                               .thread = pthread_self()};
+                                               .thread_slot = raft_mailbox_thread_slot()};
     }
     enum raft_error error =
         send_to_server(node->server, command, request != NULL ? give_answer : NULL, request);

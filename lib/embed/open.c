@@ -153,6 +153,14 @@ static bool start_node(struct raftctl_node *node, const struct member_list *memb
     return error == 0 || fail(why, why_bytes, "cannot start a thread: %s", strerror(error));
 }
 
+static void free_node(struct raftctl_node **node)
+{
+    raft_server_free(&(*node)->server); /* answers the remaining requests */
+    (*node)->answers.is_closed = true;  /* No other thread may use the node any more. */
+    raftctl_dispatch(*node);            /* frees it */
+    *node = NULL;
+}
+
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes)
 {
     struct raftctl_node *node = raft_calloc(1, sizeof *node);
@@ -165,8 +173,7 @@ struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why
     free(member_list->text);
     free(member_list);
     if (!is_open) {
-        raft_embed_answers_close(node);
-        return NULL;
+        free_node(&node);
     }
     return node;
 }
@@ -184,5 +191,5 @@ void raftctl_close(struct raftctl_node *node)
     raft_server_quit(node->server);
     int failed = pthread_join(node->thread, NULL);
     ASSERT(failed == 0);
-    raft_embed_answers_close(node);
+    free_node(&node);
 }

@@ -197,7 +197,7 @@ static void results_wait_in_order_and_only_refused_commands_block(void **state)
     struct raftctl_node node = {
         .answers = {.lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node.answers.first}};
     char name[] = "c", text[] = "one";
-    struct raft_embed_request request = {&node, note_done, name, true, 31, pthread_self()};
+    struct raft_embed_request request = {&node, note_done, name, true, 31};
     const struct raft_span result = {text, 3};
     (void)state;
     raft_embed_answers_give(&request, RAFTCTL_OK, result);
@@ -238,8 +238,8 @@ static void a_callback_can_close_the_node_while_a_refusal_waits(void **state)
     struct raftctl_node node = {
         .answers = {.lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node.answers.first}};
     char name[] = "c", expected[32];
-    const struct raft_embed_request closing = {&node, close_node, &node, true, 0, pthread_self()};
-    const struct raft_embed_request refused = {&node, note_done, name, true, 0, pthread_self()};
+    const struct raft_embed_request closing = {&node, close_node, &node, true, 0};
+    const struct raft_embed_request refused = {&node, note_done, name, true, 0};
     const struct raft_span result = {"x", 1};
     int fd = raftctl_fd(&node);
     (void)state;

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "node/kind.h"
+#include "server/mailbox.h"
 #include "unit/join_fixture.h"
 
 static void await_members(struct raftctl_node *node, const char *expected)
@@ -244,46 +245,40 @@ static void a_callback_of_a_nested_dispatch_can_close_the_node(void **state)
     assert_int_equal(close(fd), -1); /* The node was freed. */
 }
 
-static enum raftctl_error later_error;
-
-static void call_again(void *context, enum raftctl_error error, const void *result, size_t bytes)
+static void wait_for_resend(void *barrier, enum raftctl_error error, const void *result,
+                            size_t bytes)
 {
     (void)error, (void)result, (void)bytes;
-    later_error = raftctl_call(context, "x", 1, WAIT_MS, NULL, NULL);
+    (void)pthread_barrier_wait(barrier);
+    (void)pthread_barrier_wait(barrier);
 }
 
-static void close_node(void *context, enum raftctl_error error, const void *result, size_t bytes)
+static void *dispatch(void *node)
 {
-    (void)error, (void)result, (void)bytes;
-    raftctl_close(context);
+    raftctl_dispatch(node);
+    return NULL;
 }
 
-/* `other` is from a thread that has the slot of this one, so a call shows whether it is blocked. */
-static void another_thread_is_blocked_until_its_done_returns(void **state)
+static void a_thread_can_send_again_while_its_done_runs_on_another(void **state)
 {
     struct raftctl_node *node = open_node(1);
-    const struct raft_embed_request own = {
-        node, call_again, node, true, raft_mailbox_thread_slot(), pthread_self()};
-    struct raft_embed_request other = own;
-    const struct raft_span nothing = {"", 0};
+    pthread_barrier_t barrier;
+    pthread_t thread;
+    const struct raft_embed_request request = {node, wait_for_resend, &barrier, true,
+                                               .thread_slot = raft_mailbox_thread_slot()};
     (void)state;
-    other.thread = node->thread;
     assert_true(raftctl_fd(node) >= 0);
     (void)ask(node);
-    for (int has_own = 0; has_own < 2; has_own++) {
-        if (has_own) {
-            raft_embed_answers_give(&own, RAFTCTL_BUSY, nothing);
-        }
-        raft_embed_answers_give(&other, RAFTCTL_BUSY, nothing);
-        raftctl_dispatch(node);
-        assert_int_equal(later_error, RAFTCTL_BUSY);
-    }
-    raft_embed_answers_give(&own, RAFTCTL_BUSY, nothing);
-    raftctl_dispatch(node);
-    assert_int_equal(later_error, RAFTCTL_NO_ROOM); /* It has run. */
-    other.done = close_node;
-    raft_embed_answers_give(&other, RAFTCTL_BUSY, nothing);
-    raftctl_dispatch(node);
+    raft_embed_answers_give(&request, RAFTCTL_BUSY, (struct raft_span){"", 0});
+    assert_int_equal(pthread_barrier_init(&barrier, NULL, 2), 0);
+    assert_int_equal(pthread_create(&thread, NULL, dispatch, node), 0);
+    (void)pthread_barrier_wait(&barrier);
+    enum raftctl_error error = raftctl_call(node, "x", 1, WAIT_MS, NULL, NULL);
+    (void)pthread_barrier_wait(&barrier);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_barrier_destroy(&barrier), 0);
+    raftctl_close(node);
+    assert_int_equal(error, RAFTCTL_NO_ROOM); /* It has run. */
 }
 
 int main(void)
@@ -306,7 +301,7 @@ int main(void)
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_callback_of_a_nested_dispatch_can_close_the_node,
                                         make_directory, remove_nodes),
-        cmocka_unit_test_setup_teardown(another_thread_is_blocked_until_its_done_returns,
+        cmocka_unit_test_setup_teardown(a_thread_can_send_again_while_its_done_runs_on_another,
                                         make_directory, remove_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
