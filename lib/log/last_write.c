@@ -73,17 +73,20 @@ void raft_last_write_open(struct raft_last_write *file, int directory_fd)
     open_file(file);
 }
 
-static void write_with_time(struct raft_last_write *file, uint64_t time)
+/* Returns whether it has made the file. */
+static bool write_with_time(struct raft_last_write *file, uint64_t time)
 {
     struct raft_last_write_record *record = &file->record;
     record->time = time;
     raft_record_set_hash(record, sizeof *record);
-    if (file->fd < 0) {
+    bool was_missing = file->fd < 0;
+    if (was_missing) {
         open_file(file);
     }
     if (file->fd >= 0 && pwrite(file->fd, record, sizeof *record, 0) != sizeof *record) {
         remove_file(file);
     }
+    return was_missing && file->fd >= 0;
 }
 
 /* After a slow write, mtime is much later than record.time, and a reader would mistake the file for
@@ -91,10 +94,14 @@ static void write_with_time(struct raft_last_write *file, uint64_t time)
 static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);
-    write_with_time(file, begin);
+    bool is_new = write_with_time(file, begin);
     uint64_t end = raft_clock_read(CLOCK_REALTIME);
     if (end > begin + RAFT_LAST_WRITE_NS_MAX / 2) {
-        write_with_time(file, end + (end - begin));
+        is_new |= write_with_time(file, end + (end - begin));
+    }
+    /* A second sync of the same file would prove nothing, so the next write makes a new one. */
+    if (is_new && raft_last_write_sync(file) != RAFT_OK) {
+        remove_file(file);
     }
 }
 

@@ -18,7 +18,8 @@ static _Atomic unsigned syncs;
 static _Atomic unsigned directory_syncs;
 static char watched[128]; /* the path of a file or folder */
 static _Atomic bool is_watched_synced;
-static bool fails_watched; /* its next write */
+static bool fails_watched;      /* its next write */
+static bool fails_watched_sync; /* its next fdatasync */
 
 static bool is_watched(int fd)
 {
@@ -46,6 +47,11 @@ ssize_t pwrite(int fd, const void *from, size_t bytes, off_t offset)
 
 int fdatasync(int fd)
 {
+    if (fails_watched_sync && is_watched(fd)) {
+        fails_watched_sync = false;
+        errno = EIO;
+        return -1;
+    }
     syncs++;
     is_watched_synced |= is_watched(fd);
     return (int)syscall(SYS_fdatasync, fd);
@@ -137,9 +143,15 @@ static void last_write_is_made_again_after_an_error(void **state)
     fails_watched = true;
     write_term(fixture);
     assert_int_equal(access(watched, F_OK), -1);
+    fails_watched_sync = true;
     write_term(fixture);
+    assert_int_equal(access(watched, F_OK), -1);
+    is_watched_synced = false;
+    directory_syncs = 0;
+    write_term(fixture);
+    assert_true(is_watched_synced && directory_syncs >= 1);
     raft_last_write_read(fixture->directory, &found);
-    assert_int_equal(found.record.seq, 2);
+    assert_int_equal(found.record.seq, 3);
 }
 
 int main(void)
