@@ -168,6 +168,19 @@ static int judge_standstill(const struct chaos *chaos)
     return EXIT_NOT_LIVE;
 }
 
+/* Returns 0 if there is none. A frozen leader soon becomes stale; then the view has no leader. */
+static raft_id find_frozen_leader(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_stale = view->leader == 0 && node->node.role == RAFT_ROLE_LEADER;
+        if (node->frozen && (node->id == view->leader || is_stale)) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
 /* Without clients, only the roles show that the cluster works. */
 static int await_stable(struct chaos *chaos)
 {
@@ -194,10 +207,9 @@ static int await_stable(struct chaos *chaos)
             "INCONCLUSIVE: several nodes of the healed cluster say that they lead. "
             "Either a former leader does not step down, or the rule for role misses it");
     }
-    const struct raft_view_node *leader =
-        raft_view_find(chaos->call->view, chaos->call->view->leader);
-    if (can_continue(chaos, code) && leader != NULL && leader->frozen) { /* Its role is old. */
-        return explain_frozen(chaos, leader->id);
+    raft_id frozen = find_frozen_leader(chaos->call->view);
+    if (can_continue(chaos, code) && frozen != 0) { /* Its role is old. */
+        return explain_frozen(chaos, frozen);
     }
     if (code != EXIT_DONE || works) {
         return code;
