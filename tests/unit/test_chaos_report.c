@@ -116,7 +116,8 @@ static void only_a_death_that_no_command_caused_is_reported(void **state)
     n3->service.exit_asked = 1;
     assert_int_equal(look_for_deaths(), 0);
     n3->process = RAFT_SHM_PROCESS_UP;
-    n3->service.restarts = chaos.nodes[1].restarts = 2;
+    n3->service.restarts = 2;
+    chaos.services[n3->slot] = (struct raft_shm_service){.id = n3->id, .restarts = 2};
     assert_int_equal(look_for_deaths(), 0);
     n3->service.restarts++;
     assert_int_equal(look_for_deaths(), 20);

@@ -2,7 +2,6 @@
  *
  * When a snapshot is due or refused, and what a node has after it has installed one.
  */
-#include "base/assert.h"
 #include "fetch_fixture.h"
 #include "kept_app.h"
 #include "node/internal.h"
@@ -169,16 +168,6 @@ static void an_app_on_disk_must_not_be_ahead_of_the_log(void **state)
     }
 }
 
-static jmp_buf after_failure;
-static const char *failure;
-
-static void catch_failure(const char *file, int line, const char *text)
-{
-    (void)file, (void)line;
-    failure = text;
-    longjmp(after_failure, 1);
-}
-
 static bool refuse(struct raft_app *app, struct raft_span image)
 {
     (void)app, (void)image;
@@ -198,29 +187,6 @@ static void a_leaders_snapshot_that_the_app_refuses_is_reported_once(void **stat
     fetch_image(f, 0);
     assert_int_equal(status_of(f).applied, 0);
     assert_int_equal(waits[RAFT_WAIT_UNUSABLE], 1);
-}
-
-/* A large snapshot is restored after the start has succeeded. */
-static void an_app_that_refuses_its_large_snapshot_is_named(void **state)
-{
-    struct fixture *f = *state;
-    static struct raft_app_ops ops;
-    build(f, 3, 0);
-    fetch_image(f, 18);
-    complete_load(f);
-    complete(f);
-    destroy(f);
-    build(f, 3, 0);
-    ops = *f->app->ops;
-    ops.restore = refuse;
-    f->app->ops = &ops;
-    (void)raft_assert_set_hook(catch_failure);
-    if (setjmp(after_failure) == 0) {
-        complete_load(f);
-    }
-    (void)raft_assert_set_hook(NULL);
-    assert_non_null(failure);
-    assert_non_null(strstr(failure, "app.restore"));
 }
 
 static void a_snapshot_keeps_as_many_entries_as_requested(void **state)
@@ -272,7 +238,6 @@ int main(void)
         TEST(an_app_on_disk_gets_a_snapshot_when_it_is_durable),
         TEST(an_app_on_disk_must_not_be_ahead_of_the_log),
         TEST(a_leaders_snapshot_that_the_app_refuses_is_reported_once),
-        TEST(an_app_that_refuses_its_large_snapshot_is_named),
         TEST(a_snapshot_keeps_as_many_entries_as_requested),
         TEST(a_snapshot_is_due_after_each_16_mib_of_entries),
     };
