@@ -15,21 +15,20 @@ struct part {
 static const struct part *next_part;
 
 /* Replaces the function of raftctl. */
-struct raft_json *must_send_to_node(struct call *call, raft_id id, struct raft_json *request,
-                                    uint32_t timeout_ms)
+int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint32_t timeout_ms,
+                 struct raft_json **answer)
 {
     const struct part *part = next_part++;
-    (void)id, (void)timeout_ms;
+    (void)call, (void)id, (void)timeout_ms;
     raft_json_free(&request);
-    raft_json_free(&call->answer);
-    call->answer = raft_json_object();
-    raft_json_add_integer(call->answer, "first", part->first);
-    raft_json_add_integer(call->answer, "last", 9);
-    struct raft_json *entries = raft_json_add_array(call->answer, "entries");
+    *answer = raft_json_object();
+    raft_json_add_integer(*answer, "first", part->first);
+    raft_json_add_integer(*answer, "last", 9);
+    struct raft_json *entries = raft_json_add_array(*answer, "entries");
     for (int64_t i = 0; i < part->count; i++) {
         raft_json_add_integer(raft_json_add_object(entries, NULL), "index", part->from + i);
     }
-    return call->answer;
+    return EXIT_DONE;
 }
 
 static void a_snapshot_leaves_no_hole_and_no_early_end(void **state)
