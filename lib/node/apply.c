@@ -15,7 +15,6 @@ enum {
     ENTRY_BYTES = 1024             /* the fixed cost of an entry, counted as bytes of a slice */
 };
 
-static raft_index find_last_to_apply(const struct raft_native *node);
 static bool is_blocked(const struct raft_native *node);
 static bool may_apply(struct raft_native *node, const struct raft_entry *entry);
 static void apply_entry(struct raft_native *node, const struct raft_entry *entry);
@@ -26,7 +25,7 @@ static enum raft_reply_status apply_command(struct raft_native *node,
 void raft_node_apply(struct raft_native *node)
 {
     size_t bytes = 0;
-    while (node->applied < find_last_to_apply(node) && !is_blocked(node)) {
+    while (node->applied < raft_node_last_to_apply(node) && !is_blocked(node)) {
         const struct raft_entry *entry = raft_tail_at(&node->tail, node->applied + 1);
         if (entry != NULL && may_apply(node, entry)) {
             bytes += ENTRY_BYTES + entry->bytes;
@@ -60,7 +59,7 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     }
     node->apply_token = 0;
     node->apply_is_large = count == 0; /* The next read has room for the largest entry. */
-    for (uint32_t i = 0; i < count && entries[i].index <= find_last_to_apply(node); i++) {
+    for (uint32_t i = 0; i < count && entries[i].index <= raft_node_last_to_apply(node); i++) {
         if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
             apply_entry(node, &entries[i]);
@@ -79,7 +78,7 @@ static bool is_blocked(const struct raft_native *node)
 
 /* An app that keeps its state on disk gets only durable entries. Otherwise a crash could leave its
  * state ahead of the log. */
-static raft_index find_last_to_apply(const struct raft_native *node)
+raft_index raft_node_last_to_apply(const struct raft_native *node)
 {
     raft_index durable = node->is_app_durable ? raft_durable(node->core) : node->commit;
     return durable < node->commit ? durable : node->commit;

@@ -130,8 +130,9 @@ void raft_node_read_check_stall(struct raft_native *node)
                                          is_full ? RAFT_REPLY_DISK_FULL : RAFT_REPLY_NO_LEADER,
                                      .leader = status.leader,
                                      .index = node->commit};
+    raft_index reachable = is_full ? raft_node_last_to_apply(node) : node->commit;
     while ((is_full || status.leader == 0) && reads->known > 0 &&
-           reads->list[reads->head].index > node->commit &&
+           reads->list[reads->head].index > reachable &&
            raft_reads_take(reads, UINT64_MAX, &read)) {
         raft_node_reply(node, &read.caller, &reply);
         free(read.command);

@@ -3,6 +3,7 @@
  * The limits and times of forwarding, packet by packet. The node is n1; the test plays n2.
  */
 #include "base/bytes.h"
+#include "node/internal.h"
 #include "unit/node_loop_fixture.h"
 
 enum {
@@ -363,6 +364,30 @@ static void a_read_with_an_index_ends_if_its_entries_cannot_come(void **state)
     assert_int_equal(answers[RAFT_REPLY_NO_LEADER], 1);
 }
 
+/* An app with its state on disk gets only stored entries. */
+static void a_read_ends_if_its_committed_entry_cannot_be_stored(void **state)
+{
+    const struct raft_entry entry = {.index = 1, .term = 1, .type = RAFT_ENTRY_COMMAND};
+    struct raft_packet packet = {
+        .kind = RAFT_PACKET_MESSAGE, .from = 2, .to = 1, .incarnation = PROCESS};
+    struct raft_native *node = (struct raft_native *)f->node;
+    (void)state;
+    node->is_app_durable = true;
+    read_ahead();
+    packet.message = (struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                                           .from = 2,
+                                           .to = 1,
+                                           .term = term,
+                                           .append = {.commit = 1, .entries = &entry, .count = 1}};
+    raft_comms_memory_deliver(f->comms, &packet, &(struct raft_address){.bytes = 0});
+    raft_node_run(f->node);
+    assert_int_equal(node->commit, 1);
+    raft_node_space(f->node, true);
+    raft_node_advance(f->node, now + PATIENCE);
+    raft_node_run(f->node);
+    assert_int_equal(answers[RAFT_REPLY_DISK_FULL], 1);
+}
+
 /* The next leader may have its command. */
 static void a_former_leader_waits_for_the_outcome_of_its_command(void **state)
 {
@@ -445,6 +470,7 @@ int main(void)
                                         tear_down),
         FOLLOWER(a_read_is_repeated_until_its_time_is_over),
         FOLLOWER(a_read_with_an_index_ends_if_its_entries_cannot_come),
+        FOLLOWER(a_read_ends_if_its_committed_entry_cannot_be_stored),
         FOLLOWER(each_reply_has_its_outcome),
         FOLLOWER(an_expired_command_gets_a_new_name_only_after_one_copy),
         cmocka_unit_test_setup_teardown(a_leader_of_an_older_version_gets_nothing, begin,
