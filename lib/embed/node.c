@@ -16,7 +16,7 @@ const char *raftctl_error_text(enum raftctl_error error)
         [RAFTCTL_UNKNOWN] = "no answer came: the command may have run",
         [RAFTCTL_NO_LEADER] = "no leader takes the command now",
         [RAFTCTL_BUSY] = "too many commands are open, or the change is not possible yet",
-        [RAFTCTL_DISK_FULL] = "the leader's disk is full",
+        [RAFTCTL_DISK_FULL] = "the disk of a node is full",
         [RAFTCTL_TOO_LARGE] = "the command is too large",
         [RAFTCTL_NO_ROOM] = "the result is larger than the buffer",
         [RAFTCTL_INVALID] = "a wrong argument, or a call that would wait for itself",

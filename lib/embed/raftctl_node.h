@@ -36,7 +36,7 @@ enum raftctl_error {
     RAFTCTL_UNKNOWN = 1,   /* no answer came: it runs once, perhaps later, or not at all */
     RAFTCTL_NO_LEADER = 2, /* did not run: this node knows no leader that takes it; try later */
     RAFTCTL_BUSY = 3,      /* did not run: too many commands are open; try later */
-    RAFTCTL_DISK_FULL = 4, /* did not run: try when the leader's disk has space */
+    RAFTCTL_DISK_FULL = 4, /* did not run: the disk of this node or another one is full */
     RAFTCTL_TOO_LARGE = 5, /* did not run: a command has at most 1026 KiB */
     RAFTCTL_NO_ROOM = 6,   /* it ran, but its result does not fit into your buffer */
     RAFTCTL_INVALID = 7,   /* a wrong argument, or a call that would wait for itself */
