@@ -24,7 +24,7 @@ struct asking {
     struct raft_client *client;
     struct client_id id;
     enum raft_read_kind kind;
-    bool is_never_false; /* EXIT_FALSE is no result, as for a put, so a refusal may end with it. */
+    bool is_never_false; /* A refusal may end with EXIT_FALSE: it tells nothing about the data. */
     struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 
