@@ -179,12 +179,7 @@ static int explain_no_cluster(const struct call *call, int cause)
 
 int call_stopped(const struct call *call)
 {
-    static struct raft_spec spec;
-    char path[PATH_MAX];
-    char unused[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, unused, sizeof unused) == RAFT_OK &&
-        raft_spec_is_watched(&spec)) {
+    if (raft_running_is_elsewhere(&call->paths)) {
         return complain(call, EXIT_NOT_RUNNING,
                         "cluster %s is not watched (raftctl -c %s connect FILE watches it again)",
                         call->paths.name, call->paths.name);

@@ -58,6 +58,9 @@ enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, cha
  * machine may use the same folder. Only for a cluster that seems not to run. */
 bool raft_running_is_hidden(const struct raft_paths *paths);
 
+/* Was the cluster made by `connect`? Then `up` refuses it. */
+bool raft_running_is_elsewhere(const struct raft_paths *paths);
+
 /* Returns RAFT_BUSY if a node that /proc does not show uses its data folder. The caller holds
  * data/lock, so that no other supervisor can start a node. */
 enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *message,

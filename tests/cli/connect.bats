@@ -70,6 +70,10 @@ teardown() { cluster_down; }
   raftctl -c far down
   run -3 raftctl -c far status
   assert_output --partial "connect FILE"
+  for command in events top; do
+    run -3 raftctl -c far "$command"
+    assert_output --partial "connect FILE"
+  done
   run -0 raftctl ls
   assert_line --regexp ' far +not watched +-/1 '
   run -0 raftctl -c far member ls

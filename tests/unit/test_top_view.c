@@ -3,6 +3,7 @@
  * Frames of the dashboard in all sizes and states, compared with golden files.
  */
 #include "top/panes.h"
+#include "top/why.h"
 #include "unit/top_fixture.h"
 
 static void test_healthy(void **state)
@@ -267,6 +268,10 @@ static void test_gone(void **state)
     tf_update();
     top_model_vanish(&tf_model, TF_NOW);
     tf_golden("top_80x24_gone", 80, 24);
+    struct top_why why;
+    tf_model.view.cluster.lacks = RAFT_CAN_CONTROL;
+    top_why_find(&tf_model, &why);
+    assert_string_equal(why.more, "raftctl -c demo connect FILE watches it again.");
     tf_begin(5);
     tf_history();
     tf_update();

@@ -279,6 +279,7 @@ async function ask() {
     if (!reply.ok) throw new Error(reply.statusText);
     takeLines((await reply.text()).split("\n").slice(0, -1).filter(Boolean)); // The last line may be cut.
     if (!live.present.runs && live.present.exists === false) return ["deleted", "The cluster was deleted. If you have started another one and it does not appear, run raftctl web again."];
+    if (!live.present.runs && live.present.is_elsewhere) return ["not watched", "The cluster is not watched. The page goes on after raftctl connect FILE."];
     return live.present.runs ? ["", ""] : ["stopped", "The cluster is stopped. The page goes on after raftctl up."];
   } catch {
     return ["no connection", "No connection: is raftctl web still running?"];

@@ -132,9 +132,7 @@ static int run_events(struct call *call)
     uint64_t types = read_types(call);
     must(call_open(call, true));
     if (call->view == NULL) {
-        return complain(call, EXIT_NOT_RUNNING,
-                        "cluster %s is not running and left no events (raftctl -c %s up starts it)",
-                        call->paths.name, call->paths.name);
+        return call_stopped(call);
     }
     struct raft_shm_cursor cursor = {.next = options_number(&call->options, "since", 1)};
     if (options_given(&call->options, "follow")) {

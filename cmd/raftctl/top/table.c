@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "shm/history.h"
+#include "spec/running.h"
 #include "top/source.h"
 
 enum raft_error top_table_open(struct top_table *table, const struct raft_paths *paths,
@@ -15,7 +16,10 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
     *table = (struct top_table){.paths = paths, .ahead = table->ahead, .cursor = {.next = 1}};
     raft_paths_table(paths, path, sizeof path);
     if (stat(path, &table->file) != 0) {
-        snprintf(message, message_bytes, "cluster %s is not running; raftctl -c %s up starts it",
+        snprintf(message, message_bytes,
+                 raft_running_is_elsewhere(paths)
+                     ? "cluster %s is not watched; raftctl -c %s connect FILE watches it again"
+                     : "cluster %s is not running; raftctl -c %s up starts it",
                  paths->name, paths->name);
         return RAFT_NOT_FOUND;
     }

@@ -395,6 +395,9 @@ static void print_end(const struct top *top)
     }
     if (top->model.is_deleted) {
         printf("cluster %s was deleted\n", name);
+    } else if (top->model.gone && !raft_view_can(&top->model.view, RAFT_CAN_CONTROL)) {
+        printf("cluster %s is not watched; raftctl -c %s connect FILE watches it again\n", name,
+               name);
     } else if (top->model.gone) {
         printf("cluster %s is down; raftctl -c %s up starts it again\n", name, name);
     } else {

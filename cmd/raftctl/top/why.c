@@ -126,8 +126,11 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         return;
     }
     if (model->gone) {
-        set_text(why, TOP_RED, "The cluster is not running.", "");
-        snprintf(why->more, sizeof why->more, "raftctl -c %s up starts it again.", model->name);
+        bool is_local = raft_view_can(view, RAFT_CAN_CONTROL);
+        set_text(why, TOP_RED,
+                 is_local ? "The cluster is not running." : "The cluster is not watched.", "");
+        snprintf(why->more, sizeof why->more, "raftctl -c %s %s it again.", model->name,
+                 is_local ? "up starts" : "connect FILE watches");
         return;
     }
     if (model->failure[0] != '\0') {
