@@ -105,9 +105,6 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
-    if (has_ended) {
-        server_note_end();
-    }
     server.is_removed =
         has_ended && signal == 0 && (members_is_removed(code) || (code == 0 && voters_has_left()));
     if (server.is_removed) {
@@ -169,7 +166,7 @@ static void stop_program(void)
         server_wait(-1);
     }
     raft_relay_close(&server.relay);
-    lines_end(&adapter.lines);
+    server_end_program();
 }
 
 static struct raft_node *create(void *context, const struct raft_node_options *options,
@@ -221,6 +218,7 @@ static void poll_parts(struct raft_node *node)
             enum raft_shm_exit reason =
                 server.is_removed ? RAFT_SHM_EXIT_REMOVED : RAFT_SHM_EXIT_PROGRAM;
             adapter_publish_end(reason, text);
+            server_end_program();
             adapter_end(reason);
         }
         kill(getpid(), SIGTERM); /* The second signal ends the node. */

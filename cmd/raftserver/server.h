@@ -28,9 +28,8 @@ extern const struct raft_node_kind server_kind;
 enum raft_error start_server(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 /* Returns the working folder of the program. */
 const char *server_folder(void);
-/* Records the time of the server's end, unless the keeper has done so: it may have been killed, or
- * never started. The next start compares the folder with that time. */
-void server_note_end(void);
+/* Kills the processes of the server, and then records the time: until then they can write. */
+void server_end_program(void);
 /* Keeps the first text of each key about traffic that faults miss. The commands that make faults
  * print it, also after a restart of the node. */
 void server_note_missed(const char *key, const char *text);

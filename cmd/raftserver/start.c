@@ -107,13 +107,21 @@ static int note_edited_folder(void)
     return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-void server_note_end(void)
+/* Records the time of the server's end, unless the keeper has done so: it may have been killed, or
+ * never started. The next start compares the folder with that time. */
+static void note_end(void)
 {
     struct stat end;
     if (end_file >= 0 && fstat(end_file, &end) == 0 && end.st_size == 0) {
         (void)!ftruncate(end_file, 1); /* It needs no free block. */
     }
     raft_file_close(&end_file);
+}
+
+void server_end_program(void)
+{
+    lines_end(&adapter.lines);
+    note_end();
 }
 
 /* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
@@ -181,7 +189,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
-        server_note_end();
+        note_end();
         return error;
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
@@ -204,8 +212,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     }
     if (error != RAFT_OK) {
         raft_relay_close(&server.relay);
-        lines_end(&adapter.lines);
-        server_note_end();
+        server_end_program();
     }
     return error;
 }
