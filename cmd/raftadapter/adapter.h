@@ -64,6 +64,8 @@ void adapter_take_lesson(struct raft_adapter *common, const struct raft_program_
 bool adapter_write_note(enum raft_shm_note_kind kind, uint64_t number, struct raft_json *note);
 /* Returns NULL if there is none. */
 struct raft_json *adapter_read_note(enum raft_shm_note_kind kind, uint64_t number);
+/* Publishes whether the program that has just started has a clock that can be stopped. */
+void adapter_note_clock(void);
 /* Reports which checks cannot be made. */
 void adapter_publish_checked(struct raft_adapter *common);
 /* Reports a broken rule of Raft; context is not used. */

@@ -158,6 +158,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
     lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);
     if (error == RAFT_OK) {
+        adapter_note_clock();
         struct raft_json *init =
             make_init(spec, (without & WITHOUT_EXTRAS) != 0 ? NULL : adapter.common.folder);
         adapter.lines.id = (without & WITHOUT_ID) == 0 ? 1 + raft_random_system() % FIRST_IDS : 0;

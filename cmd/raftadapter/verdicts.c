@@ -162,3 +162,10 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     }
     raft_json_free(&note);
 }
+
+void adapter_note_clock(void)
+{
+    struct raft_json *note = raft_json_object();
+    raft_json_add_bool(note, "is_off", !raft_program_has_clock(adapter.lines.program));
+    (void)adapter_write_note(RAFT_SHM_NOTE_CLOCK, adapter.slot, note); /* Only freeze needs it. */
+}

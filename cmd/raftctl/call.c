@@ -19,6 +19,7 @@
 #include "program/process.h"
 #include "spec/running.h"
 #include "supervisor/spawn.h"
+#include "view/checks.h"
 
 enum { MESSAGE_BYTES = 8192 }; /* a longer message is cut */
 
@@ -271,6 +272,25 @@ int call_own_nodes(const struct call *call)
                     is_server ? "servers" : "own-nodes");
 }
 
+/* A node may have had other permissions at its start than this command has. */
+static bool have_clocks(const struct call *call, char *why, size_t why_bytes)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_CLOCK, node->slot);
+        bool is_off = raft_json_bool(note, "is_off", false);
+        raft_json_free(&note);
+        if (is_off) {
+            snprintf(why, why_bytes,
+                     "Freeze is off: tracing was forbidden when n%u started; raftctl down, then "
+                     "up, tries again.",
+                     node->id);
+            return false;
+        }
+    }
+    return true;
+}
+
 void call_stoppable(const struct call *call)
 {
     char why[256] = "Freeze is off: the cluster file says program_real_time.";
@@ -279,7 +299,8 @@ void call_stoppable(const struct call *call)
         return;
     }
     must(call_spec(call, &spec));
-    if (spec.program_real_time || !raft_program_test(why, sizeof why)) {
+    if (spec.program_real_time || !raft_program_test(why, sizeof why) ||
+        !have_clocks(call, why, sizeof why)) {
         fatal(call, EXIT_REFUSED,
               "%s \"raftctl pause\" works, but the timers of your program run out meanwhile.", why);
     }

@@ -207,6 +207,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
         adapter_tell(&adapter.common, 0, why);
     }
     if (error == RAFT_OK) {
+        adapter_note_clock();
         lines_watch(server.ready, adapter.lines.ready);
         error = await_port(parts->message, sizeof parts->message);
     }

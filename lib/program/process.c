@@ -30,6 +30,7 @@ struct raft_program {
     pid_t keeper;
     pid_t pid;            /* of its first process, and the id of its process group */
     uint64_t start_ticks; /* of that process; 0 = it had ended already */
+    bool has_clock;
 };
 
 /* Receives the keeper's next message. Returns false if the program has ended; that message stays in
@@ -83,6 +84,7 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     struct raft_program *program = raft_calloc(1, sizeof *program);
     int failure = -1;
     ssize_t got;
+    program->has_clock = options->has_clock;
     program->keeper = raft_keeper_start(options, &program->socket, &failure);
     if (program->keeper < 0) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = errno};
@@ -123,6 +125,11 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
         *program = try_to_start(&without_clock, &why);
     }
     return *program != NULL ? RAFT_OK : explain_failure(options, &why, message, message_bytes);
+}
+
+bool raft_program_has_clock(const struct raft_program *program)
+{
+    return program->has_clock;
 }
 
 bool raft_program_set_time(struct raft_program *program, const struct raft_program_time *time)

@@ -59,6 +59,9 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
                                    struct raft_program **program, char *message,
                                    size_t message_bytes) RAFT_MUST_USE;
 
+/* False: it runs in real time, by choice or because tracing was refused. */
+bool raft_program_has_clock(const struct raft_program *program);
+
 /* Sets the clock; returns when all threads of the program have it. While the clock stands the
  * program can go on working: it answers what it reads, but no time passes for it. Returns false if
  * the program has ended. */

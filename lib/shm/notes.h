@@ -23,7 +23,8 @@ enum raft_shm_note_kind {
     /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
     RAFT_SHM_NOTE_ENTRY,
     /* A node's slot: its relay's first report of each kind. The + 4 leaves room for ENTRY. */
-    RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4
+    RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4,
+    RAFT_SHM_NOTE_CLOCK /* a node's slot: whether its program was started without a clock */
 };
 
 /* The notes of applied commands and of entries are small and many. */

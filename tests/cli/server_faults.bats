@@ -239,14 +239,15 @@ s = socket.create_server(("127.0.0.1", int(sys.argv[1]))); signal.pause()' > ser
   done
 }
 
-@test "servers: where a container forbids pidfd_getfd they run, and cuts are refused" {
+@test "servers: where a container forbids pidfd_getfd and tracing they run, and cuts and freeze are refused" {
   cat > contained << PYTHON
 #!/usr/bin/env python3
 import ctypes, os, struct, sys
-# A seccomp filter: load the number of the call; if it is 438, return EPERM; allow.
-lines = ctypes.create_string_buffer(struct.pack("HBBI" * 4, 32, 0, 0, 0, 21, 0, 1, 438, 6, 0, 0, 0x50001, 6, 0, 0, 0x7fff0000))
+# A seccomp filter: EPERM for the call 438, and for 101 with PTRACE_SEIZE (x86-64). LeakSanitizer needs the rest of ptrace.
+lines = ctypes.create_string_buffer(struct.pack("HBBI" * 7, 32, 0, 0, 0, 21, 3, 0, 438, 21, 0, 3, 101, 32, 0, 0, 16, 21, 0, 1, 0x4206,
+                                                6, 0, 0, 0x50001, 6, 0, 0, 0x7fff0000))
 prctl = ctypes.CDLL(None).prctl
-assert prctl(38, 1, 0, 0, 0) == 0 and prctl(22, 2, struct.pack("HP", 4, ctypes.addressof(lines))) == 0
+assert prctl(38, 1, 0, 0, 0) == 0 and prctl(22, 2, struct.pack("HP", 7, ctypes.addressof(lines))) == 0
 os.execv("$RAFTCTL_BIN", ["raftctl", *sys.argv[1:]])
 PYTHON
   chmod +x contained
@@ -258,4 +259,6 @@ PYTHON
   run -5 raftctl partition n1
   assert_output --partial '--cap-add=SYS_PTRACE'
   run -5 raftctl chaos --faults partition --for 1
+  run -5 raftctl freeze
+  assert_output --partial 'Freeze is off'
 }
