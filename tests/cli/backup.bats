@@ -109,7 +109,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run raftctl up -d
   wait_for leader
   raftctl start all
-  wait_for converged
+  until raftctl inspect n2 | grep -qE '^leader +n1$'; do poll_pause; done # converged ignores a learner.
   run -0 curl -s --noproxy '*' -X PUT -d red -o /dev/null -w '%{redirect_url}' "http://$(raftctl port n2)/kv/colour"
   assert_output "http://$(raftctl port n1)/kv/colour?redirected=1"
 }

@@ -129,9 +129,11 @@ await_vote() {
   cluster_up 3 --timing fast
   raftctl member add --learner
   must_put a precious
-  wait_for converged
+  until [[ $(raftctl get a --stale --at n4) == precious ]]; do poll_pause; done # converged ignores a learner.
+  until raftctl inspect n4 | awk '{ field[$1] = $2 } END { exit field["durable"] < field["log.last"] }'; do poll_pause; done
   raftctl stop n4
-  raftctl member demote n3 # The last store lacks the last changes of the members.
+  # The last store lacks the last changes of the members. Without --force a node that stalls would count as down.
+  raftctl member demote n3 --force
   raftctl member promote n3
   raftctl stop n1 n2 n3
   for node in n1 n2 n3; do rm -r "$(folder $node)"; done
@@ -149,8 +151,8 @@ await_vote() {
   run raftctl up -d
   wait_for leader
   raftctl start all
-  wait_for converged
-  assert_equal "$(raftctl get a --stale --at n4)" precious
+  assert_equal "$(raftctl get a)" precious
+  until [[ $(raftctl get a --stale --at n4) == precious ]]; do poll_pause; done
 }
 
 @test "status names a node that has kept its data from before a recovery" {

@@ -25,6 +25,14 @@ await_log() {
   until raftctl logs n1 | grep -qF -- "$1"; do poll_pause; done
 }
 
+# A supervisor that stalls for a second gives 124.
+assert_still_starting() {
+  run raftctl start n1 -t 0.1
+  while ((status == 124)); do run raftctl start n1 -t 0.1; done
+  assert_failure 1
+  assert_output --partial "n1 is still starting"
+}
+
 @test "own nodes: a slow start, a banner and a message before init_ok are no errors" {
   mkfifo built
   write_node "printf '\n> node@1.0.0 start\n'; read -r line < $PWD/built
@@ -32,11 +40,9 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   run -124 raftctl up 1 -d -t 0.1 -- sh node.sh
   assert_output --partial "raftctl logs n1"
   await_log "> node@1.0.0 start"
-  run -1 raftctl start n1 -t 0.1
-  assert_output --partial "n1 is still starting"
+  assert_still_starting
   slay "$(supervisor_pid)"
-  run -1 raftctl start n1 -t 0.1
-  assert_output --partial "n1 is still starting"
+  assert_still_starting
   [[ -e data/default/n1.new ]]
   echo > built
   raftctl up -d -t 60

@@ -151,12 +151,28 @@ static inline void answer_request(struct node *node, raft_id id)
 
 static struct fixture *playing; /* NULL = the nodes do not answer */
 
+/* A busy kernel may deliver datagrams later, but in order. So this waits for one of its own. */
+static inline void flush_loopback(void)
+{
+    struct sockaddr_in self = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr *address = (struct sockaddr *)&self;
+    socklen_t bytes = sizeof self;
+    char byte = 0;
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fd, address, bytes), 0);
+    assert_int_equal(getsockname(fd, address, &bytes), 0);
+    assert_int_equal(sendto(fd, &byte, 1, 0, address, bytes), 1);
+    assert_int_equal(recv(fd, &byte, 1, 0), 1);
+    close(fd);
+}
+
 static inline int poll_now(struct pollfd *watched, nfds_t count)
 {
+    flush_loopback();
     return ppoll(watched, count, &(struct timespec){.tv_sec = 0}, NULL);
 }
 
-/* Answers all requests. A datagram on the loopback has arrived when send returns. */
+/* Answers all requests. */
 static inline void play_nodes(struct fixture *fixture)
 {
     const struct node *first = &fixture->nodes[0];
@@ -188,6 +204,15 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
         pass_time(ms > 0 ? ms : 1);
     }
     return ready;
+}
+
+/* With _FORTIFY_SOURCE the client calls this one. */
+int checked_poll(struct pollfd *watched, nfds_t count, int ms, size_t room) __asm__("__poll_chk");
+int checked_poll(struct pollfd *watched, nfds_t count, int ms, size_t room)
+{
+    int (*volatile replaced)(struct pollfd *, nfds_t, int) = poll;
+    (void)room;
+    return replaced(watched, count, ms);
 }
 
 /* Creates a socket on a free port. */

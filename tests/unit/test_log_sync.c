@@ -18,8 +18,8 @@ static _Atomic unsigned syncs;
 static _Atomic unsigned directory_syncs;
 static char watched[128]; /* the path of a file or folder */
 static _Atomic bool is_watched_synced;
-static bool fails_watched;      /* its next write */
-static bool fails_watched_sync; /* its next fdatasync */
+static bool fails_record;       /* each write of the record of last_write */
+static bool fails_watched_sync; /* each fdatasync of it */
 
 static bool is_watched(int fd)
 {
@@ -37,8 +37,7 @@ static void watch(const struct fixture *fixture, const char *name)
 
 ssize_t pwrite(int fd, const void *from, size_t bytes, off_t offset)
 {
-    if (fails_watched && is_watched(fd)) {
-        fails_watched = false;
+    if (fails_record && bytes == sizeof(struct raft_last_write_record)) {
         errno = EIO;
         return -1;
     }
@@ -48,7 +47,6 @@ ssize_t pwrite(int fd, const void *from, size_t bytes, off_t offset)
 int fdatasync(int fd)
 {
     if (fails_watched_sync && is_watched(fd)) {
-        fails_watched_sync = false;
         errno = EIO;
         return -1;
     }
@@ -140,11 +138,13 @@ static void last_write_is_made_again_after_an_error(void **state)
     struct raft_last_write_found found;
     watch(fixture, "last_write");
     open_and_load(fixture);
-    fails_watched = true;
+    fails_record = true; /* A slow write is noted twice. */
     write_term(fixture);
+    fails_record = false;
     assert_int_equal(access(watched, F_OK), -1);
     fails_watched_sync = true;
     write_term(fixture);
+    fails_watched_sync = false;
     assert_int_equal(access(watched, F_OK), -1);
     is_watched_synced = false;
     directory_syncs = 0;
