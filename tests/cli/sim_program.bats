@@ -78,7 +78,7 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --regexp '^measured: election timeout 5[0-9]{2} ms, heartbeat 100 ms$'
   assert_line --regexp '^No finding in 2 runs with 3 nodes: .* 0 crashes\.$'
   assert_line --regexp '^Not checked: the faults crash; .* a missing fsync\.$'
-  assert_line --partial "one_vote (in at least one run, Who in request_vote "
+  assert_line --regexp 'one_vote \(in [12] of 2 runs, Who in request_vote '
   hash=$(sed -n 's/^seed 2: held .* hash //p' <<< "$output")
   run -0 raftctl sim --json --seed 2 --faults all,-crash -- "$python" my.py
   assert_equal "$(json '["verdict"]' <<< "$output")" held

@@ -136,19 +136,24 @@ static int rank(enum sim_verdict verdict)
     return ranks[verdict];
 }
 
-/* Adds the checks that only this run could not make. Of several reasons it keeps the first in the
- * alphabet, so that the order of the runs does not matter. */
+/* Names the checks that only some runs could not make, and how many. Of several reasons it keeps
+ * the first in the alphabet, so that the order of the runs does not matter. */
 static void add_unread(struct sim_search *search, const struct sim_run *run)
 {
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        char *kept = search->unchecked[check];
-        char why[sizeof search->unchecked[check]] = "";
-        append(why, sizeof why, "in at least one run, %s", run->unread[check]);
-        bool is_partly = (search->partly_unchecked >> check & 1) != 0;
-        if (run->unread[check][0] != '\0' &&
-            (is_partly ? strcmp(why, kept) < 0 : kept[0] == '\0')) {
-            memcpy(kept, why, sizeof why);
-            search->partly_unchecked |= 1U << check;
+        struct sim_unread *unread = &search->unread[check];
+        const char *why = run->unread[check];
+        char *text = search->unchecked[check];
+        if (why[0] != '\0' && (unread->runs > 0 || text[0] == '\0')) {
+            if (unread->runs == 0 || strcmp(why, unread->why) < 0) {
+                (void)snprintf(unread->why, sizeof unread->why, "%s", why);
+            }
+            unread->runs++;
+        }
+        if (unread->runs > 0) {
+            text[0] = '\0';
+            append(text, sizeof search->unchecked[check], "in %" PRIu64 " of %" PRIu64 " runs, %s",
+                   unread->runs, search->counts.runs, unread->why);
         }
     }
 }
@@ -160,9 +165,9 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     if (sum->runs == 0 || order > 0 || (order == 0 && run->seed < search->worst.seed)) {
         search->worst = *run;
     }
-    add_unread(search, run);
     search->verdicts[run->verdict]++;
     sum->runs++;
+    add_unread(search, run);
     sum->time += run->counts.time;
     sum->packets += run->counts.packets;
     sum->elections += run->counts.elections;

@@ -81,7 +81,10 @@ struct sim_search {
     double begin; /* sim_report_clock() */
     struct sim_counts counts;
     uint64_t verdicts[SIM_FAILED + 1];
-    uint32_t partly_unchecked;  /* a bit for each text of `unchecked` that sim_count() has set */
+    struct sim_unread {
+        uint64_t runs; /* that could not make a check which the run without faults made */
+        char why[RAFT_LIVE_WHY_BYTES];
+    } unread[RAFT_LIVE_COUNT];
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */
