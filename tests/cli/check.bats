@@ -124,7 +124,7 @@ write_history() {
   for i in {1..17}; do
     operations+=('"verb":"push","key":"q","value":"x";"status":"ok"' '"verb":"pop","key":"q";"status":"ok","value":"x"')
   done
-  write_history "${operations[@]}" "${operations[1]}"
+  write_history '"verb":"pop","key":"q";"status":"not_found"' "${operations[@]}" "${operations[1]}"
   run -10 raftctl check --history "$RAFTCTL_HOME/history"
   assert_line --regexp '^  and [0-9]+ more$'
   run -10 raftctl --json check --history "$RAFTCTL_HOME/history"
@@ -146,7 +146,7 @@ write_history() {
 @test "check --history blames nobody for what other clients wrote" {
   write_history '"verb":"put","key":"a","value":"1";"status":"ok"' '"verb":"get","key":"a";"status":"ok","value":"other"'
   run -11 raftctl check --history "$RAFTCTL_HOME/history"
-  assert_line "undecided: 1. Answers there show data that no recorded client wrote"
+  assert_line "undecided: 1. Answers there may show data that no recorded client wrote"
   refute_output --partial "gave up"
   write_history '"verb":"get","key":"a";"status":"ok","value":"old"' '"verb":"put","key":"a","value":"1";"status":"unknown"' \
     '"verb":"get","key":"a";"status":"ok","value":"1"' '"verb":"put","key":"a","value":"2";"status":"failed"'

@@ -8,7 +8,9 @@
 #include "app/bank.h"
 #include "app/kv.h"
 #include "app/queue.h"
+#include "base/random.h"
 #include "data/history.h"
+#include "history/history.h"
 #include "unit/output_fixture.h"
 
 static struct raft_view view = {.name = "demo"};
@@ -183,8 +185,11 @@ static void histories_get_their_verdicts(void **state)
         {10, "put a 1 ok -; cas a 1>2 ok -; get a - ok 1"},
         {10, "put a 1 ok -; put a 2 ok -; cas a 2>3 mismatch 1"},
         {0, "push q 1 ok -; push q 2 ok -; pop q - ok 1; pop q - ok 2; pop q - not_found -"},
-        {10, "push q 1 ok -; push q 2 ok -; pop q - ok 2"},
-        {10, "push q 1 ok -; pop q - ok 1; pop q - ok 1"},
+        {10, "pop q - not_found -; push q 1 ok -; push q 2 ok -; pop q - ok 2"},
+        {10, "pop q - not_found -; push q 1 ok -; pop q - ok 1; pop q - ok 1"},
+        {10, "push q 1 ok -; push q 2 ok -; pop q - ok 2; pop q - ok 1; pop q - not_found -"},
+        {10, "push q 1 ok -; push q 2 ok -; pop q - ok 2; pop q - ok 2; pop q - ok 1;"
+             "pop q - not_found -"},
         {10, "push q 1 ok -; pop q - not_found -"},
         /* Data that no recorded client wrote was there before, or else nothing can be said. */
         {0, "get a - ok x; get a - ok x; put a 1 ok -; get a - ok 1"},
@@ -198,6 +203,8 @@ static void histories_get_their_verdicts(void **state)
         {11, "get a - ok 1; put a 1 ok -"},
         {11, "cas a x>1 unknown -; get a - ok 1"},
         {0, "pop q - ok 1; push q 1 ok -"},
+        {11, "push q 1 ok -; push q 2 ok -; pop q - ok 2"},
+        {11, "push q 1 ok -; pop q - ok 1; pop q - ok 1; pop q - not_found -"},
         {10, "get a - not_found -; get a - ok 1; put a 1 ok -"},
         {10, "put a 1 ok -; get a - ok 2; put a 2 ok -"},
         {11, "del a - ok -"},
@@ -227,6 +234,112 @@ static void a_wrong_key_counts_more_than_an_undecided_one(void **state)
     expect_output("'lines 7 to 8: get a -> not_found'");
 }
 
+/* A correct app. Its values are 1 to 3; 0 = none. */
+struct model {
+    uint32_t value; /* of the key, or the balance */
+    uint32_t first;
+    uint32_t end;
+    uint32_t messages[64];
+};
+
+struct request {
+    enum { IDLE, SENT, EXECUTED } stage;
+    enum raft_history_action action;
+    uint32_t argument;
+    uint32_t expected;
+    uint32_t result;
+    const char *status;
+};
+
+static void execute(struct model *app, struct request *request)
+{
+    enum raft_history_action action = request->action;
+    request->result = app->value;
+    request->status = "ok";
+    if (action == RAFT_HISTORY_PUSH) {
+        app->messages[app->end++] = request->argument;
+    } else if (action == RAFT_HISTORY_POP) {
+        request->result = app->first < app->end ? app->messages[app->first++] : 0;
+        request->status = request->result != 0 ? "ok" : "not_found";
+    } else if (action == RAFT_HISTORY_DEBIT && app->value < request->argument) {
+        request->status = "refused";
+    } else if (action >= RAFT_HISTORY_QUERY) {
+        app->value += action == RAFT_HISTORY_CREDIT ? request->argument : 0;
+        app->value -= action == RAFT_HISTORY_DEBIT ? request->argument : 0;
+        request->result = app->value;
+    } else if (action != RAFT_HISTORY_PUT && app->value == 0) {
+        request->status = "not_found";
+    } else if (action == RAFT_HISTORY_CAS && app->value != request->expected) {
+        request->status = "mismatch";
+    } else if (action != RAFT_HISTORY_GET) {
+        app->value = action == RAFT_HISTORY_DEL ? 0 : request->argument;
+    }
+}
+
+static void write_call(uint32_t client, const struct request *request)
+{
+    enum raft_history_action action = request->action;
+    dprintf(file, "{\"call\":\"%u\",\"verb\":\"%s\",\"key\":\"k\",\"amount\":%u", client,
+            raft_history_action_name(action), request->argument);
+    if (action == RAFT_HISTORY_CAS) {
+        dprintf(file, ",\"expected\":\"%u\"", request->expected);
+    }
+    bool has_value =
+        action == RAFT_HISTORY_PUT || action == RAFT_HISTORY_CAS || action == RAFT_HISTORY_PUSH;
+    dprintf(file, has_value ? ",\"value\":\"%u\"}\n" : "}\n", request->argument);
+}
+
+/* Three clients use an app that has data. Some answers are lost, some requests too. */
+static void write_correct_run(struct raft_random *random, uint32_t first_action, uint32_t actions)
+{
+    struct request requests[3] = {0};
+    struct model app = {.value = (uint32_t)raft_random_below(random, 4)};
+    while (app.end < app.value) {
+        app.messages[app.end++] = 1 + (uint32_t)raft_random_below(random, 3);
+    }
+    for (uint64_t steps = 6 + raft_random_below(random, 30); steps > 0; steps--) {
+        uint32_t client = (uint32_t)raft_random_below(random, 3);
+        struct request *request = &requests[client];
+        if (request->stage == IDLE) {
+            request->stage = SENT;
+            request->action =
+                (enum raft_history_action)(first_action + raft_random_below(random, actions));
+            request->argument = 1 + (uint32_t)raft_random_below(random, 3);
+            request->expected = 1 + (uint32_t)raft_random_below(random, 3);
+            write_call(client, request);
+        } else if (raft_random_below(random, 12) == 0) {
+            request->stage = IDLE;
+        } else if (request->stage == SENT) {
+            request->stage = EXECUTED;
+            execute(&app, request);
+        } else {
+            request->stage = IDLE;
+            dprintf(file, "{\"answer\":\"%u\",\"status\":\"%s\",\"value\":\"%u\",\"balance\":%u}\n",
+                    client, request->status, request->result, request->result);
+        }
+    }
+}
+
+static void a_correct_app_with_earlier_data_is_never_accused(void **state)
+{
+    static const uint32_t apps[][2] = {
+        {RAFT_HISTORY_GET, 4}, {RAFT_HISTORY_PUSH, 2}, {RAFT_HISTORY_QUERY, 3}};
+    (void)state;
+    for (uint32_t seed = 0; seed < 1500; seed++) {
+        struct raft_random random;
+        raft_random_seed(&random, seed);
+        assert_int_equal(ftruncate(file, 0), 0);
+        assert_int_equal(lseek(file, 0, SEEK_SET), 0);
+        write_correct_run(&random, apps[seed % 3][0], apps[seed % 3][1]);
+        output_begin();
+        int code = history_judge(&call, path);
+        output_end();
+        if (code == EXIT_VIOLATED) {
+            fail_msg("seed %u: %s", seed, output);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +348,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_judged_is_not_recorded),
         cmocka_unit_test(histories_get_their_verdicts),
         cmocka_unit_test(a_wrong_key_counts_more_than_an_undecided_one),
+        cmocka_unit_test(a_correct_app_with_earlier_data_is_never_accused),
     };
     return cmocka_run_group_tests(tests, set_up, NULL);
 }

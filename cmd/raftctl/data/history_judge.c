@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "data/history.h"
 #include "data/history_read.h"
@@ -217,6 +218,77 @@ static bool may_have_had_value(const struct history_part *part)
     return is_possible;
 }
 
+/* Returns how many messages a topic can have had before the record; INT64_MAX = any number. Before
+ * an answer "empty", pops have taken all of those and all that were pushed. */
+static int64_t count_old_max(const struct history_part *part)
+{
+    int64_t old_max = INT64_MAX;
+    for (uint32_t e = 0; e < part->count && old_max > 0; e++) {
+        const struct raft_history_operation *empty = &part->operations[e]->facts;
+        if (empty->status != RAFT_HISTORY_ABSENT) {
+            continue;
+        }
+        int64_t old = 0;
+        for (uint32_t i = 0; i < part->count && part->operations[i]->facts.call < empty->done;
+             i++) {
+            const struct raft_history_operation *facts = &part->operations[i]->facts;
+            old += facts->action == RAFT_HISTORY_POP && facts->status == RAFT_HISTORY_OK;
+            old -= facts->action == RAFT_HISTORY_PUSH && facts->done < empty->call;
+        }
+        old_max = old < old_max ? old : old_max;
+    }
+    return old_max;
+}
+
+/* The model of a queue that begins with old messages of any value. Its state is the number of
+ * those that are left, then the state of raft_history_queue. A put sets this number, and a del
+ * makes it 0. */
+static bool step_old_queue(void *state, const struct raft_history_operation *operation)
+{
+    uint64_t *old = state;
+    if (operation->action == RAFT_HISTORY_PUT || operation->action == RAFT_HISTORY_DEL) {
+        *old = operation->argument;
+        return true;
+    }
+    if (operation->action == RAFT_HISTORY_POP && *old > 0) {
+        --*old;
+        return operation->done == RAFT_HISTORY_NEVER || operation->status == RAFT_HISTORY_OK;
+    }
+    return raft_history_queue.step(old + 1, operation);
+}
+
+static uint64_t hash_old_queue(const void *state)
+{
+    const uint64_t *old = state;
+    return raft_hash_word(raft_history_queue.hash(old + 1), *old);
+}
+
+/* Could messages that the topic had before the record explain the answers? It begins with as many
+ * as possible. A del of unknown outcome lets the search try each smaller number. */
+static bool may_have_had_messages(const struct history_part *part)
+{
+    int64_t old_max = find_model(part) == &raft_history_queue ? count_old_max(part) : 0;
+    if (old_max <= 0 || old_max == INT64_MAX) {
+        return old_max > 0;
+    }
+    struct raft_history_model model = raft_history_queue;
+    model.bytes += sizeof(uint64_t);
+    model.step = step_old_queue;
+    model.hash = hash_old_queue;
+    struct raft_history *history = raft_history_create(&model);
+    uint64_t object = part->operations[0]->facts.object;
+    const struct raft_history_operation old[] = {
+        {.object = object, .action = RAFT_HISTORY_PUT, .argument = (uint64_t)old_max},
+        {.object = object, .action = RAFT_HISTORY_DEL, .call = 1, .done = RAFT_HISTORY_NEVER}};
+    for (uint32_t i = 0; i < part->count + 2; i++) {
+        (void)raft_history_add(history, i < 2 ? &old[i] : &part->operations[i - 2]->facts);
+    }
+    struct raft_history_report report;
+    raft_history_check(history, 0, &report);
+    raft_history_destroy(&history);
+    return report.verdict != RAFT_HISTORY_ILLEGAL;
+}
+
 static enum raft_history_verdict judge_part(struct history_part *part, struct totals *totals)
 {
     struct raft_history_report report;
@@ -225,7 +297,7 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
         totals->cause = raft_history_cause(&report);
     } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
         if (part->foreign > 0 || removes_foreign(part) || may_hide_foreign(part, &report) ||
-            may_have_had_value(part)) {
+            may_have_had_value(part) || may_have_had_messages(part)) {
             totals->foreign++;
             report.verdict = RAFT_HISTORY_UNDECIDED;
         } else if (part->operations[0]->is_ambiguous) {
@@ -293,7 +365,7 @@ static int print_verdict(const struct call *call, struct totals totals)
                totals.accounts == all && all > 0 ? "account" : "key", all == 1 ? "" : "s",
                totals.unknown);
         if (totals.foreign > 0) {
-            printf("undecided: %u. Answers there show data that no recorded client wrote\n",
+            printf("undecided: %u. Answers there may show data that no recorded client wrote\n",
                    totals.foreign);
         }
         if (totals.ambiguous > 0) {
