@@ -57,7 +57,8 @@ const struct command command_bench = {
                "\n"
                "The clients write the keys bench-1, bench-2, .., credit 1, or put messages into\n"
                "topics of these names and take them again. A read gets the key, the balance or\n"
-               "the list of topics, and is linearizable.\n"
+               "the list of topics, and is linearizable. Before the measurement each client\n"
+               "makes one write that is not counted, also with --reads 100.\n"
                "\n"
                "Prints a line each second and the result at the end, also after ^C; -q prints\n"
                "the result only. Exit code 6: no leader, or no request succeeded.",
