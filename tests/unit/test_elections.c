@@ -85,6 +85,23 @@ static void test_a_vote_that_does_not_count(void **state)
     raft_json_free(&json);
 }
 
+static void a_removed_node_is_no_silent_voter(void **state)
+{
+    (void)state;
+    trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 1, 5);
+    report.elections.has_changed = true;
+    view.nodes[2].member = 0;
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 2, 10);
+    raft_timeline_end(&report.timeline, &view, 100);
+    struct raft_json *json = elections_json(&report.elections, &view, &report.timeline);
+    for (size_t i = 0; i < 2; i++) {
+        const struct raft_json *candidates = raft_json_get(raft_json_at(json, i), "candidates");
+        assert_int_equal(raft_json_count(raft_json_get(raft_json_at(candidates, 0), "votes")),
+                         3 - i);
+    }
+    raft_json_free(&json);
+}
+
 static void a_win_does_not_count_for_a_candidacy_of_an_earlier_term(void **state)
 {
     struct raft_round round;
@@ -368,6 +385,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_long_run_keeps_its_newest_elections),
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
+        cmocka_unit_test_setup_teardown(a_removed_node_is_no_silent_voter, begin, finish),
         cmocka_unit_test_setup_teardown(a_win_does_not_count_for_a_candidacy_of_an_earlier_term,
                                         begin, finish),
         cmocka_unit_test_setup_teardown(test_rounds_of_pre_votes, begin, finish),

@@ -156,10 +156,15 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     return json;
 }
 
-/* Did this node ever vote, or want to lead? */
-static bool has_voted(const struct raft_elections *elections, raft_id id)
+/* Did this node ever vote, or want to lead? After a change of the members only the term of this
+ * candidacy counts, because the node may have been removed. */
+static bool has_voted(const struct raft_elections *elections,
+                      const struct raft_candidacy *candidacy, raft_id id)
 {
     for (size_t i = 0; i < elections->count; i++) {
+        if (candidacy->is_after_change && elections->list[i].term != candidacy->term) {
+            continue;
+        }
         if (raft_elections_answer(&elections->list[i], id, true) != NULL ||
             raft_elections_answer(&elections->list[i], id, false) != NULL) {
             return true;
@@ -168,16 +173,17 @@ static bool has_voted(const struct raft_elections *elections, raft_id id)
     return false;
 }
 
-/* Finds the nodes that existed at this time, and that are voters or have voted at any time. */
+/* Finds the nodes that existed when a candidacy began, and that are voters or have voted. */
 static void find_voters(const struct raft_elections *elections, const struct raft_view *view,
-                        const struct raft_timeline *timeline, uint64_t time,
-                        struct raft_target *voters)
+                        const struct raft_timeline *timeline,
+                        const struct raft_candidacy *candidacy, struct raft_target *voters)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
-        bool votes = (seen != NULL && raft_view_is_voter(seen)) || has_voted(elections, node->id);
-        if (votes && node->count > 0 && node->spans[0].begin <= time) {
+        bool votes =
+            (seen != NULL && raft_view_is_voter(seen)) || has_voted(elections, candidacy, node->id);
+        if (votes && node->count > 0 && node->spans[0].begin <= candidacy->begin) {
             voters->ids[voters->count++] = node->id;
         }
     }
@@ -201,7 +207,7 @@ struct raft_json *elections_json(const struct raft_elections *elections,
         for (uint32_t i = 0; i < round.count; i++) {
             const struct raft_candidacy *candidacy = round.list[i];
             if (voters.count == 0) {
-                find_voters(elections, view, timeline, candidacy->begin, &voters);
+                find_voters(elections, view, timeline, candidacy, &voters);
             }
             if (candidacy->begin >= begin) {
                 raft_json_add(candidates, NULL,
