@@ -24,6 +24,7 @@ struct wait_run {
     bool hides_leader;             /* the messages of a program show no leader */
     raft_id dead;                  /* one that died unexpectedly; 0 = none */
     bool has_event;                /* is_awaited was true */
+    bool has_node_ended;           /* waiting->node has ended, also by a command */
     uint64_t tested_at;            /* when the condition was last tested, in ns */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
@@ -167,6 +168,7 @@ static void follow_events(struct wait_run *run)
                              event.seq > run->waiting->after;
         bool death = event.type == RAFT_SHM_EVENT_PROCESS && event.seq > run->waiting->after &&
                      (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
+        run->has_node_ended |= death && run->waiting->node != 0 && event.node == run->waiting->node;
         const struct raft_view_node *node =
             death && run->call->view != NULL ? raft_view_find(run->call->view, event.node) : NULL;
         if (node != NULL && !was_asked(run->call, &event, node->slot)) {
@@ -200,6 +202,16 @@ static int explain(struct wait_run *run, int code, const char *what)
     }
     explain_cause(run->call);
     return code;
+}
+
+static int explain_death(struct wait_run *run)
+{
+    char text[64];
+    const struct raft_view_node *dead = raft_view_find(run->call->view, run->dead);
+    bool is_break = dead != NULL && dead->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    snprintf(text, sizeof text,
+             is_break ? "n%u was killed by a breakpoint" : "n%u died unexpectedly", run->dead);
+    return explain(run, EXIT_NODE_DIED, text);
 }
 
 /* Returns whether so many voters have died, and stayed down, that the others are no majority. */
@@ -257,12 +269,7 @@ static int decide(struct wait_run *run)
     }
     /* In a cluster that is only watched, the process that died is not the server itself. */
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
-        char text[64];
-        const struct raft_view_node *dead = raft_view_find(view, run->dead);
-        bool is_break = dead != NULL && dead->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
-        snprintf(text, sizeof text,
-                 is_break ? "n%u was killed by a breakpoint" : "n%u died unexpectedly", run->dead);
-        return explain(run, EXIT_NODE_DIED, text);
+        return explain_death(run);
     }
     if (waiting->quorum_matters && lost_quorum(run)) {
         return complain(run->call, EXIT_FALSE, "no majority of the nodes is up");
@@ -272,6 +279,13 @@ static int decide(struct wait_run *run)
     }
     if (view->cluster.going_down != 0 && !view_runs(view)) {
         return explain(run, EXIT_NOT_RUNNING, "the cluster went down");
+    }
+    if (run->has_node_ended) {
+        return run->has_event ? EXIT_DONE
+                              : complain(run->call, EXIT_FALSE,
+                                         "another command has ended the node before it reported "
+                                         "success (raftctl start n%u, then try again)",
+                                         waiting->node);
     }
     if (now >= run->end && waiting->late != NULL) {
         return complain(run->call, EXIT_TIMEOUT, "%s", waiting->late);

@@ -26,7 +26,7 @@ struct waiting {
     /* If set, the condition counts only after an event for which this is true. It gets the events
      * after `after`. */
     bool (*is_awaited)(const struct raft_shm_event *event, const struct waiting *waiting);
-    raft_id node;     /* for is_awaited */
+    raft_id node;     /* for is_awaited; the wait ends if this node ends; 0 = none */
     raft_index index; /* for is_awaited */
     const char *late; /* what to print after the timeout; NULL = that the condition is not true */
 };

@@ -66,6 +66,19 @@ up_on_disks() { ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELO
   run -0 raftctl check
 }
 
+@test "snapshot says that its node was killed before the snapshot was stored" {
+  up_on_disks 1 --timing fast
+  raftctl put key 1
+  touch "$DISK/n1.hang"
+  "$RAFTCTL_BIN" snapshot n1 -t 10 2> "$BATS_TEST_TMPDIR/said" 3>&- &
+  # The command starts a second thread when it begins to wait.
+  while grep -qx $'Threads:\t1' "/proc/$!/status"; do poll_pause; done
+  raftctl kill n1
+  code=0
+  wait $! || code=$?
+  assert_regex "$code $(cat "$BATS_TEST_TMPDIR/said")" '^1 .*another command has ended the node'
+}
+
 # Writes until a command names the slow disk, because a disk that was not used lately is not called slow.
 until_slow() {
   until output=$("$@" 2>&1) && [[ $output == *"the disk is slow: a write takes "*" ms"* ]]; do
