@@ -28,6 +28,7 @@ enum {
     BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
+#define STOPPED_MEANWHILE "was stopped meanwhile by another command"
 static raft_request_handler answer_ping, answer_why, begin_nodes, begin_down;
 
 /* A verb of the control protocol. */
@@ -202,7 +203,7 @@ static void cancel_restarts(struct raft_supervisor *supervisor, const struct raf
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct raft_client_request *other = &supervisor->requests[i];
         if (other->restart && ((other->slots & ~other->failed) >> child->slot & 1) != 0) {
-            fail_node(other, child, "was stopped meanwhile by another command");
+            fail_node(other, child, STOPPED_MEANWHILE);
         }
     }
 }
@@ -342,7 +343,9 @@ static void fail_if_ended(struct raft_client_request *request, const struct raft
         return;
     }
     char why[3 * RAFT_CHILD_TEXT];
-    if (request->goal == RAFT_GOAL_UP) {
+    if (request->goal == RAFT_GOAL_UP && child->end_asked && !child->desired_up) {
+        snprintf(why, sizeof why, STOPPED_MEANWHILE);
+    } else if (request->goal == RAFT_GOAL_UP) {
         raft_child_start_text(child, why, sizeof why);
     } else {
         raft_child_exit_text(child, why, sizeof why);

@@ -288,8 +288,14 @@ static void overlapping_requests_are_answered_and_the_last_one_counts(void **sta
     bool is_refused = has_answered(fd, "n1 was stopped meanwhile");
     bool is_killed = has_answered(kill_fd, "\"ok\":true");
     const struct raft_shm_service nodes[] = {look(place, 1), look(place, 2)};
+    answered += ask(place, "start", 0x2) == 0;
+    int stop_fd = begin_slow(place, "stop", "1");
+    fd = begin_slow(place, "start", "1");
+    answered += ask(place, "kill", 0x2) == 0;
+    answered += has_answered(stop_fd, "\"ok\":true");
+    answered += has_answered(fd, "n1 was stopped meanwhile");
     go_down_at_once(place);
-    assert_int_equal(answered, 4);
+    assert_int_equal(answered, 8);
     assert_true(is_refused && is_killed);
     assert_int_equal(nodes[0].process, RAFT_SHM_PROCESS_DOWN);
     assert_int_equal(nodes[1].process, RAFT_SHM_PROCESS_UP);
