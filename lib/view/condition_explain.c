@@ -51,6 +51,12 @@ static void print_converged(const struct raft_view *view, FILE *file)
                   file);
         }
     }
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (leader != NULL && !raft_view_is_polled(leader) && raft_view_knows(leader, RAFT_KNOWN_LOG) &&
+        raft_view_knows(leader, RAFT_KNOWN_COMMIT) && leader->node.last > leader->node.commit) {
+        fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed",
+                leader->node.last);
+    }
 }
 
 static void print_node(const struct raft_condition_term *term, const struct raft_view_node *node,

@@ -209,6 +209,7 @@ static void converged_compares_each_field(void **state)
     begin(3)[0].node.last = 11;
     assert_int_equal(judge()->leader, 1);
     assert_int_equal(ask("converged"), 'n');
+    expect_explanation("converged", "; the last entry of the leader, 11, is not committed\n");
     begin(3)[2].node.commit = 4; /* A learner does not count. */
     view.nodes[0].node.config = (struct raft_config){
         3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_LEARNER}}};
