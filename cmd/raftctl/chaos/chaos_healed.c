@@ -214,10 +214,16 @@ static int await_stable(struct chaos *chaos)
     if (code != EXIT_DONE || works) {
         return code;
     }
-    return chaos->call->view->health != RAFT_HEALTH_UNKNOWN
-               ? judge_standstill(chaos)
-               : complain(chaos->call, EXIT_INCONCLUSIVE,
-                          "INCONCLUSIVE: it is not known who leads the healed cluster");
+    if (chaos->call->view->health == RAFT_HEALTH_UNKNOWN) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: it is not known who leads the healed cluster");
+    }
+    code = judge_standstill(chaos);
+    return code != EXIT_NOT_LIVE
+               ? code
+               : complain(chaos->call, code, "the healed cluster does not work: it needs %s",
+                          chaos->recipe != NULL ? "a stable leader"
+                                                : "a leader, and must converge or commit an entry");
 }
 
 int chaos_demand_work(struct chaos *chaos)
