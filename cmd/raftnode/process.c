@@ -152,6 +152,7 @@ static int serve(struct node_options *options, prepare_node prepare)
         raft_process_log_start();
     }
     (void)signal(SIGPIPE, SIG_IGN); /* The supervisor may end first. */
+    (void)signal(SIGXFSZ, SIG_IGN); /* Its stderr may be a file that has the maximum size. */
     raise_descriptor_limit();
     (void)raft_assert_set_hook(end_by_assert);
     enum raft_error error = open_parts(options, prepare, &parts);

@@ -108,7 +108,7 @@ teardown() { cluster_down; }
   cluster_up 1 --app bank --timing fast
   raftctl bank credit 5
   pid=$(node_pid n1)
-  prlimit --pid "$pid" --fsize=4096:
+  prlimit --pid "$pid" --fsize=1: # The node cannot write its log file either.
   raftctl bank credit 1 3>&- &
   raftctl wait "substate n1=disk_full"
   run raftctl bank credit 1 --at n1
