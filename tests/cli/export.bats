@@ -243,7 +243,9 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   grep -qx '# mine' units/former/shop-n1.service
   grep -q -- '--id 3 ' units/shop-n3.service
   sed -i '/10.9.0.3/d; s/10.9.0.2/10.9.0.22/' shop.yaml
-  raftctl export systemd -f shop.yaml -o units --update
+  run -0 raftctl export systemd -f shop.yaml -o units --update
+  assert_output --partial "warning: n3 is not in shop.yaml, but units/shop-n3.service is left"
+  refute_output --partial shop-n2.service
   assert_equal "$(json '["next_id"], value["founding"], [n["host"] for n in value["nodes"]]' < units/cluster.json)" \
     "(4, 'never', ['10.9.0.1', '10.9.0.22'])"
   kept='["cluster"], value["seed"], value["founders"]'

@@ -69,6 +69,23 @@ static void tighten_founding(struct export_plan *plan, const struct raft_spec *f
     }
 }
 
+/* Warns about the units of nodes that the cluster file has lost. They may have been edited, so
+ * they are not deleted. */
+static void warn_of_left_units(const struct export_plan *plan, const struct raft_spec *former)
+{
+    for (uint32_t i = 0; i < former->nodes_count; i++) {
+        char unit[sizeof former->name + 32];
+        raft_id id = former->nodes[i].id;
+        snprintf(unit, sizeof unit, "%s-n%u.service", former->name, id);
+        if (raft_spec_find(&plan->spec, id) == NULL && has_file(plan, unit)) {
+            call_warn(plan->call,
+                      "n%u is not in %s, but %s/%s is left: after raftctl member remove n%u, "
+                      "disable this unit on its host and delete it",
+                      id, plan->source, plan->folder, unit, id);
+        }
+    }
+}
+
 void export_continue(struct export_plan *plan, const struct export_format *format)
 {
     static struct raft_spec former; /* large */
@@ -105,4 +122,5 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
     tighten_founding(plan, &former);
+    warn_of_left_units(plan, &former);
 }
