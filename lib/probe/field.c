@@ -119,31 +119,35 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_span text,
     const char *data = text.bytes > 0 ? text.data : "";
     struct field_search search = {.steps = 0};
     struct raft_span found = {NULL, 0};
-    int count = 1;
+    bool has_failed = false;
     ASSERT(match != NULL && limits != NULL);
     pcre2_set_callout(limits, count_step, &search);
     pcre2_set_heap_limit(limits, HEAP_KIB);
-    const PCRE2_SIZE *ends = pcre2_get_ovector_pointer(match);
-    for (size_t from = 0; count > 0 && from <= text.bytes;) {
+    const PCRE2_SIZE *offsets = pcre2_get_ovector_pointer(match); /* pairs of start and end */
+    for (size_t from = 0; from <= text.bytes;) {
         uint32_t flags = found.data != NULL ? PCRE2_NOTEMPTY : 0; /* (.*) matches at the end too. */
-        count = pcre2_match(code, (PCRE2_SPTR)data, text.bytes, from, flags, match, limits);
-        size_t group = count > 1 ? 2 : 0; /* `ends` has two offsets for each group. */
-        while (count > 1 && ends[group] == PCRE2_UNSET) {
-            group += 2;
+        int result = pcre2_match(code, (PCRE2_SPTR)data, text.bytes, from, flags, match, limits);
+        if (result <= 0) {
+            has_failed = result != PCRE2_ERROR_NOMATCH;
+            break;
         }
-        if (count > 0) {
-            found = (struct raft_span){data + ends[group], ends[group + 1] - ends[group]};
-            from = ends[1] > from ? ends[1] : from + 1;
+        bool has_group = result > 1; /* `result` counts pairs; the first is the whole match. */
+        const PCRE2_SIZE *pair = has_group ? offsets + 2 : offsets;
+        while (has_group && pair[0] == PCRE2_UNSET) {
+            pair += 2;
         }
-        if (count > 0 && all != NULL && found.bytes <= text.bytes) {
+        /* \K in a lookahead can put the start after the end. The length then wraps around and
+         * exceeds text.bytes. Such a match has no value. */
+        found = (struct raft_span){data + pair[0], pair[1] - pair[0]};
+        from = offsets[1] > from ? offsets[1] : from + 1;
+        if (all != NULL && found.bytes <= text.bytes) {
             raft_text_append(all->words, sizeof all->words, "%.*s ", (int)found.bytes,
                              (const char *)found.data);
         }
     }
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
-    bool is_complete = count > 0 || count == PCRE2_ERROR_NOMATCH;
-    return is_complete && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
+    return !has_failed && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
 }
 
 char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,

@@ -46,7 +46,7 @@ bool raft_sim_inject_may_lose(const struct raft_sim *sim, raft_id id);
 void raft_sim_inject_copy(struct raft_sim *sim, raft_id id);
 
 /* inject_empty.c: the fault "wipe", if disks have ids. */
-void raft_sim_inject_empty(struct raft_sim *sim, raft_id id);
+void raft_sim_inject_empty(struct raft_sim *sim, raft_id first);
 void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader);
 
 #endif

@@ -4,6 +4,7 @@
  * create the cluster once; that is its founding (node/folders.h). A node is "empty" while it has
  * not stored the founding. The danger is that empty founders create a second cluster, so this fault
  * prefers founders, wipes several at once, and cuts the empty nodes off from the others.
+ * It uses a partition, or a "clog": a link holds back its packets until a given time.
  */
 #include "sim/inject.h"
 
@@ -32,7 +33,10 @@ static bool has_clogged_link(const struct raft_sim *sim)
     return false;
 }
 
-/* Refuses a wipe that leaves no quorum, or lets isolated empty founders start a second cluster. */
+/* Refuses a wipe that leaves no quorum. These nodes do not count: "gone" (the disk is lost for good
+ * or damaged), "repairing" (it waits for lost data) and "unregistered" (its disk has no vote yet).
+ * If the empty founders could start a second cluster, the leader must also be sure to reach this
+ * node: the network works, and the node is a member, so the leader sends to it. */
 static bool may_wipe(struct raft_sim *sim, raft_id id)
 {
     uint64_t bit = UINT64_C(1) << (id - 1);
@@ -43,7 +47,8 @@ static bool may_wipe(struct raft_sim *sim, raft_id id)
            (is_reachable || !raft_sim_could_found_again(sim, id));
 }
 
-/* Such a founder may have heard the other empty ones already, so no clog may follow. */
+/* Such a founder may have heard the other empty ones already. If a clog then hid the nodes with
+ * data, it could start a second cluster. */
 static bool has_running_empty_founder(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
@@ -79,17 +84,20 @@ static void clog_empty_nodes(struct raft_sim *sim)
     }
 }
 
-/* Wipes this node, and then the nodes `extra`, .., 2, 1. If one of them cannot be wiped, and
- * members may change, also adds a member. */
-void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
+/* Wipes node `first`, and then a few of the lowest ids, because the founders have those. If a wipe
+ * is skipped and members may change, adds one: a larger cluster may survive a later wipe. */
+void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
 {
     bool has_partition = draw_partition(sim);
     bool has_skipped = false;
     bool risks_second_cluster = false;
+    /* A clog tests that a majority of empty founders still waits for a founder with data. With
+     * FOUNDING_ALL, such a majority is not enough to start a cluster. */
     bool may_clog =
         sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
-    raft_id extra = (raft_id)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);
-    for (; id != 0; id = extra--) {
+    uint32_t extra_count = (uint32_t)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);
+    for (uint32_t i = 0; i <= extra_count; i++) {
+        raft_id id = i == 0 ? first : extra_count + 1 - i; /* The extra ids count down to 1. */
         if (id > sim->started_max || !may_wipe(sim, id)) {
             has_skipped = true;
             continue;
@@ -112,7 +120,8 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* Cuts a minority off from the first leader, so that it misses the founding. Then wipes a disk. */
+/* Cuts a minority off from the first leader, so that it misses the founding. Then wipes a disk.
+ * This needs FOUNDING_ALL: with FOUNDING_MAJORITY, may_wipe() counts that minority as lost too. */
 void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
 {
     uint64_t side = 0;

@@ -76,13 +76,20 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     return answer.outcome == RAFT_CLIENT_NO_LEADER ? EXIT_NO_LEADER : EXIT_UNKNOWN;
 }
 
-/* Lets the supervisor write an event with the command line. */
+/* Lets the supervisor write an event with the command line. The request for that is "touch". It
+ * changes no node, but needs a valid id, so this sends the id of the first node. */
 static void note_command(struct call *call)
 {
     struct raft_json *request = request_new(call, "member");
     raft_json_add_string(request, "op", "touch");
     raft_json_add_integer(request, "id", call->view->nodes[0].id);
     (void)must_send_to_supervisor(call, request, ANSWER_MS); /* call->answer has the seq. */
+}
+
+/* Whether the node's answer to its probe names a problem; cause.text has it. */
+static bool has_warning(const struct raft_view_node *node)
+{
+    return node->cause.kind == RAFT_SHM_CAUSE_TOLD;
 }
 
 void watched_transfer(struct call *call, raft_id to)
@@ -93,7 +100,7 @@ void watched_transfer(struct call *call, raft_id to)
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         bool may_lead = raft_view_is_voter(node) && (to == 0 || to == node->id);
-        if (may_lead && node->id != call->view->leader && node->cause.kind == RAFT_SHM_CAUSE_TOLD) {
+        if (may_lead && node->id != call->view->leader && has_warning(node)) {
             say(call, "warning: n%u: %s", node->id, node->cause.text);
         }
     }
@@ -120,7 +127,8 @@ static void pause_and_refresh(struct call *call)
     call_refresh(call);
 }
 
-/* Waits until the change with this index is committed, and the watchers match the members. */
+/* Waits until the change with this index is committed, and the watchers match the members.
+ * Index 0 means that the leader had nothing to change; then the watchers are not checked. */
 static void await_member(struct call *call, raft_id id, const char *kind, int64_t index,
                          uint64_t end_ms)
 {
@@ -213,9 +221,7 @@ static bool find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
     return node != NULL;
 }
 
-/* Adds the node's HTTP address to the request, so that the leader need not guess it. Prefers the
- * address at which the node answers. Else uses its Raft address, if the nodes of this cluster have
- * one port number for both. */
+/* Adds the node's HTTP address to the request, so that the leader need not guess it. */
 static void add_http(struct call *call, const struct member_verb *verb, raft_id id,
                      struct raft_json *member)
 {
@@ -229,11 +235,14 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     bool is_answering = find_probed(call, id, probed) && is_node_answering(call, id);
     const char *leader_has = raft_json_string(raft_json_get(note, "http"), name, probed);
     if (!is_forced && is_answering && (verb->takes_address || strcmp(leader_has, probed) != 0)) {
+        /* The node answers there. A promotion sends it only if the leader lists another one. */
         raft_json_add_string(member, "http", probed);
     } else if (verb->takes_address && raft_json_bool(note, "has_one_port", false)) {
+        /* A member has one port number for Raft and HTTP. Assumes the same for this node. */
         raft_json_add_bytes(member, "http", call->argv[ARG_ADDRESS],
                             strnlen(call->argv[ARG_ADDRESS], ADDRESS_BYTES));
-    } else if (!is_forced && verb->as == NULL) {
+    } else if (!is_forced && verb == &verbs[MOVE]) {
+        /* Only a move is refused. The other verbs go on without an HTTP address. */
         fatal(call, EXIT_REFUSED,
               "n%u does not answer, so its HTTP port is not known. Start it, or add "
               "HOST:HTTP_PORT to this command",
@@ -292,7 +301,7 @@ static void await_probes(struct call *call, raft_id id)
     for (uint64_t end_ms = raft_clock_ms() + PROBED_MS; raft_clock_ms() < end_ms;
          pause_and_refresh(call)) {
         const struct raft_view_node *node = raft_view_find(call->view, id);
-        if (node == NULL || node->cause.kind != RAFT_SHM_CAUSE_TOLD) {
+        if (node == NULL || !has_warning(node)) {
             return;
         }
     }
