@@ -8,6 +8,7 @@
  * snapshot_piece and load_piece handle one small piece per call. This file repeats the call until
  * bytes_max is reached. Pieces have no separators, so the image is the same as without pieces.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,12 +22,13 @@ enum { CALL_COST_BYTES = 64 }; /* added for each call, so that tiny pieces reach
 
 struct machine {
     struct raft_app app;  /* first */
-    struct machine *self; /* not const, for write_snapshot() */
+    struct machine *self; /* not const, for functions that get a const app */
     struct raftctl_config config;
     uint64_t digest;
     uint64_t snapshot_digest; /* the digest when the snapshot began */
     bool is_first_piece;      /* the snapshot has no piece yet */
     bool is_malformed;        /* load_piece has refused the last image */
+    bool has_warned;          /* of a result that is too large */
 };
 
 /* The target of raftctl_write: a result buffer or a snapshot. */
@@ -34,7 +36,24 @@ struct raftctl_output {
     uint8_t *buffer;
     size_t bytes;
     struct raft_app_sink *sink; /* NULL = into buffer */
+    struct machine *machine;    /* of a buffer */
 };
+
+/* Warns only once, because a program may fill its results up to the limit on purpose. */
+static void warn_of_large_result(struct machine *machine)
+{
+    const char *text = "raftctl_write has refused bytes, because a result has at most 1028 KiB: "
+                       "the caller gets the result without them. Check what raftctl_write returns";
+    if (machine->has_warned) {
+        return;
+    }
+    machine->has_warned = true;
+    if (machine->config.log != NULL) {
+        machine->config.log(machine->config.context, RAFT_LINE_NOTICE, text);
+    } else {
+        (void)fprintf(stderr, "warning: %s\n", text);
+    }
+}
 
 enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, size_t bytes)
 {
@@ -44,6 +63,7 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
         return RAFTCTL_OK;
     }
     if (bytes > RAFT_APP_RESULT_BYTES_MAX - to->bytes) {
+        warn_of_large_result(to->machine);
         return RAFTCTL_NO_ROOM;
     }
     if (bytes > 0) {
@@ -56,7 +76,7 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 static size_t apply(struct raft_app *app, raft_index index, struct raft_span command, void *result)
 {
     struct machine *machine = (struct machine *)app;
-    struct raftctl_output output = {.buffer = result};
+    struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.apply(machine->config.context, index, command.data, command.bytes, &output);
     if (machine->config.applied == NULL) {
         machine->digest = raft_hash_bytes(machine->digest, result, output.bytes);
@@ -67,7 +87,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
 static size_t query(const struct raft_app *app, struct raft_span question, void *result)
 {
     const struct machine *machine = (const struct machine *)app;
-    struct raftctl_output output = {.buffer = result};
+    struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.query(machine->config.context, question.data, question.bytes, &output);
     return output.bytes;
 }
@@ -174,7 +194,7 @@ static bool find_applied(struct raft_app *app, raft_index *index)
 static size_t recall(const struct raft_app *app, raft_index index, void *result)
 {
     const struct machine *machine = (const struct machine *)app;
-    struct raftctl_output output = {.buffer = result};
+    struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.recall(machine->config.context, index, &output);
     return output.bytes;
 }

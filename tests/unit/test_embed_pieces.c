@@ -239,6 +239,13 @@ static void apply_in_pieces(void *context, uint64_t index, const void *command, 
     assert_int_equal(raftctl_write(result, "f", 1), RAFTCTL_NO_ROOM);
 }
 
+static void count_warning(void *context, int level, const char *text)
+{
+    assert_int_equal(level, 2);
+    assert_non_null(strstr(text, "1028 KiB"));
+    ++*(unsigned *)context;
+}
+
 /* The digest is one of all results. */
 static void the_limit_of_a_result_holds_for_the_sum_of_its_pieces(void **state)
 {
@@ -247,13 +254,15 @@ static void the_limit_of_a_result_holds_for_the_sum_of_its_pieces(void **state)
     uint64_t digests[3];
     (void)state;
     for (size_t i = 0; i < 3; i++) {
-        struct raft_app *app =
-            raft_embed_machine(&(struct raftctl_config){.apply = apply_in_pieces});
+        unsigned warnings = 0;
+        struct raft_app *app = raft_embed_machine(&(struct raftctl_config){
+            .apply = apply_in_pieces, .log = count_warning, .context = &warnings});
         for (size_t j = 0; j < 2; j++) {
             const struct raft_span command = {commands[i][j], 2};
             assert_int_equal(app->ops->apply(app, j + 1, command, result), sizeof result);
             assert_memory_equal(result + sizeof result - 2, command.data, 2);
         }
+        assert_int_equal(warnings, 1);
         digests[i] = app->ops->digest(app);
         raft_app_destroy(&app);
     }
