@@ -55,8 +55,8 @@ struct raftctl_config {
     uint32_t joins;         /* 1: a new node, which the others add with raftctl_add */
     const char *transport;  /* between the nodes, the same on all: "udp" (default) or "tcp" */
     const char *key_file;   /* 32 random bytes, the same on all; only this user may read it */
-    const char *http;       /* "HOST:PORT" for /health, /status and /metrics; default: none */
-    const char *http_token; /* each request must send it; without one only this machine is served */
+    const char *http;       /* "HOST:PORT" for monitoring, PUT /members and PUT /leader; or NULL */
+    const char *http_token; /* each request must send it; NULL: only this user and root, locally */
     uint32_t election_ms;   /* without a leader for so long, the others elect one; default 500 */
     uint32_t heartbeat_ms;  /* default 50 */
 
