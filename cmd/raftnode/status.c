@@ -2,6 +2,7 @@
 /* raftnode --status: requests the status of a running node over HTTP, for health checks. */
 
 #include <errno.h>
+#include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "parts.h"
 #include "server/server.h"
 #include "spec/spec.h"
+#include "json/json.h"
 
 enum { WAIT_SECONDS = 2, ANSWER_BYTES = 65536 };
 
@@ -58,14 +60,17 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
 }
 
 /* Sends the request and reads the whole answer. Returns its body; NULL = it is not complete. */
-static const char *request_status(int fd, const char *token, char answer[ANSWER_BYTES])
+static const char *request_status(int fd, const struct raft_spec *spec, char answer[ANSWER_BYTES])
 {
-    char request[RAFT_HTTP_TOKEN_MAX + 128];
+    const char *token = spec->http_token;
+    char request[RAFT_HTTP_TOKEN_MAX + 160];
     size_t used = 0;
     ssize_t got = 0;
-    int bytes =
-        snprintf(request, sizeof request, "GET /status HTTP/1.0\r\nHost: localhost\r\n%s%s%s\r\n",
-                 token[0] != 0 ? "Authorization: Bearer " : "", token, token[0] != 0 ? "\r\n" : "");
+    int bytes = snprintf(request, sizeof request,
+                         "GET /status HTTP/1.0\r\nHost: localhost\r\nX-Raft-Cluster: %016" PRIx64
+                         "\r\n%s%s%s\r\n",
+                         spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
+                         token[0] != 0 ? "\r\n" : "");
     if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes) {
         return NULL;
     }
@@ -78,11 +83,30 @@ static const char *request_status(int fd, const char *token, char answer[ANSWER_
     return got == 0 && end != NULL ? end + 4 : NULL;
 }
 
+/* Returns why the body is not the status of this node; NULL = it is. The reason may be in `text`.
+ */
+static const char *check_sender(const char *body, raft_id id, char *text, size_t text_bytes)
+{
+    struct raft_json *json = NULL;
+    char name[16];
+    if (raft_json_parse(body, strlen(body), &json, text, text_bytes) != RAFT_OK) {
+        return "the answer is not the status of a node";
+    }
+    (void)snprintf(name, sizeof name, "n%u", id);
+    const char *sender = raft_json_string(json, "id", "another program");
+    bool is_own = strcmp(sender, name) == 0;
+    (void)snprintf(text, text_bytes, "the answer is from %.20s: run this on the host of %s", sender,
+                   name);
+    raft_json_free(&json);
+    return is_own ? NULL : text;
+}
+
 int print_status(const struct node_options *options)
 {
     static struct parts parts; /* large */
     static char answer[ANSWER_BYTES];
     char message[512] = "";
+    char text[128];
     const char *reason = "no answer";
     if (read_spec(options, &parts) != RAFT_OK) {
         return fail_job("status", RAFT_INVALID, parts.message);
@@ -94,15 +118,19 @@ int print_status(const struct node_options *options)
         return fail_job("status", RAFT_INVALID, message);
     }
     int fd = connect_to_node(&node->http, &reason);
-    const char *body = fd >= 0 ? request_status(fd, parts.spec.http_token, answer) : NULL;
+    const char *body = fd >= 0 ? request_status(fd, &parts.spec, answer) : NULL;
     if (fd >= 0) {
         (void)close(fd);
         reason = "no answer";
     }
     const char *status = strchr(answer, ' '); /* in "HTTP/1.1 200 OK" */
-    if (body == NULL || status == NULL || strncmp(status, " 200 ", 5) != 0) {
+    if (body != NULL) {
+        bool is_ok = status != NULL && strncmp(status, " 200 ", 5) == 0;
+        reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
+    }
+    if (body == NULL || reason != NULL) {
         (void)snprintf(message, sizeof message, "n%u at %s:%u: %s", options->id, node->http.host,
-                       node->http.port, body != NULL ? body : reason);
+                       node->http.port, reason);
         return fail_job("status", RAFT_BUSY, message);
     }
     (void)fputs(body, stdout);

@@ -360,6 +360,9 @@ EOF
   assert_success
   assert_output --regexp '^\{"role":"(Follower|Candidate)",.*"leader":null,.*"commit":0,"applied":0,.*\}$'
   run -74 bash -c '"$@" > /dev/full' - "$RAFTNODE" --spec "$DIR/spec" --id 1 --status
+  sed 's/"id":1/"id":2/' "$DIR/spec" > "$DIR/other_node" && sed 's/aa"/bb"/' "$DIR/spec" > "$DIR/other_cluster"
+  run -75 "$RAFTNODE" --spec "$DIR/other_node" --id 2 --status; assert_output --partial "the answer is from n1"
+  run -75 "$RAFTNODE" --spec "$DIR/other_cluster" --id 1 --status; assert_output --partial "another cluster"
   end TERM
   run "$RAFTNODE" --spec "$DIR/spec" --id 1 --status
   assert_failure 75
