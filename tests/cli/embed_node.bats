@@ -176,6 +176,18 @@ C
 put red after green
 put blue after red
 get ['blue', 'blue', 'blue']"
+  run -0 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/tests/embed" "$python" -B -c '
+from unittest.mock import Mock
+import dict as example
+example.lib = Mock(**{"raftctl_config_new.return_value": 1, "raftctl_open.return_value": 1})
+old, new = example.Dict(), example.Dict()
+old.change(1, "x"), old.change("a", "y")
+old.functions["snapshot"](None, None)
+for image in example.lib.raftctl_write.call_args[0][1], b"{\"b\": 2}":
+    new.functions["restore"](None, image, len(image))
+    print(new.state)'
+  assert_output "{1: 'x', 'a': 'y'}
+{'b': 2}"
 }
 
 # run_grown PROGRAM [LATER]: on a port that is free.

@@ -32,7 +32,7 @@ class Dict:
         self.functions = {  # kept here as long as the node calls them
             "apply": APPLY(lambda _, index, data, count, out: write(out, self.change(*read(data, count)))),
             "query": QUERY(lambda _, data, count, out: write(out, self.state.get(read(data, count)))),
-            "snapshot": SNAPSHOT(lambda _, out: write(out, self.state)),
+            "snapshot": SNAPSHOT(lambda _, out: write(out, list(self.state.items()))),  # a JSON object has only text keys
             "restore": RESTORE(lambda _, data, count: self.restore(read(data, count)))}
         given = pointer(lib.raftctl_config_new())
         for field, value in config.items():
@@ -50,7 +50,7 @@ class Dict:
         return old
 
     def restore(self, state):
-        self.state = state
+        self.state = dict(state)
         return 0
 
     def send(self, function, value):
