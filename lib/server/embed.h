@@ -22,7 +22,7 @@
  *
  * The server changes nothing of the process: it handles no signals and stays in the directory. It
  * writes to stderr only its own errors, and events if trace is set; if `lines` is set, stderr gets
- * only reports of wrong calls.
+ * only reports of wrong calls, and warnings of a remote disk or a journal that cannot be copied.
  */
 #ifndef RAFT_SERVER_EMBED_H
 #define RAFT_SERVER_EMBED_H
