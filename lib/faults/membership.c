@@ -80,6 +80,18 @@ static void rebuild_ordered(struct raft_fault *fault, enum raft_partition kind,
     }
 }
 
+/* Has the node of a star or a bridge left? It is the only one without a cut link. */
+static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, const raft_id *ids)
+{
+    enum raft_partition kind;
+    bool has_left = false;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        has_left |= seen[slot] != 0 && seen[slot] != ids[slot] && fault->row[slot] == 0;
+    }
+    return has_left && raft_partition_parse(fault->kind, &kind) &&
+           (kind == RAFT_PARTITION_STAR || kind == RAFT_PARTITION_BRIDGE);
+}
+
 /* Gives a new node the links of RAFT_FAULT_LATER, which stands for nodes added later. Clears the
  * links of a slot that has become free. */
 static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
@@ -111,6 +123,9 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     bool has_new = false;
     raft_fault_sides(fault, seen, sides, sizeof sides);
     bool target_lists_sides = strcmp(fault->target, sides) == 0;
+    if (has_hub_left(fault, seen, ids)) {
+        memset(fault->row, 0, sizeof fault->row);
+    }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
@@ -120,7 +135,8 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     if (depends_on_order(fault, &kind)) {
         rebuild_ordered(fault, kind, ids);
     }
-    if (has_new) {
+    /* A fault that is over keeps its text for its last event. */
+    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
         renew_target(fault, target_lists_sides, ids);
     }
 }

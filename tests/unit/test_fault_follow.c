@@ -106,6 +106,13 @@ static void test_a_later_node_joins_the_largest_group(void **state)
     check_heard(5, "n3 n4");
     check_heard(1, "n2");
     check_target("n1 n2 | n3 n4 n5");
+    seat(3, 0);
+    check_target("n1 n2 | n3 n5");
+    seat(3, 6);
+    check_target("n1 n2 | n3 n5 n6");
+    seat(0, 0);
+    seat(1, 0);
+    check_target("n2 | n3 n5 n6"); /* for its last event */
     start(3);
     cut_with(RAFT_PARTITION_GROUPS, BIT(0) | BIT(1), 0);
     seat(3, 4);
@@ -165,6 +172,16 @@ static void test_a_later_node_is_no_second_bridge_or_hub(void **state)
     check_heard(4, "n1");
     check_heard(5, "n1");
     check_heard(1, "n2 n3 n4 n5");
+    for (int i = 0; i < 2; i++) { /* Both end with their node, and with no other. */
+        start(5);
+        cut_with(i == 0 ? RAFT_PARTITION_STAR : RAFT_PARTITION_BRIDGE, BIT(2), 0);
+        seat(5, 6);
+        seat(0, 0);
+        seat(4, 0);
+        assert_false(raft_fault_is_over(&faults.list[0]));
+        seat(2, 0);
+        assert_true(raft_fault_is_over(&faults.list[0]));
+    }
 }
 
 static void test_a_ring_and_a_chain_are_made_again(void **state)
