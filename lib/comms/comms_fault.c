@@ -35,6 +35,7 @@ struct fault_comms {
     uint64_t order;     /* counts the packets sent on bad links */
     uint64_t seen_used; /* faults->used and next_id at the last check */
     uint64_t seen_next;
+    raft_time seen_time; /* of the last check */
     struct store *store; /* NULL = not needed yet */
 };
 
@@ -179,14 +180,30 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
 
 /* -- what is delayed ----------------------------------------------------------------------------*/
 
-/* When the faults have changed, links without a fault send what they delayed. */
+/* Returns the first deadline of a bad link after the last check, or UINT64_MAX. An expired fault
+ * stays in the list if no supervisor runs. A simulated network keeps its delays. */
+static raft_time find_next_expiry(const struct fault_comms *self)
+{
+    const struct raft_faults *faults = self->options.faults;
+    raft_time next = UINT64_MAX;
+    uint64_t positions = self->options.carry == NULL ? faults->used & faults->shaping : 0;
+    for (; positions != 0; positions &= positions - 1) {
+        raft_time until = faults->list[__builtin_ctzll(positions)].until;
+        next = until > self->seen_time && until < next ? until : next;
+    }
+    return next;
+}
+
+/* When the faults have changed or expired, links without a fault send what they delayed. */
 static void release_healed(struct fault_comms *self)
 {
     const struct raft_faults *faults = self->options.faults;
     struct raft_link link;
-    if (faults->used == self->seen_used && faults->next_id == self->seen_next) {
+    if (faults->used == self->seen_used && faults->next_id == self->seen_next &&
+        *self->options.now < find_next_expiry(self)) {
         return;
     }
+    self->seen_time = *self->options.now;
     self->seen_used = faults->used;
     self->seen_next = faults->next_id;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -237,6 +254,8 @@ raft_time raft_comms_fault_due(const struct raft_comms *comms)
 {
     const struct fault_comms *self = (const struct fault_comms *)comms;
     raft_time delayed = self->store != NULL ? raft_delayed_due(&self->store->delayed) : UINT64_MAX;
+    raft_time expiry = delayed != UINT64_MAX ? find_next_expiry(self) : UINT64_MAX;
+    delayed = expiry < delayed ? expiry : delayed;
     raft_time inner = raft_comms_due(self->inner);
     return delayed < inner ? delayed : inner;
 }

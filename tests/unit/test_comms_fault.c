@@ -399,6 +399,15 @@ static void a_healed_link_sends_what_it_delayed(void **state)
     assert_int_equal(raft_faults_heal(&fixture->faults, first, 0), 1);
     raft_comms_fault_run(fixture->comms);
     assert_sent(fixture, "1 2 3");
+    wrap(fixture, 1);
+    (void)spoil_link(fixture, RAFT_LINK_DELAY, 60000 * MS);
+    fixture->faults.list[0].until = fixture->now + MS; /* No supervisor removes it. */
+    send_many(fixture, 2);
+    raft_comms_fault_run(fixture->comms);
+    fixture->now += MS;
+    assert_int_equal(raft_comms_fault_due(fixture->comms), fixture->now);
+    raft_comms_fault_run(fixture->comms);
+    assert_sent(fixture, "1 2");
 }
 
 static void clients_have_no_links(void **state)
