@@ -3,7 +3,6 @@
  * Updates network faults (faults.h) when nodes are added or removed. Bit d of fault->row[s] is the
  * link from slot s to slot d. The extra slot RAFT_FAULT_LATER stands for nodes added later.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "faults/faults.h"
@@ -106,12 +105,11 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 /* Rewrites the target text, which named the former nodes. */
 static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
 {
-    char prefix[RAFT_FAULT_KIND + sizeof "partition  "];
-    (void)snprintf(prefix, sizeof prefix, "partition %.*s ", RAFT_FAULT_KIND, fault->kind);
     if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if (strncmp(fault->rule, prefix, strlen(prefix)) == 0) {
-        (void)snprintf(fault->target, sizeof fault->target, "%s", fault->rule + strlen(prefix));
+    } else if (!raft_link_is_shaped(&fault->link)) {
+        /* Without arguments the text stays. */
+        (void)raft_fault_arguments(fault, fault->target, sizeof fault->target);
     }
 }
 

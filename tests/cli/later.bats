@@ -65,6 +65,23 @@ make_leader() {
   assert_line --regexp '^f2 +link +n1:all delay=1ms '
 }
 
+@test "faults -v names nodes by id, and has the options that make the same fault" {
+  raftctl freeze
+  raftctl link '!1,!down' delay=1ms
+  raftctl partition random --seed 7
+  raftctl partition isolate n2 --add
+  run -0 raftctl faults -v
+  assert_line --regexp '^f1 +link +!n1 delay=1ms .* link !n1 delay=1ms$'
+  assert_line --regexp '^f2 +random +n. [n1-3 |]+ [0-9.]+ s .* partition random --seed 7$'
+  assert_line --regexp '^f3 +isolate +n2 +[0-9.]+ s .* partition isolate n2 --add$'
+  raftctl heal
+  run -0 raftctl partition random
+  made=${output%seq *}
+  read -ra rule <<<"$(raftctl faults --json | json '["faults"][0]["rule"]')"
+  run -0 raftctl "${rule[@]}"
+  assert_output --partial "${made#*: }seq "
+}
+
 @test "later nodes: the next owner of a place has no faults of the former one" {
   old=$(followers | head -n 1)
   other=$(followers | tail -n 1)

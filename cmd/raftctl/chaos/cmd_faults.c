@@ -24,14 +24,8 @@ const struct command command_faults = {
 static void describe(const struct raft_view *view, const struct raft_fault *fault, char *text,
                      size_t bytes)
 {
-    char begin[RAFT_FAULT_KIND + sizeof "partition  "];
-    bool is_link = strncmp(fault->rule, "link ", strlen("link ")) == 0;
-    snprintf(begin, sizeof begin, "%s%.*s ", is_link ? "" : "partition ", RAFT_FAULT_KIND,
-             fault->kind);
-    bool has_words = strncmp(fault->rule, begin, strlen(begin)) == 0;
-    if (has_words && strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) != 0) {
-        snprintf(text, bytes, "%s", fault->rule + strlen(begin));
-    } else {
+    if (strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0 ||
+        !raft_fault_arguments(fault, text, bytes)) {
         raft_fault_describe(fault, view->faults.ids, text, bytes);
     }
 }

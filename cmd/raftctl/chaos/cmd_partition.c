@@ -3,6 +3,7 @@
  * partition: turns a kind and its arguments into a matrix of cut links (lib/faults), which the
  * supervisor publishes.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -112,11 +113,14 @@ static void begin_shape(const struct call *call, struct shape *shape)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         shape->spec.slots[shape->spec.slots_count++] = view->nodes[i].slot;
     }
-    raft_random_seed(&shape->random,
-                     options_number(&call->options, "seed", view->cluster.seed ^ view->seq));
+    uint64_t seed = options_number(&call->options, "seed", view->cluster.seed ^ view->seq);
+    raft_random_seed(&shape->random, seed);
     shape->spec.random = &shape->random;
     if (shape->is_kind_given) {
         append(shape->fault.rule, sizeof shape->fault.rule, " %s", call->argv[0]);
+    }
+    if (shape->spec.kind == RAFT_PARTITION_RANDOM) {
+        append(shape->fault.rule, sizeof shape->fault.rule, " --seed %" PRIu64, seed);
     }
 }
 
@@ -259,6 +263,8 @@ static void send_shape(struct call *call, struct shape *shape)
     if (fault->target[0] == 0) {
         raft_fault_sides(fault, view->faults.ids, fault->target, sizeof fault->target);
     }
-    raft_json_add_bool(request, "add", options_given(&call->options, "add"));
+    bool is_added = options_given(&call->options, "add");
+    append(fault->rule, sizeof fault->rule, "%s", is_added ? " --add" : "");
+    raft_json_add_bool(request, "add", is_added);
     fault_send(call, request, fault);
 }

@@ -29,10 +29,20 @@ void fault_find_nodes(const struct call *call, const char *text, struct fault_no
     for (uint32_t i = 0; i < target.count; i++) {
         nodes->mask |= UINT64_C(1) << raft_view_find(call->view, target.ids[i])->slot;
     }
-    if (target.later) {
-        snprintf(nodes->words, sizeof nodes->words, "%s", text);
-    } else {
+    if (!target.later) {
         fault_mask_text(call->view, nodes->mask, nodes->words, sizeof nodes->words);
+        return;
+    }
+    nodes->words[0] = 0; /* "!leader" would mean other nodes after an election. */
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if ((nodes->mask >> node->slot & 1) == 0) {
+            append(nodes->words, sizeof nodes->words, "%s!n%u", nodes->words[0] == 0 ? "" : ",",
+                   node->id);
+        }
+    }
+    if (nodes->words[0] == 0) {
+        snprintf(nodes->words, sizeof nodes->words, "%s", strcmp(text, "*") == 0 ? "*" : "all");
     }
 }
 

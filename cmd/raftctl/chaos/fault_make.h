@@ -14,7 +14,7 @@ void fault_check_duration(const struct call *call);
 /* The nodes of a target. */
 struct fault_nodes {
     uint64_t mask;               /* their slots; RAFT_FAULT_LATER_BIT: nodes added later too */
-    char words[RAFT_FAULT_TEXT]; /* as typed if later nodes belong to it, else their names */
+    char words[RAFT_FAULT_TEXT]; /* "n1,n2"; with later nodes "all" or "!n3" */
 };
 
 /* Finds the nodes of a target; "*" means all. */
