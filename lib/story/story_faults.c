@@ -201,19 +201,28 @@ bool raft_story_isolate(struct raft_story *story)
     return add_fault(story, &fault, 1);
 }
 
-/* Heals "f1", or the faults of "n1,n2". */
-static bool heal_word(struct raft_story *story, const char *word)
+/* Heals the faults "f1" in the words before `end`, and then those of all nodes "n1,n2" together. */
+static bool heal_words(struct raft_story *story, struct raft_faults *faults, unsigned end)
 {
-    raft_story_set set = 0;
-    uint64_t id = 0;
-    bool is_fault = word[0] == 'f' && word[1] >= '0' && word[1] <= '9';
-    if (is_fault ? !raft_story_number(story, word + 1, &id)
-                 : !raft_story_nodes(story, word, &set)) {
-        return false;
+    raft_story_set nodes = 0;
+    const char *named = NULL;
+    for (unsigned i = 1; i < end; i++) {
+        const char *word = story->words[i];
+        raft_story_set set = 0;
+        uint64_t id = 0;
+        bool is_fault = word[0] == 'f' && word[1] >= '0' && word[1] <= '9';
+        if (is_fault ? !raft_story_number(story, word + 1, &id)
+                     : !raft_story_nodes(story, word, &set)) {
+            return false;
+        }
+        if (is_fault && (id == 0 || raft_faults_heal(faults, id, 0) == 0)) {
+            return raft_story_fail(story, "no such fault: %s", word);
+        }
+        nodes |= set;
+        named = named == NULL && !is_fault ? word : named;
     }
-    return ((id != 0 || set != 0) &&
-            raft_faults_heal(raft_sim_faults(raft_story_world(story)), id, set) > 0) ||
-           raft_story_fail(story, "no such fault: %s", word);
+    return named == NULL || raft_faults_heal(faults, 0, nodes) > 0 ||
+           raft_story_fail(story, "no such fault: %s", named);
 }
 
 bool raft_story_heal(struct raft_story *story)
@@ -232,9 +241,5 @@ bool raft_story_heal(struct raft_story *story)
     if (end == 1) { /* There may be none. */
         (void)raft_faults_heal(faults, raft_story_has(story, "newest=1") ? newest : 0, 0);
     }
-    bool good = true;
-    for (unsigned i = 1; good && i < end; i++) {
-        good = heal_word(story, story->words[i]);
-    }
-    return good;
+    return heal_words(story, faults, end);
 }
