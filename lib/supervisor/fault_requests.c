@@ -39,9 +39,24 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
+/* Looks for a lasting fault with this rule. *positions has a bit for each entry of the list to
+ * search; the bit of the found one is cleared. */
+static bool take_rule(const struct raft_faults *faults, const char *rule, uint64_t *positions)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &faults->list[i];
+        if ((*positions >> i & 1) != 0 && fault->until == 0 && strcmp(fault->rule, rule) == 0) {
+            *positions &= ~(UINT64_C(1) << i);
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_fault_begin(struct raft_supervisor *supervisor)
 {
     const struct raft_spec *spec = &supervisor->spec;
+    uint64_t former = supervisor->faults.used; /* of a supervisor that was killed */
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_fault fault = {.kind = "link", .link = spec->faults[i].link};
         char missing[RAFT_SPEC_LINKS_BYTES];
@@ -52,6 +67,9 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
         char link[RAFT_LINK_TEXT];
         raft_link_text(&fault.link, link, sizeof link);
         snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link);
+        if (take_rule(&supervisor->faults, fault.rule, &former)) {
+            continue;
+        }
         fault.made = raft_shm_now(supervisor->shm);
         fault.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
         if (raft_faults_add(&supervisor->faults, &fault, false, &fault.id) == RAFT_OK) {

@@ -71,6 +71,8 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         report_cluster(&supervisor, access(marker, F_OK) == 0
                                         ? "supervisor started: cluster created"
                                         : "supervisor started: cluster resumed");
+    }
+    if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {
         raft_fault_begin(&supervisor);
     }
     bool freezes = options->frozen && !raft_shm_is_frozen(supervisor.shm);

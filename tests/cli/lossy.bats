@@ -23,6 +23,12 @@ teardown() { cluster_down; }
   raftctl restart n1
   run -0 raftctl faults
   assert_equal "${#lines[@]}" 2
+  # shellcheck disable=SC2046 # pids
+  slay $(supervisor_pid) $(raftctl status -o pid)
+  raftctl up --detach --frozen
+  run -0 raftctl faults
+  assert_equal "${#lines[@]}" 3
+  assert_line --regexp '^f3 +link +n5 corrupt=5% '
   raftctl down
   raftctl up --detach
   run -0 raftctl faults
