@@ -134,12 +134,39 @@ static void the_time_goes_on_while_the_table_is_gone(void **state)
     standing = 0;
 }
 
+static void lead_first_term(raft_id id)
+{
+    raft_shm_service_write(shm, 0, &(struct raft_shm_service){.id = id, .incarnation = id});
+    raft_shm_node_write(
+        shm, 0,
+        &(struct raft_shm_node){
+            .id = id, .incarnation = id, .written = 1, .role = RAFT_ROLE_LEADER, .term = 1});
+}
+
+/* A file system may give the inode of a deleted table to the next one. */
+static void the_checks_begin_anew_after_the_table_was_gone(void **state)
+{
+    char aside[PATH_MAX + 8];
+    (void)state;
+    snprintf(aside, sizeof aside, "%s.aside", running.table);
+    lead_first_term(1);
+    open_source();
+    assert_int_equal(rename(running.table, aside), 0);
+    read_source();
+    lead_first_term(2);
+    assert_int_equal(rename(aside, running.table), 0);
+    read_source();
+    assert_int_equal(top_model_failure(&model), RAFT_LIVE_COUNT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_clients_of_a_frozen_cluster_run_beside_other_commands,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_time_goes_on_while_the_table_is_gone, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_checks_begin_anew_after_the_table_was_gone, set_up,
                                         tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

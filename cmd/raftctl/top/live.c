@@ -63,6 +63,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         raft_paths_spec(live->table.paths, spec, sizeof spec);
         top_model_vanish(model, top_table_time(&live->table));
         model->is_deleted = access(spec, F_OK) != 0;
+        live->checked_inode = 0; /* The next table may get the same number. */
         return;
     }
     live->is_frozen = top_model_is_frozen(model);
