@@ -162,6 +162,15 @@ static void test_isolate_and_rejoin(void **state)
     expect_run('i', "partition isolate n2 --add");
     tf_cut(2, 3, 2);
     expect_run('i', "heal n2");
+    tf_begin(3);
+    tf_update();
+    tf_cut(1, 2, 1); /* f1 isolates n1, and f2 isolates n2. */
+    tf_cut(1, 3, 1);
+    tf_cut(2, 1, 2);
+    tf_cut(2, 3, 2);
+    expect_run('i', "partition isolate n3 --add");
+    expect_nothing('1');
+    expect_run('i', "heal f1");
     tf_begin(1);
     tf_update();
     expect_run('i', "partition isolate n1 --add"); /* the only node of a cluster is not isolated */

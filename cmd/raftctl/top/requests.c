@@ -79,6 +79,66 @@ static bool is_isolated(const struct top_model *model, const struct raft_view_no
     return top_model_is_cut_off(&model->view, node->id, false);
 }
 
+/* Returns the slots of the nodes that the key acts on. */
+static uint64_t find_target_slots(const struct top_model *model)
+{
+    uint64_t tagged = 0;
+    uint64_t selected = 0;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        const struct raft_view_node *node = &model->view.nodes[i];
+        tagged |= (uint64_t)top_model_is_tagged(model, node) << node->slot;
+        selected |= (uint64_t)(node->id == model->selected) << node->slot;
+    }
+    return tagged != 0 ? tagged : selected;
+}
+
+/* True if each link of the fault ends at one of the slots, or if it has all links from one. */
+static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *fault,
+                        uint64_t slots)
+{
+    uint64_t present = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        present |= UINT64_C(1) << view->nodes[i].slot;
+    }
+    bool has_other_link = false;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        uint64_t bit = UINT64_C(1) << slot;
+        if ((slots & bit) == 0) {
+            has_other_link |= (fault->row[slot] & present & ~slots) != 0;
+        } else if ((present & ~fault->row[slot]) == bit) {
+            return true;
+        }
+    }
+    return !has_other_link;
+}
+
+/* Heals the cuts that are aimed at the nodes. `heal n1` also removes the isolation of n2, so it is
+ * used only if no such fault exists. False: only the faults of other nodes cut them off. */
+static bool request_rejoin(const struct top_model *model, struct top_request *request)
+{
+    const struct raft_faults *faults = &model->view.faults;
+    uint64_t slots = find_target_slots(model);
+    char command[TOP_COMMAND_BYTES] = "heal";
+    bool has_own = false;
+    bool has_other = false;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &faults->list[i];
+        if (fault->id == 0 || (raft_fault_slots(fault) & slots) == 0) {
+            continue;
+        }
+        if ((faults->shaping >> i & 1) == 0 && is_aimed_at(&model->view, fault, slots)) {
+            raft_text_append(command, sizeof command, " f%llu", (unsigned long long)fault->id);
+            has_own = true;
+        } else {
+            has_other = true;
+        }
+    }
+    if (has_own) {
+        top_request_command(model, has_other ? command : "heal %n", request);
+    }
+    return has_own;
+}
+
 /* freeze, thaw or step: for the tagged nodes, else for the whole cluster. */
 static void request_time(struct top_model *model, const struct top_key *key,
                          struct top_request *request)
@@ -99,9 +159,11 @@ static void request_toggle(struct top_model *model, const struct top_key *key,
                            struct top_request *request)
 {
     bool pauses = key->act == TOP_ACT_PAUSE;
-    bool undoes = is_true_of_all(model, pauses ? is_paused : is_isolated);
-    const char *undo = pauses ? "resume %n" : "heal %n";
-    top_request_command(model, undoes ? undo : key->command, request);
+    if (pauses && is_true_of_all(model, is_paused)) {
+        top_request_command(model, "resume %n", request);
+    } else if (pauses || !is_true_of_all(model, is_isolated) || !request_rejoin(model, request)) {
+        top_request_command(model, key->command, request);
+    }
 }
 
 static void request_undo(struct top_model *model, struct top_request *request)
