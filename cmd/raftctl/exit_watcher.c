@@ -138,16 +138,18 @@ void exit_watcher_update(struct exit_watcher *watcher, const struct raft_view *v
     }
 }
 
-bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm, uint32_t bell)
+bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm, uint32_t bell,
+                       uint64_t limit_ns)
 {
     if (watcher != NULL) {
         if (!atomic_load(&watcher->reader_left)) {
-            (void)raft_shm_bell_wait(shm, bell, UINT64_MAX); /* the caller looks anyway */
+            (void)raft_shm_bell_wait(shm, bell, limit_ns); /* the caller looks anyway */
         }
         return !atomic_load(&watcher->reader_left);
     }
     struct pollfd reader = output_reader();
-    (void)raft_shm_bell_wait(shm, bell, LOOK_AGAIN_NS); /* the caller looks anyway */
+    limit_ns = limit_ns < LOOK_AGAIN_NS ? limit_ns : LOOK_AGAIN_NS;
+    (void)raft_shm_bell_wait(shm, bell, limit_ns); /* the caller looks anyway */
     return poll(&reader, 1, 0) <= 0;
 }
 

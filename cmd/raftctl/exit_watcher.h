@@ -25,10 +25,10 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths);
 /* Reads from the view which processes run; cheap when nothing has changed. */
 void exit_watcher_update(struct exit_watcher *exit_watcher, const struct raft_view *view);
 
-/* Sleeps until the bell differs from the value read before. False: the reader of standard output
- * has left, so the command can end. The watcher may be NULL. */
-bool exit_watcher_wait(struct exit_watcher *exit_watcher, const struct raft_shm *shm,
-                       uint32_t bell);
+/* Sleeps until the bell differs from the value read before, at most for limit_ns. False: the reader
+ * of standard output has left, so the command can end. The watcher may be NULL. */
+bool exit_watcher_wait(struct exit_watcher *exit_watcher, const struct raft_shm *shm, uint32_t bell,
+                       uint64_t limit_ns);
 
 /* Standard output for poll(2): ready when its reader has left. */
 struct pollfd output_reader(void);

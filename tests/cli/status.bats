@@ -111,6 +111,11 @@ teardown() { cluster_down; }
   until [[ -s $RAFTCTL_HOME/watch ]]; do poll_pause; done
   raftctl kill n3
   until grep -q "n3	down" "$RAFTCTL_HOME/watch"; do poll_pause; done
+  supervisor=$(supervisor_pid) node=$(node_pid n2)
+  kill -9 "$supervisor"
+  await_exit "$supervisor"
+  kill -9 "$node" # No event reports this.
+  until grep -q "n2	down" "$RAFTCTL_HOME/watch"; do poll_pause; done
   raftctl down
   wait $! || [ $? -le 3 ]
 }

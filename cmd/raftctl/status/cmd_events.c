@@ -122,7 +122,7 @@ static void follow_events(struct call *call, uint64_t types, struct raft_shm_cur
         exit_watcher_update(exit_watcher, call->view);
         print_events(call, types, cursor);
         more = fflush(stdout) == 0 && ferror(stdout) == 0 && view_runs(call->view) &&
-               exit_watcher_wait(exit_watcher, call->shm, bell);
+               exit_watcher_wait(exit_watcher, call->shm, bell, UINT64_MAX);
     }
     exit_watcher_stop(&exit_watcher);
 }

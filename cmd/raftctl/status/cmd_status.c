@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* status: shows the nodes as a table (status_table.h), as JSON (status_json.h) or as single fields;
- * with -w again after each event. */
+ * with -w again after each change. */
 #include <string.h>
 
 #include "command.h"
@@ -169,23 +169,52 @@ static int show(struct call *call, struct status_request *request)
     return status_exit(call->view);
 }
 
-/* Prints again after each event, until the cluster stops or standard output is closed. */
+/* What -w compares. All but seq can change without an event. */
+struct status_summary {
+    uint64_t seq, supervised, health, leader;
+    uint64_t processes[RAFT_NODES_MAX];
+};
+
+static struct status_summary summarize(const struct raft_view *view)
+{
+    struct status_summary summary = {.seq = view->seq,
+                                     .supervised = view->supervised,
+                                     .health = view->health,
+                                     .leader = view->leader};
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        summary.processes[i] = view->nodes[i].process;
+    }
+    return summary;
+}
+
+/* Returns how long to sleep at most. Without a supervisor nothing reports a SIGSTOP. */
+static uint64_t find_sleep_ns(const struct call *call)
+{
+    enum { SLEEP_NS_MIN = 50000000, UNSUPERVISED_NS = 500000000 };
+    uint64_t ns = raft_shm_real_until(call->shm, call->view->changes_at);
+    ns = !call->view->supervised && ns > UNSUPERVISED_NS ? UNSUPERVISED_NS : ns;
+    return ns > SLEEP_NS_MIN ? ns : SLEEP_NS_MIN;
+}
+
+/* Prints again after each change, until the cluster stops or standard output is closed. */
 static int watch(struct call *call, struct status_request *request)
 {
     int code = EXIT_DONE;
-    uint64_t shown = UINT64_MAX;
+    struct status_summary shown = {.seq = UINT64_MAX};
     bool more = true;
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     while (more) {
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
-        if (call->view->seq != shown || !view_runs(call->view)) {
-            shown = call->view->seq;
+        struct status_summary summary = summarize(call->view);
+        if (memcmp(&summary, &shown, sizeof shown) != 0 || !view_runs(call->view)) {
+            shown = summary;
             code = show(call, request);
         }
         more = fflush(stdout) == 0 && view_runs(call->view) && code != EXIT_USAGE &&
-               code != EXIT_NO_SUCH && exit_watcher_wait(exit_watcher, call->shm, bell);
+               code != EXIT_NO_SUCH &&
+               exit_watcher_wait(exit_watcher, call->shm, bell, find_sleep_ns(call));
     }
     exit_watcher_stop(&exit_watcher);
     return code;
