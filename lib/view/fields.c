@@ -128,6 +128,9 @@ static bool is_known(const struct raft_field *field, const struct raft_view_node
     bool is_missing = field->offset == offsetof(struct raft_view_node, lag) && node->lag < 0;
     is_missing |=
         field->offset == offsetof(struct raft_view_node, node.digest) && raft_view_is_polled(node);
+    bool is_promise = field->offset == offsetof(struct raft_view_node, node.promised_term) ||
+                      field->offset == offsetof(struct raft_view_node, node.promised_index);
+    is_missing |= is_promise && raft_view_is_polled(node) && node->node.promised_term == 0;
     return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
 }
 

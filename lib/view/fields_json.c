@@ -86,7 +86,8 @@ void raft_field_add_record_age(const struct raft_field_cell *cell)
 void raft_field_add_election(const struct raft_field_cell *cell)
 {
     const struct raft_shm_node *record = &cell->node->node;
-    bool is_known = record->election_deadline != 0 && record->role != RAFT_ROLE_LEADER;
+    bool is_known = record->election_deadline != 0 && record->role != RAFT_ROLE_LEADER &&
+                    !raft_view_is_down(cell->node);
     int64_t left = (int64_t)(record->election_deadline - cell->view->now);
     raft_json_add_known(cell->json, cell->key, is_known, left / 1000);
 }

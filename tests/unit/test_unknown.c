@@ -81,6 +81,14 @@ static void each_field_depends_on_its_own_bit(void **state)
         assert_true(is_null(set_unknown(rows[i].bit), rows[i].key));
         assert_false(is_null(set_unknown(RAFT_KNOWN_ALL & ~rows[i].bit), rows[i].key));
     }
+    assert_false(is_null(set_unknown(0), "promised_term"));
+    assert_true(is_null(set_unknown(RAFT_SHM_POLLED), "promised_term"));
+    assert_true(is_null(set_unknown(RAFT_SHM_POLLED), "promised_index"));
+    fixture.view.nodes[1].node.election_deadline = 1;
+    assert_false(is_null(&fixture.view, "election_in_ms"));
+    fixture.view.nodes[1].process = RAFT_SHM_PROCESS_DOWN;
+    assert_true(is_null(&fixture.view, "election_in_ms"));
+    assert_false(is_null(&fixture.view, "state")); /* Scripts read the last known role. */
 }
 
 static void assert_shown(uint32_t unknown, const char *expected)
