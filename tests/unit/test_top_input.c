@@ -142,6 +142,12 @@ static void test_tags(void **state)
     expect_nothing('4');
     expect_nothing(' ');
     expect_run('X', "kill n1,n4");
+    expect_run('t', "transfer n5");
+    expect_nothing('?');
+    char *help = tf_draw(80, 60);
+    assert_true(strstr(help, "transfer n5") && strstr(help, "cut n5-") && strstr(help, "logs n5"));
+    free(help);
+    expect_nothing('?');
     expect_run('R', "kill n1,n4; start n1,n4");
     tf_node(1)->process = RAFT_SHM_PROCESS_PAUSED;
     expect_run('p', "pause n1,n4");

@@ -29,6 +29,12 @@ static void test_time(void **state)
     tf_node(2)->frozen = true;
     expect_run('f', "thaw n2");
     expect_run('.', "step --message n2");
+    tf_model.view.frozen = true;
+    expect_run('f', "thaw");
+    tf_model.view.frozen = false;
+    expect_nothing(TOP_KEY_ESCAPE);
+    expect_nothing('2');
+    expect_run('f', "freeze");
 }
 
 /* The line above the keys begins with this text. */

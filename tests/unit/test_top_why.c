@@ -100,6 +100,9 @@ static void test_too_few_nodes(void **state)
     stop(2, RAFT_SHM_PROCESS_DOWN);
     tf_model.selected = 2;
     expect_why("2 of 5 nodes are up, a quorum is 3.", "Press s to start n2.");
+    tf_model.tagged[0] = 1;
+    expect_why("2 of 5 nodes are up, a quorum is 3.", "Press Esc. Press s to start n2.");
+    tf_model.tagged[0] = 0;
     tf_model.view.leader = 3; /* Its followers have just died. */
     expect_why("2 of 5 nodes are up, a quorum is 3.", "Press s to start n2.");
     tf_model.readonly = true;

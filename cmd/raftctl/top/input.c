@@ -111,7 +111,7 @@ static void open_command(struct top_model *model, const struct top_key *key)
     } else if (key->key == 'S' && model->simulated) { /* `raftctl sim --story` plays it. */
         snprintf(command, sizeof command, "save session.story");
     } else {
-        top_request_expand(model, key->command, command, sizeof command);
+        top_request_expand(model, key, command, sizeof command);
     }
     open_edit(model, TOP_MODE_PROMPT, command);
 }
@@ -243,9 +243,9 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
     if (key == TOP_KEY_ESCAPE) {
         press_escape(model, request);
     } else if (row && row->changes && model->readonly) {
-        top_request_expand(model, row->command ? row->command : row->help, request->text,
-                           sizeof request->text);
-        top_request_refuse(model, request->text, "not run: --readonly disables this key");
+        top_request_expand(model, row, request->text, sizeof request->text);
+        top_request_refuse(model, row->command ? request->text : row->help,
+                           "not run: --readonly disables this key");
     } else if (row && (!needs_node(row) || top_model_selected(model))) {
         run_action(model, row, key, request);
     } else if (!row) {

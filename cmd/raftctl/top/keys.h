@@ -69,6 +69,7 @@ struct top_key {
     const char *command; /* the raftctl command that it stands for; NULL = none */
     enum top_act act;
     bool changes;        /* it may change the cluster, so --readonly disables it */
+    bool ignores_tags;   /* its %n is always the selected node */
     bool confirm;        /* asks first */
     bool simulated;      /* only for a simulated cluster */
     const char *section; /* a heading before this key on the help page; NULL = none */

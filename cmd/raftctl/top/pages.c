@@ -41,8 +41,7 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
             top_pen_text(&title, TOP_BOLD, key->section);
             pen->y += 2;
         }
-        top_request_expand(model, key->command != NULL ? key->command : "", command,
-                           sizeof command);
+        top_request_expand(model, key, command, sizeof command);
         add_line(pen, top_key_label(key->key, letter), "%-35s%s", key->help, command);
     }
 }

@@ -23,12 +23,14 @@ static void name_message(const struct top_model *model, char *text, size_t bytes
     }
 }
 
-void top_request_expand(const struct top_model *model, const char *command, char *text,
-                        size_t bytes)
+static void expand(const struct top_model *model, const char *command, bool ignores_tags,
+                   char *text, size_t bytes)
 {
     char targets[TOP_COMMAND_BYTES / 2];
     char message[48];
-    (void)top_model_targets(model, targets, sizeof targets); /* Tagged or selected ones. */
+    if (top_model_targets(model, targets, sizeof targets) && ignores_tags) {
+        snprintf(targets, sizeof targets, "n%u", model->selected);
+    }
     name_message(model, message, sizeof message);
     text[0] = '\0';
     while (*command) {
@@ -40,10 +42,16 @@ void top_request_expand(const struct top_model *model, const char *command, char
     }
 }
 
+void top_request_expand(const struct top_model *model, const struct top_key *key, char *text,
+                        size_t bytes)
+{
+    expand(model, key->command != NULL ? key->command : "", key->ignores_tags, text, bytes);
+}
+
 void top_request_command(const struct top_model *model, const char *command,
                          struct top_request *request)
 {
-    top_request_expand(model, command, request->text, sizeof request->text);
+    expand(model, command, false, request->text, sizeof request->text);
     request->want = TOP_WANT_RUN;
 }
 
@@ -65,7 +73,8 @@ static bool is_true_of_all(const struct top_model *model,
 
 static bool is_frozen(const struct top_model *model, const struct raft_view_node *node)
 {
-    return node->frozen || model->view.frozen;
+    (void)model;
+    return node->frozen;
 }
 
 static bool is_paused(const struct top_model *model, const struct raft_view_node *node)
@@ -146,7 +155,9 @@ static void request_time(struct top_model *model, const struct top_key *key,
     char command[TOP_COMMAND_BYTES];
     char targets[TOP_COMMAND_BYTES / 2];
     bool has_tags = top_model_targets(model, targets, sizeof targets);
-    bool thaws = key->act == TOP_ACT_FREEZE && is_true_of_all(model, is_frozen);
+    bool thaws = key->act == TOP_ACT_FREEZE &&
+                 (model->view.frozen || (has_tags && is_true_of_all(model, is_frozen)));
+    has_tags &= !(thaws && model->view.frozen); /* A frozen cluster thaws only as a whole. */
     /* With --message a step does not stop at the inputs of clients. */
     bool is_to_message = key->act == TOP_ACT_STEP && !model->simulated;
     snprintf(command, sizeof command, "%s%s%s", thaws ? "thaw" : key->command,

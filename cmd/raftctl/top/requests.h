@@ -7,11 +7,11 @@
 
 #include "top/input.h"
 
-/* Replaces %n by the targets and %m by the selected message. */
-void top_request_expand(const struct top_model *model, const char *command, char *text,
+/* Writes the key's command, with its nodes for %n and the selected message for %m. */
+void top_request_expand(const struct top_model *model, const struct top_key *key, char *text,
                         size_t bytes);
 
-/* Requests a command after top_request_expand(). */
+/* Requests a command, with the targets for %n and the selected message for %m. */
 void top_request_command(const struct top_model *model, const char *command,
                          struct top_request *request);
 
