@@ -272,6 +272,12 @@ static void test_gone(void **state)
     tf_model.view.cluster.lacks = RAFT_CAN_CONTROL;
     top_why_find(&tf_model, &why);
     assert_string_equal(why.more, "raftctl -c demo connect FILE watches it again.");
+    top_model_vanish(&tf_model, TF_NOW);
+    assert_string_equal(top_words_role(tf_node(1)), "-");
+    expect_nothing('Q');
+    char *text = tf_draw(80, 24);
+    assert_true(strstr(text, "demo  not watched") && strstr(text, "Stop watching cluster demo?"));
+    free(text);
     tf_begin(5);
     tf_history();
     tf_update();

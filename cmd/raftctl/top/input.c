@@ -120,9 +120,12 @@ static void open_dialog(struct top_model *model, const struct top_key *key)
 {
     struct top_dialog *dialog = &model->dialog;
     snprintf(dialog->command, sizeof dialog->command, "%s", key->command);
-    snprintf(dialog->question, sizeof dialog->question, "Stop the whole cluster %s?", model->name);
-    snprintf(dialog->detail, sizeof dialog->detail,
-             "All nodes and the supervisor end; data stays. (raftctl %s)", key->command);
+    bool is_local = raft_view_can(&model->view, RAFT_CAN_CONTROL);
+    snprintf(dialog->question, sizeof dialog->question, "Stop %s cluster %s?",
+             is_local ? "the whole" : "watching", model->name);
+    snprintf(dialog->detail, sizeof dialog->detail, "%s (raftctl %s)",
+             is_local ? "All nodes and the supervisor end; data stays." : "No node ends.",
+             key->command);
     model->mode = TOP_MODE_DIALOG;
 }
 

@@ -91,7 +91,8 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
         add_piece(&pen, TOP_BOLD, "raftctl:%.*s", room, model->name);
     }
     if (model->gone) {
-        add_piece(&pen, TOP_RED | TOP_BOLD, "down");
+        add_piece(&pen, TOP_RED | TOP_BOLD, "%s",
+                  raft_view_can(&model->view, RAFT_CAN_CONTROL) ? "down" : "not watched");
         return;
     }
     add_health(model, &pen);

@@ -114,6 +114,7 @@ void top_model_vanish(struct top_model *model, uint64_t real)
     view->up = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         view->nodes[i].process = RAFT_SHM_PROCESS_DOWN;
+        view->nodes[i].is_silent = !raft_view_can(view, RAFT_CAN_CONTROL);
     }
     top_model_update(model, real);
 }

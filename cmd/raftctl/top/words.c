@@ -127,7 +127,8 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
                        size_t bytes)
 {
     char note[TOP_FRAME_WIDTH_MAX] = "";
-    if (raft_view_is_down(node)) {
+    bool is_unwatched = model->gone && node->is_silent; /* Only its watcher has ended. */
+    if (raft_view_is_down(node) && !is_unwatched) {
         add_exit(node, note, sizeof note);
     } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
         raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
