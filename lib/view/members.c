@@ -34,21 +34,29 @@ static bool is_newer(const struct raft_view_node *a, const struct raft_view_node
     return has_better_list(a, b);
 }
 
-/* Returns the node whose configuration counts: the leader, else the node with the newest valid one;
- * NULL if no node has a valid one. */
+/* True if the node has a committed configuration that a stale leader has missed. */
+static bool is_ahead_of(const struct raft_view_node *node, const struct raft_view_node *leader)
+{
+    return node->node.term > leader->node.term && node->node.config_committed != 0 &&
+           node->node.config_index > leader->node.config_index;
+}
+
+/* Returns the node whose configuration counts: the leader, unless a node is ahead of it; else the
+ * node with the newest valid one; NULL if no node has a valid one. */
 static const struct raft_view_node *find_source(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);
     if (source != NULL && raft_view_has_other_founding(source)) {
         return NULL; /* Each founding has its own. */
     }
-    if (source != NULL && raft_config_is_valid(&source->node.config)) {
-        return source;
+    if (source != NULL && !raft_config_is_valid(&source->node.config)) {
+        source = NULL;
     }
-    source = NULL;
+    const struct raft_view_node *leader = source;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->has_record && raft_config_is_valid(&node->node.config) &&
+            (leader == NULL || is_ahead_of(node, leader)) &&
             (source == NULL || is_newer(node, source))) {
             source = node;
         }

@@ -351,6 +351,24 @@ static void tell_config(struct fixture *fixture, const struct raft_config *confi
     raft_shm_node_write(fixture->shm, 0, &record);
 }
 
+static void a_stale_leader_does_not_hide_newer_members(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open_still(&fixture, 4);
+    struct raft_shm_node record = fixture_record(&fixture, 2);
+    raft_config_voters(&record.config, 3);
+    tell_config(&fixture, &record.config);
+    raft_config_voters(&record.config, 4);
+    record.term = 4;
+    record.config_index = 12;
+    for (record.config_committed = 0; record.config_committed < 2; record.config_committed++) {
+        raft_shm_node_write(fixture.shm, 1, &record);
+        assert_int_equal(fixture_look(&fixture)->quorum, 2 + record.config_committed);
+    }
+    fixture_close(&fixture);
+}
+
 static void learners_do_not_count_for_the_quorum(void **state)
 {
     (void)state;
@@ -453,6 +471,7 @@ int main(void)
         cmocka_unit_test(lag_counts_from_the_highest_commit),
         cmocka_unit_test(a_program_that_refuses_appends_is_not_healthy),
         cmocka_unit_test(an_unknown_commit_index_does_not_stand_still),
+        cmocka_unit_test(a_stale_leader_does_not_hide_newer_members),
         cmocka_unit_test(learners_do_not_count_for_the_quorum),
         cmocka_unit_test(joint_configuration_needs_both_halves),
         cmocka_unit_test(a_leader_needs_a_majority_of_both_halves),
