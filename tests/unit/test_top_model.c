@@ -156,6 +156,19 @@ static void test_rates(void **state)
     assert_int_equal(top_rates_peak(&rates), 160);
     top_rates_add(&rates, 13500 + 1000000, 26);
     assert_int_equal(top_rates_peak(&rates), 1);
+    top_rates_add(&rates, 13500 + 1060000, 26 + 6000); /* The dashboard was stopped for a minute. */
+    assert_int_equal(top_rates_peak(&rates), 100);
+    tf_begin(3);
+    tf_update();
+    for (raft_index commit = 0; commit <= 40000; commit += 40000) { /* All nodes restart. */
+        tf_model.view.leader = 0;
+        tf_model.view.commit = commit;
+        tf_update();
+    }
+    tf_model.view.leader = 3;
+    tf_model.view.commit = 48213;
+    tf_update();
+    assert_int_equal(top_rates_peak(&tf_model.rates), 0);
 }
 
 static void check_number(uint64_t value, int width, const char *wanted)

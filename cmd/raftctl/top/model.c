@@ -82,6 +82,15 @@ static void select_held(struct top_model *model)
     top_model_choose_held(model, model->held_place);
 }
 
+/* Returns the commit index for the rate, or 0 while restarted nodes have not learned it again. */
+static raft_index find_commit(const struct top_model *model)
+{
+    const struct raft_view *view = &model->view;
+    bool lacks_leader = view->leader == 0 && view->health != RAFT_HEALTH_UNKNOWN;
+    bool has_fallen = model->rates.commit == 0 || view->commit < model->rates.commit;
+    return lacks_leader && has_fallen ? 0 : view->commit;
+}
+
 void top_model_update(struct top_model *model, uint64_t real)
 {
     if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
@@ -92,7 +101,7 @@ void top_model_update(struct top_model *model, uint64_t real)
     top_model_tick(model, real);
     raft_timeline_sample(&model->timeline, &model->view, unfrozen_time(model, real));
     if (model->view.commit > 0 || model->rates.column > 0) {
-        top_rates_add(&model->rates, unfrozen_time(model, real) / 1000000, model->view.commit);
+        top_rates_add(&model->rates, unfrozen_time(model, real) / 1000000, find_commit(model));
     }
     /* At first selects the leader. After a removal selects the next node, or else the last one. */
     raft_id wanted = model->selected != 0 ? model->selected : model->view.leader;

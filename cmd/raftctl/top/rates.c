@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "top/rates.h"
 
-enum { PER_SECOND = 1000 / TOP_RATES_MS };
+enum { PER_SECOND = 1000 / TOP_RATES_MS, GAP_COLUMNS = 4 };
 
 void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
 {
@@ -16,8 +16,11 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
         rates->counts[(column - i) % TOP_RATES_COLUMNS] = 0;
     }
     rates->column += steps;
-    if (commit > rates->commit) {
-        rates->counts[rates->column % TOP_RATES_COLUMNS] += commit - rates->commit;
+    uint64_t rise = rates->commit != 0 && commit > rates->commit ? commit - rates->commit : 0;
+    uint64_t parts = steps > GAP_COLUMNS ? steps : 1; /* A long gap gets the average rate. */
+    for (uint64_t i = 0; i < parts && i < TOP_RATES_COLUMNS; i++) {
+        rates->counts[(rates->column - i) % TOP_RATES_COLUMNS] +=
+            rise * (parts - i) / parts - rise * (parts - i - 1) / parts;
     }
     rates->commit = commit;
 }

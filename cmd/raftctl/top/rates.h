@@ -17,7 +17,7 @@ struct top_rates {
 };
 
 /* Adds the highest known commit index. It may be lower than before: in a new cluster, or when the
- * node that knew it has stopped. */
+ * node that knew it has stopped. 0 = unknown: the rise from it is not counted. */
 void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit);
 
 /* Returns the rate per second in a column; age 0 is the newest column. */

@@ -65,8 +65,11 @@ static void read_history(const struct raft_shm *shm, struct top_model *model)
     struct raft_shm_commit_sample past[RAFT_SHM_HISTORY];
     uint32_t count = raft_shm_history_read(shm, past);
     for (uint32_t i = 0; i < count; i++) {
-        top_rates_add(&model->rates, past[i].column * RAFT_SHM_HISTORY_MS - frozen_ms,
-                      past[i].commit);
+        uint64_t ms = past[i].column * RAFT_SHM_HISTORY_MS - frozen_ms;
+        if (i > 0) { /* A gap in the history has no commits. */
+            top_rates_add(&model->rates, ms - RAFT_SHM_HISTORY_MS, past[i - 1].commit);
+        }
+        top_rates_add(&model->rates, ms, past[i].commit);
     }
 }
 
