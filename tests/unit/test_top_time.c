@@ -124,6 +124,9 @@ static void test_held_selection(void **state)
     details->held_count = 0;
     tf_update();
     assert_null(top_model_held(&tf_model));
+    expect_nothing('x');
+    expect_nothing('x'); /* It must not stop a node. */
+    expect_run('.', "step --message");
     expect_nothing('j');
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
 }

@@ -261,10 +261,17 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
 {
     const struct top_key *row = top_held_key_find(key);
     const struct top_key *normal_row = top_key_find(key);
-    if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || !top_model_can_choose(model)) {
+    bool is_empty = !top_model_can_choose(model);
+    bool moves =
+        normal_row && (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP);
+    if (is_empty && !row && !top_model_is_frozen(model)) {
         model->mode = TOP_MODE_NODES;
-    } else if (normal_row &&
-               (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP)) {
+    }
+    if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || (is_empty && moves)) {
+        model->mode = TOP_MODE_NODES;
+    } else if (is_empty && row) { /* The mode stays, so that a repeated x stops no node. */
+        snprintf(model->notice, sizeof model->notice, "no message waits (Esc: back to the nodes)");
+    } else if (moves) {
         int step = normal_row->act == TOP_ACT_MOVE_DOWN ? 1 : -1;
         top_model_choose_held(model, (int64_t)model->held_place + step);
     } else if (row && model->readonly) {
