@@ -204,6 +204,9 @@ static void test_undo(void **state)
                                      .a = RAFT_SHM_PROCESS_PAUSED},
              1, "paused");
     expect_run('u', "resume n2");
+    tf_begin(3);
+    tf_node(2)->process = RAFT_SHM_PROCESS_BACKOFF;
+    expect_run('u', "start n2");
 }
 
 static void test_cut(void **state)

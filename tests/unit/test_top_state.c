@@ -138,6 +138,9 @@ static void test_notes_say_how_a_node_ended(void **state)
     node->process = RAFT_SHM_PROCESS_BACKOFF;
     node->service.exit_code = 99;
     expect_note("exit code 99, restarts soon", TOP_RED);
+    tf_model.view.supervised = false;
+    expect_note("exit code 99", TOP_RED);
+    tf_model.view.supervised = true;
     node->process = RAFT_SHM_PROCESS_DOWN;
     node->service.exit_code = RAFT_SHM_EXIT_PROGRAM;
     expect_note("program ended", TOP_RED);

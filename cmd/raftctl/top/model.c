@@ -255,7 +255,7 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         bool paused = node->process == RAFT_SHM_PROCESS_PAUSED;
-        bool down = node->process == RAFT_SHM_PROCESS_DOWN;
+        bool down = raft_view_is_down(node);
         uint64_t seq = node->slot < RAFT_NODES_MAX ? model->stopped_seq[node->slot] : 0;
         if ((paused || down) && (seq > newest || command[0] == '\0')) {
             newest = seq;

@@ -57,9 +57,6 @@ static void add_exit(const struct raft_view_node *node, char *text, size_t bytes
         raft_text_append(text, bytes, COMMA "exit code %d%s%s", service->exit_code,
                          reason != NULL ? ": " : "", reason != NULL ? reason : "");
     }
-    if (node->process == RAFT_SHM_PROCESS_BACKOFF) {
-        raft_text_append(text, bytes, COMMA "restarts soon");
-    }
 }
 
 /* Adds the peers whose links are cut in exactly these directions. */
@@ -130,6 +127,9 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
     bool is_unwatched = model->gone && node->is_silent; /* Only its watcher has ended. */
     if (raft_view_is_down(node) && !is_unwatched) {
         add_exit(node, note, sizeof note);
+        if (node->process == RAFT_SHM_PROCESS_BACKOFF && model->view.supervised) {
+            raft_text_append(note, sizeof note, COMMA "restarts soon");
+        }
     } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
         raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
     }
