@@ -29,7 +29,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
     }
     copy.input.is_checked = true;
     copy.input.is_kept = verdict.is_kept;
-    copy.input.due = verdict.delay > 0 ? *gate->options.now + verdict.delay : 0;
+    copy.input.due = verdict.delay > 0 && !verdict.is_kept ? *gate->options.now + verdict.delay : 0;
     bool waits = verdict.is_stopped || verdict.is_kept || verdict.delay > 0;
     if (waits) {
         raft_gate_hold(gate, &copy);

@@ -75,7 +75,10 @@ static void a_held_message_waits_until_it_is_passed_by_hand(void **state)
 {
     struct fixture *f = *state;
     struct raft_gate_message held;
+    add_break(f, "before-send", NULL, NULL, "delay=20ms"); /* Its end does not end the hold. */
     assert_int_equal(count_replies(f, "before-send", "hold"), 0);
+    f->now += 20000;
+    assert_int_equal(raft_gate_run(f->gate), UINT64_MAX);
     assert_int_equal(next_of(f, RAFT_GATE_OUTGOING), 0);
     raft_gate_close(f->gate);
     raft_gate_open(f->gate);
