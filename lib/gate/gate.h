@@ -137,14 +137,17 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
 
 struct raft_gate_counts {
     uint32_t waiting[RAFT_GATE_KINDS];
-    uint64_t lost;   /* messages since the start, because too many waited */
-    uint64_t newest; /* the last id that was given */
+    uint64_t lost; /* messages since the start, because too many waited */
 };
 
 void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *counts);
 
-/* Counts the messages on their way out that wait and are newer than this id. */
-uint32_t raft_gate_unsent(const struct raft_gate *gate, uint64_t id);
+/* Is told of each message that does not pass. verb is "lost", "held" or "delayed". has_waited: it
+ * comes from a queue of the gate, and not directly from the node or the network. */
+typedef void raft_gate_listener(void *context, const struct raft_packet *packet, bool has_waited,
+                                const char *verb);
+/* Sets the only listener; NULL = none. */
+void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void *context);
 
 /* Finds the input that the node takes next: raft_gate_open() would begin with it. kinds is a mask
  * of bits 1 << enum raft_gate_kind. The timer is the last one, also if it is not due yet. If the

@@ -40,6 +40,8 @@ struct raft_gate {
     struct raft_writer *inner_writer;
     raft_comms_receiver receiver; /* of the node */
     void *receiver_context;
+    raft_gate_listener *listener; /* NULL = none */
+    void *listener_context;
     bool is_closed;
     bool holds_output;   /* from a hit to the next input: what the node sends is held */
     bool is_reading;     /* an input that changes nothing passes the closed gate */

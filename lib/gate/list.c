@@ -34,21 +34,10 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
 
 void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *counts)
 {
-    *counts = (struct raft_gate_counts){.lost = gate->lost, .newest = gate->id};
+    *counts = (struct raft_gate_counts){.lost = gate->lost};
     for (int kind = 0; kind < RAFT_GATE_TIMER; kind++) {
         counts->waiting[kind] = gate->queues[kind].count;
     }
-}
-
-uint32_t raft_gate_unsent(const struct raft_gate *gate, uint64_t id)
-{
-    const struct raft_gate_input *input = gate->queues[RAFT_GATE_OUTGOING].last;
-    uint32_t count = 0;
-    for (; input != NULL && input->id > id; input = input->before) {
-        /* Counts messages only, not writes or entries to apply. */
-        count += input->ops == NULL && ((const struct raft_gate_item *)input)->entry == 0;
-    }
-    return count;
 }
 
 bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_gate_message *next)

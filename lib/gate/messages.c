@@ -15,6 +15,20 @@ static void check_message(struct raft_gate *gate, enum raft_point point,
                           struct raft_gate_item *item, struct raft_gate_verdict *verdict);
 static void transmit(struct raft_gate *gate, const struct raft_gate_item *item);
 
+void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void *context)
+{
+    gate->listener = listener;
+    gate->listener_context = context;
+}
+
+static void tell_listener(const struct raft_gate *gate, const struct raft_gate_item *item,
+                          const char *verb)
+{
+    if (gate->listener != NULL) {
+        gate->listener(gate->listener_context, &item->packet, item->input.id != 0, verb);
+    }
+}
+
 /* Checks the breakpoints before the message, applies their verdict, sends or delivers the message
  * unless it must wait, and checks the breakpoints after it. */
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item)
@@ -25,6 +39,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
         check_before(gate, &copy, &verdict);
     }
     if (verdict.is_lost) {
+        tell_listener(gate, &copy, "lost");
         return;
     }
     copy.input.is_checked = true;
@@ -32,6 +47,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
     copy.input.due = verdict.delay > 0 && !verdict.is_kept ? *gate->options.now + verdict.delay : 0;
     bool waits = verdict.is_stopped || verdict.is_kept || verdict.delay > 0;
     if (waits) {
+        tell_listener(gate, &copy, copy.input.due != 0 ? "delayed" : "held");
         raft_gate_hold(gate, &copy);
     } else {
         transmit(gate, &copy);
@@ -170,6 +186,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_OUTGOING, .packet = *packet, .address = *address};
     if (gate->holds_output || gate->queues[RAFT_GATE_OUTGOING].ready > 0) {
+        tell_listener(gate, &item, "held");
         raft_gate_hold(gate, &item);
     } else {
         raft_gate_pass_message(gate, &item);

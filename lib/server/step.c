@@ -12,10 +12,29 @@
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_step *step = context;
+    step->last_to = 0;
     if (outgoing && step->sent_count < RAFT_STEP_SENT_MAX) {
         const struct raft_packet packet = {
             .kind = RAFT_PACKET_MESSAGE, .to = message->to, .message = *message};
         raft_gate_describe(&packet, true, step->sent[step->sent_count++], RAFT_GATE_TEXT);
+        step->last_to = message->to;
+        step->last_type = raft_gate_type(&packet);
+    }
+}
+
+/* The node reports a message just before it gives it to the gate, so it is the last in `sent`. */
+static void note_stopped(void *context, const struct raft_packet *packet, bool has_waited,
+                         const char *verb)
+{
+    struct raft_step *step = context;
+    if (has_waited) {
+        step->fate = verb;
+    } else if (step->last_to != 0 && step->last_to == packet->to &&
+               step->last_type == raft_gate_type(packet)) {
+        char text[sizeof step->text];
+        (void)snprintf(text, sizeof text, "%s %s", verb, step->sent[--step->sent_count]);
+        raft_json_add_string(step->notes, NULL, text);
+        step->last_to = 0;
     }
 }
 
@@ -33,17 +52,15 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 
 struct raft_step *raft_step_begin(struct raft_server *server)
 {
-    struct raft_gate_counts counts;
     struct raft_step *step = raft_calloc(1, sizeof *step);
     step->server = server;
-    raft_gate_count(server->gate, &counts);
-    step->newest = counts.newest;
     step->notes = raft_json_array();
     step->observer =
         (struct raft_node_observer){.context = step, .trace = note_trace, .message = note_message};
     raft_node_release(server->node); /* Sends each message at once. */
     raft_node_status(server->node, &step->before);
     raft_node_observe(server->node, &step->observer);
+    raft_gate_listen(server->gate, note_stopped, step);
     return step;
 }
 
@@ -108,10 +125,8 @@ struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
     raft_json_add(answer, "changes", render_changes(step));
     raft_json_add(answer, "notes", step->notes);
     step->notes = NULL;
-    /* A breakpoint may hold the last messages at the gate; they are not listed as sent. */
-    uint32_t unsent = raft_gate_unsent(server->gate, step->newest);
     struct raft_json *sent = raft_json_add_array(answer, "sent");
-    for (uint32_t i = 0; i + unsent < step->sent_count; i++) {
+    for (uint32_t i = 0; i < step->sent_count; i++) {
         raft_json_add_string(sent, NULL, step->sent[i]);
     }
     server->publisher.is_dirty = true;
@@ -122,6 +137,7 @@ struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
 void raft_step_cancel(struct raft_step *step)
 {
     raft_node_unobserve(step->server->node, &step->observer);
+    raft_gate_listen(step->server->gate, NULL, NULL);
     raft_json_free(&step->notes);
     free(step);
 }

@@ -18,8 +18,10 @@ struct raft_step {
     struct raft_node_status before; /* the node's state before the input */
     struct raft_node_observer observer;
     bool has_campaigned;     /* an election began */
-    struct raft_json *notes; /* sentences about a refused vote or removed entries */
-    uint64_t newest;         /* the gate's newest id when the step began */
+    struct raft_json *notes; /* sentences about a refused vote, removed entries or messages */
+    const char *fate; /* the verb for an input that the gate did not pass; NULL = it passed */
+    raft_id last_to;  /* the receiver of the last message in `sent`; 0 = it cannot be taken back */
+    uint32_t last_type; /* its raft_gate_type() */
     uint32_t sent_count;
     char sent[RAFT_STEP_SENT_MAX][RAFT_GATE_TEXT];
 };

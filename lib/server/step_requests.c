@@ -157,13 +157,15 @@ static const struct {
     [RAFT_GATE_TIMER] = {"timer", "ran its"},
 };
 
-/* Describes what the gate is about to pass. */
+/* Describes what the gate has done with the input. */
 static void describe(struct raft_step *step, const struct raft_gate_message *input,
                      enum raft_gate_action action)
 {
     const char *verb = kinds[input->kind].done;
     if (action == RAFT_GATE_LOSE) {
         verb = "lost";
+    } else if (step->fate != NULL) {
+        verb = step->fate;
     } else if (input->kind == RAFT_GATE_OUTGOING && input->type == 0) {
         verb = "went on:";
     }
@@ -218,8 +220,8 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
         }
-        describe(step, &next, RAFT_GATE_DELIVER);
         (void)raft_gate_pass(gate, next.id, RAFT_GATE_DELIVER);
+        describe(step, &next, RAFT_GATE_DELIVER);
         return raft_step_end(step, raft_shm_seq(server->options.shm));
     }
     raft_step_cancel(step);
@@ -278,8 +280,8 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
                                   (long long)id);
     }
     struct raft_step *step = raft_step_begin(server);
-    describe(step, &message, (enum raft_gate_action)action);
     if (raft_gate_pass(server->gate, id, (enum raft_gate_action)action)) {
+        describe(step, &message, (enum raft_gate_action)action);
         if (action == RAFT_GATE_LOSE) {
             publish_drop(server, &message);
         }

@@ -95,3 +95,17 @@ teardown() { cluster_down; }
   run -0 raftctl step --count 4
   assert_line --regexp '^n[1-3] sent vote to '
 }
+
+@test "step tells what a breakpoint has done with a message" {
+  raftctl up 3 --frozen -d
+  raftctl break add before-send --type vote --peer n2 --then hold
+  run -0 raftctl step n1
+  assert_line --partial "  sent vote to n3"
+  assert_line --partial "  held vote to n2"
+  refute_output --partial "sent vote to n2"
+  raftctl break add before-process --then drop
+  run -0 raftctl held deliver n3.1
+  assert_output --regexp '^n3 lost vote from n1'
+  run -0 raftctl held deliver n1
+  assert_equal "$(grep -c "sent vote to n2" <<< "$output")" 1
+}

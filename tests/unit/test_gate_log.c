@@ -44,7 +44,6 @@ static void calls_wait_behind_a_held_write_and_keep_their_arguments(void **state
         writer, 2, &(struct raft_log_write){.term = 4, .vote = 3, .entries = &entry, .count = 1});
     expect_held(gate, texts, 5);
     assert_null(calls.head);
-    assert_int_equal(raft_gate_unsent(gate, 0), 0);
 
     raft_gate_open(gate); /* The second write hits the breakpoint too. */
     expect_held(gate, texts + 4, 1);
@@ -87,15 +86,24 @@ static void an_outcome_says_what_the_log_has_done(void **state)
     expect_held(f->gate, texts, 6);
 }
 
+static void count_held(void *context, const struct raft_packet *packet, bool has_waited,
+                       const char *verb)
+{
+    assert_true(packet->kind == RAFT_PACKET_MESSAGE && !has_waited);
+    assert_string_equal(verb, "held");
+    ++*(int *)context;
+}
+
 static void only_messages_count_as_unsent(void **state)
 {
     struct fixture *f = *state;
+    int count = 0;
+    raft_gate_listen(f->gate, count_held, &count);
     add_break(f, "before-send", NULL, NULL, "freeze");
     time_out(f);
     complete(f);
-    uint64_t first = next_of(f, RAFT_GATE_OUTGOING);
-    assert_int_equal(raft_gate_unsent(f->gate, first - 1), 2); /* one for each peer */
-    assert_int_equal(raft_gate_unsent(f->gate, first), 1);
+    raft_gate_listen(f->gate, NULL, NULL);
+    assert_int_equal(count, 2); /* one for each peer */
 }
 
 static void messages_show_their_fields_and_what_is_unknown(void **state)

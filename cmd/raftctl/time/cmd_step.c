@@ -170,7 +170,8 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
         bool is_silent = choice.next.kind == RAFT_GATE_TIMER && !has_changed &&
                          raft_json_count(raft_json_get(answer, "sent")) == 0;
         idle = has_changed ? 0 : idle + (!choice.is_client && !is_silent);
-        if (is_silent && !call->json && !call->quiet) {
+        bool has_notes = raft_json_count(raft_json_get(answer, "notes")) > 0;
+        if (is_silent && !has_notes && !call->json && !call->quiet) {
             silent++;
         } else {
             print_silent(&silent);
