@@ -250,6 +250,12 @@ void raft_comms_fault_run(struct raft_comms *comms)
     }
 }
 
+struct raft_delayed *raft_comms_fault_delayed(struct raft_comms *comms)
+{
+    struct store *store = cast_comms(comms)->store;
+    return store != NULL ? &store->delayed : NULL;
+}
+
 raft_time raft_comms_fault_due(const struct raft_comms *comms)
 {
     const struct fault_comms *self = (const struct fault_comms *)comms;

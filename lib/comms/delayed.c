@@ -12,6 +12,8 @@ void raft_delayed_finish(struct raft_delayed *delayed)
     while (delayed->count > 0) {
         free(delayed->heap[--delayed->count].data);
     }
+    delayed->waiting = 0;
+    delayed->bytes = 0;
 }
 
 static bool is_before(const struct raft_delayed_item *a, const struct raft_delayed_item *b)

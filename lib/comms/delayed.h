@@ -32,7 +32,10 @@ struct raft_delayed {
     struct raft_delayed_item heap[RAFT_DELAYED_MAX]; /* the earliest is first */
 };
 
-/* Frees the datagrams. */
+/* Returns the queue of comms from raft_comms_fault_create(); NULL = it has none yet. */
+struct raft_delayed *raft_comms_fault_delayed(struct raft_comms *comms);
+
+/* Frees the datagrams. The queue is then empty. */
 void raft_delayed_finish(struct raft_delayed *delayed);
 
 /* Copies a datagram. Returns false if there is no room. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "comms/delayed.h"
 #include "control/control.h"
 #include "raft/known.h"
 
@@ -140,4 +141,58 @@ void raft_step_cancel(struct raft_step *step)
     raft_gate_listen(step->server->gate, NULL, NULL);
     raft_json_free(&step->notes);
     free(step);
+}
+
+/* -- messages that a link delays ----------------------------------------------------------------*/
+
+uint32_t raft_step_count_delayed(const struct raft_server *server)
+{
+    const struct raft_delayed *delayed = raft_comms_fault_delayed(server->comms);
+    return delayed != NULL ? delayed->count : 0;
+}
+
+bool raft_step_next(const struct raft_server *server, uint32_t kinds,
+                    struct raft_gate_message *next)
+{
+    const struct raft_delayed *delayed = raft_comms_fault_delayed(server->comms);
+    raft_time due = delayed != NULL ? raft_delayed_due(delayed) : UINT64_MAX;
+    bool is_found = raft_gate_next(server->gate, kinds, next);
+    if (next->kind == RAFT_GATE_TIMER && (kinds >> RAFT_GATE_TIMER & 1) != 0 && due != UINT64_MAX &&
+        due <= next->due) {
+        *next =
+            (struct raft_gate_message){.id = RAFT_STEP_LINK, .kind = RAFT_GATE_TIMER, .due = due};
+        return true;
+    }
+    return is_found;
+}
+
+static void describe_delayed(char *text, size_t bytes, const char *verb, uint32_t count)
+{
+    (void)snprintf(text, bytes, "%s %u message%s that a link had delayed", verb, count,
+                   count == 1 ? "" : "s");
+}
+
+struct raft_json *raft_step_send_delayed(struct raft_server *server)
+{
+    struct raft_step *step = raft_step_begin(server);
+    uint32_t before = raft_step_count_delayed(server);
+    char note[RAFT_GATE_TEXT];
+    raft_comms_fault_run(server->comms);
+    describe_delayed(note, sizeof note, "sent", before - raft_step_count_delayed(server));
+    raft_json_add_string(step->notes, NULL, note);
+    step->kind = "timer";
+    (void)snprintf(step->text, sizeof step->text, "ran its link timer");
+    return raft_step_end(step, raft_shm_seq(server->options.shm));
+}
+
+struct raft_json *raft_step_drop_delayed(struct raft_server *server)
+{
+    struct raft_step *step = raft_step_begin(server);
+    uint32_t count = raft_step_count_delayed(server);
+    if (count > 0) {
+        raft_delayed_finish(raft_comms_fault_delayed(server->comms));
+    }
+    step->kind = "message";
+    describe_delayed(step->text, sizeof step->text, "lost", count);
+    return raft_step_end(step, raft_shm_seq(server->options.shm));
 }

@@ -32,6 +32,19 @@ struct raft_step *raft_step_begin(struct raft_server *server);
  * sent. */
 struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq);
 
+/* Counts the messages of the node that a bad link delays. They wait behind the gate. */
+uint32_t raft_step_count_delayed(const struct raft_server *server);
+
+/* Like raft_gate_next(), but the end of a link's delay is a timer too. Its id is RAFT_STEP_LINK. */
+bool raft_step_next(const struct raft_server *server, uint32_t kinds,
+                    struct raft_gate_message *next);
+#define RAFT_STEP_LINK UINT64_MAX
+
+/* These take a whole step, and return its answer. The first sends the messages whose delay on a
+ * link is over; the second loses all that a link delays. */
+struct raft_json *raft_step_send_delayed(struct raft_server *server);
+struct raft_json *raft_step_drop_delayed(struct raft_server *server);
+
 /* Ends a step without an input. */
 void raft_step_cancel(struct raft_step *step);
 

@@ -85,10 +85,10 @@ static struct raft_json *render_message(const struct raft_gate_message *message)
 }
 
 /* Adds the next input, so that `step` can compare it with those of other nodes. */
-static void add_next(struct raft_json *answer, const struct raft_gate *gate)
+static void add_next(struct raft_json *answer, const struct raft_server *server)
 {
     struct raft_gate_message next;
-    if (raft_gate_next(gate, (1U << RAFT_GATE_KINDS) - 1, &next)) {
+    if (raft_step_next(server, (1U << RAFT_GATE_KINDS) - 1, &next)) {
         struct raft_json *json = raft_json_add_object(answer, "next");
         raft_json_add_integer(json, "kind", next.kind);
         raft_json_add_count(json, "arrived", next.arrived);
@@ -139,7 +139,8 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
     raft_json_add(answer, "http", raft_http_render_held(server->http));
     raft_json_add_count(answer, "lost", counts.lost);
     raft_json_add(answer, "held", list);
-    add_next(answer, gate);
+    raft_json_add_count(answer, "delayed", raft_step_count_delayed(server));
+    add_next(answer, server);
     return answer;
 }
 
@@ -214,8 +215,12 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     }
     collect_inputs(server);
     struct raft_step *step = raft_step_begin(server);
-    if (raft_gate_next(gate, kinds_mask, &next) &&
+    if (raft_step_next(server, kinds_mask, &next) &&
         (next.kind != RAFT_GATE_TIMER || advance_to_timer(server, next.due))) {
+        if (next.id == RAFT_STEP_LINK) {
+            raft_step_cancel(step);
+            return raft_step_send_delayed(server);
+        }
         if (next.kind == RAFT_GATE_TIMER && !raft_gate_find(gate, next.id, &next)) {
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
@@ -272,6 +277,9 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     if (action > RAFT_GATE_COPY) {
         return raft_control_error(EXIT_USAGE, "pass: expected deliver, drop or copy, not \"%s\"",
                                   word);
+    }
+    if (action == RAFT_GATE_LOSE && raft_json_bool(request, "delayed", false)) {
+        return raft_step_drop_delayed(server);
     }
     collect_inputs(server);
     if (!raft_gate_find(server->gate, id, &message) || !is_message(&message)) {

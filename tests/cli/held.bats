@@ -27,6 +27,22 @@ prepare() {
   assert_line --partial "n2 processed vote from n1"
 }
 
+@test "held and step know the messages that a link delays" {
+  raftctl up 3 --frozen -d
+  raftctl link all delay=1ms
+  raftctl step n1
+  run -0 raftctl held
+  assert_line --regexp '^n1 +out +2 messages that a link delays$'
+  run -0 raftctl step n1
+  assert_line "  sent 2 messages that a link had delayed"
+  run -0 raftctl held deliver n2.1
+  assert_line --partial "sent vote_reply to n1"
+  run -0 raftctl held drop all
+  assert_line "n2 lost 1 message that a link had delayed"
+  run -0 raftctl held
+  refute_output --regexp 'vote|link'
+}
+
 @test "held messages are delivered in any order, dropped and copied" {
   prepare
   run -0 raftctl held drop n2.1

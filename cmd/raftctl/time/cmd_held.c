@@ -77,12 +77,33 @@ static void pass_one(struct call *call, struct message_name message)
                  must_send_to_node(call, message.node, request, PARKED_TIMEOUT_MS));
 }
 
+/* Drops the messages of a node that a link delays; deliver and copy only tell of them. Returns
+ * whether there were any. */
+static bool pass_delayed(struct call *call, raft_id id)
+{
+    int64_t count = raft_json_integer(parked_ask(call, id, "held"), "delayed", 0);
+    if (count > 0 && strcmp(call->argv[0], "drop") == 0) {
+        struct raft_json *request = request_new(call, "pass");
+        raft_json_add_string(request, "fate", "drop");
+        raft_json_add_bool(request, "delayed", true);
+        parked_print(call, id, must_send_to_node(call, id, request, PARKED_TIMEOUT_MS));
+    } else if (count > 0) {
+        say(call, "n%u keeps %" PRId64 " message%s that a link delays (raftctl step goes on)", id,
+            count, count == 1 ? "" : "s");
+    }
+    return count > 0;
+}
+
 /* Passes all messages that these nodes hold, in order. Other inputs have no "type" and stay. */
 static void pass_all(struct call *call, const char *target)
 {
     struct raft_target nodes;
     bool is_passed = false;
     parked_find(call, target, true, &nodes);
+    /* These come first: a node that is asked sends those that are due to the other nodes. */
+    for (uint32_t n = 0; n < nodes.count; n++) {
+        is_passed |= pass_delayed(call, nodes.ids[n]);
+    }
     for (uint32_t n = 0; n < nodes.count; n++) {
         struct raft_json *held = raft_json_take(parked_ask(call, nodes.ids[n], "held"), "held");
         for (size_t i = 0; i < raft_json_count(held); i++) {
@@ -182,6 +203,13 @@ static void add_timer(struct table *table, raft_id id, const char *name, int64_t
 static void add_node(struct table *table, raft_id id, const struct raft_json *held)
 {
     add_messages(table, id, held);
+    int64_t delayed = raft_json_integer(held, "delayed", 0);
+    if (delayed > 0) {
+        table_add(table, PLAIN, "n%u", id);
+        table_add(table, PLAIN, "out");
+        table_add(table, PLAIN, "%" PRId64 " message%s that a link delays", delayed,
+                  delayed == 1 ? "" : "s");
+    }
     add_count(table, id, raft_json_integer(held, "writes", 0), "finished write");
     int64_t listed = add_http(table, id, held);
     add_count(table, id, raft_json_integer(held, "requests", 0) - listed, "request");
@@ -205,6 +233,8 @@ static struct raft_json *node_json(raft_id id, struct raft_json *held)
         /* A node of an older version may lack the key. */
         raft_json_add(node, keys[i], value != NULL ? value : raft_json_array());
     }
+    int64_t delayed = raft_json_integer(held, "delayed", -1);
+    raft_json_add_known(node, "delayed", delayed >= 0, delayed);
     return node;
 }
 
