@@ -365,8 +365,8 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
 /* -- poke ---------------------------------------------------------------------------------------*/
 
 /* Reads the request into edit and terms. Returns what is wrong, or NULL. */
-static const char *read_edit(const struct raft_json *request, raft_term terms[TERMS_MAX],
-                             struct raft_edit *edit)
+static const char *read_edit(const struct raft_json *request, raft_term present,
+                             raft_term terms[TERMS_MAX], struct raft_edit *edit)
 {
     const struct raft_json *append = raft_json_get(request, "append");
     size_t count = append != NULL ? raft_json_count(append) : 0;
@@ -375,6 +375,9 @@ static const char *read_edit(const struct raft_json *request, raft_term terms[TE
     int64_t truncate = raft_json_integer(request, "truncate", 0);
     if (term < 0 || truncate < 0 || vote < 0 || vote > UINT32_MAX) {
         return "expected no negative number, and a node as the vote";
+    }
+    if (term == 0 && present != 0 && raft_json_get(request, "term") != NULL) {
+        return "the term cannot go back to 0; give a term from 1"; /* In an edit, 0 = keep it. */
     }
     if (count > TERMS_MAX) {
         return "at most 1000 entries can be appended at once";
@@ -449,7 +452,9 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
     if (raft_server_log_work(server->log_thread) == RAFT_SERVER_WORKS) {
         return raft_control_error(EXIT_FALSE, "poke: n%u still writes to its log; try again", self);
     }
-    const char *problem = read_edit(request, terms, &edit);
+    struct raft_node_status now;
+    raft_node_status(server->node, &now);
+    const char *problem = read_edit(request, now.core.term, terms, &edit);
     if (problem != NULL) {
         return raft_control_error(EXIT_USAGE, "poke: %s", problem);
     }

@@ -104,6 +104,9 @@ bool raft_story_poke(struct raft_story *story)
         !read_log(story, id, &edit, terms)) {
         return false;
     }
+    if (edit.term == 0 && raft_story_value(story, "term") != NULL) {
+        raft_story_warn(story, "term=0 is ignored: give a term from 1");
+    }
     const char *refusal = raft_sim_edit(raft_story_world(story), id, &edit);
     return refusal == NULL || raft_story_fail(story, "n%u cannot be like this: %s", id, refusal);
 }
