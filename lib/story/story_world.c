@@ -242,15 +242,21 @@ bool raft_story_seed(struct raft_story *story)
     struct raft_sim_trial trial = {.nodes = 0};
     char note[RAFT_STORY_LINE_MAX] = "";
     char message[200] = "";
+    bool has_faults = false;
     uint64_t seed;
     if (!raft_story_number(story, story->words[1], &seed)) {
         return false;
     }
     for (unsigned i = 2; i < story->words_count; i++) {
         raft_text_append(note, sizeof note, "%s%s", i == 2 ? "" : " ", story->words[i]);
+        has_faults |= strncmp(story->words[i], "faults=", 7) == 0;
     }
     if (!raft_sim_trial_parse(&trial, note, message, sizeof message)) {
         return raft_story_fail(story, "%s", message);
+    }
+    if (!has_faults) {
+        raft_story_warn(
+            story, "seed without faults= injects no faults; raftctl sim --seed has faults=all");
     }
     trial.seed = seed;
     raft_story_end_world(story);

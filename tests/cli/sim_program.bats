@@ -182,6 +182,12 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   done
 }
 
+@test "sim --story: lines that do less than they seem to give a warning" {
+  printf '%s\n' 'seed 1 nodes=3 time=10000ms' 'expect not n1 seen=joined' > s.story
+  run -0 raftctl sim --story s.story
+  assert_line --partial "warning: line 1: seed without faults= injects no faults"
+}
+
 @test "sim PROGRAM: a hint names the first step that was not seen" {
   variant count_votes 'return'
   run -12 raftctl sim -- "$python" my.py

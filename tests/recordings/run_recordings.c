@@ -269,8 +269,9 @@ static bool run_seed(uint64_t seed)
     const char *states[6] = {NULL};
     struct raft_random random;
     unsigned nodes = 3 + (unsigned)(seed % 3);
-    (void)snprintf(story, sizeof story, "seed %" PRIu64 " nodes=%u time=20000ms churn=%u\n", seed,
-                   nodes, (unsigned)(seed % 2));
+    (void)snprintf(story, sizeof story,
+                   "seed %" PRIu64 " nodes=%u time=20000ms churn=%u faults=all\n", seed, nodes,
+                   (unsigned)(seed % 2));
     bool is_right = run_random(story);
     raft_random_seed(&random, seed);
     (void)snprintf(story, sizeof story,

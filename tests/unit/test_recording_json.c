@@ -344,8 +344,8 @@ static void stories_are_the_same_with_other_ids(void **state)
 static void random_runs_of_an_even_number_are_the_same_with_other_ids(void **state)
 {
     (void)state;
-    play("seed 1 nodes=4 time=20000ms churn=1\n");
-    play("seed 2 nodes=6 time=20000ms churn=0\n");
+    play("seed 1 nodes=4 time=20000ms churn=1 faults=all\n");
+    play("seed 2 nodes=6 time=20000ms churn=0 faults=all\n");
 }
 
 /* -- a long run ---------------------------------------------------------------------------------*/
