@@ -243,7 +243,7 @@ void raft_sim_resume(struct raft_sim *sim, raft_id id);
 /* Sets the rate of a node's clock (1000 = the world's) and makes it jump. */
 void raft_sim_clock(struct raft_sim *sim, raft_id id, uint32_t rate_permille, int64_t jump);
 
-/* Starts clients and the injection of faults. */
+/* Starts clients and the injection of faults. The clients need a key-value app (app/kv.h). */
 void raft_sim_start_workload(struct raft_sim *sim, const struct raft_sim_workload *workload);
 
 /* Ends the injection of faults, and all faults of the nodes in set (bit id - 1) and of the links
