@@ -183,7 +183,7 @@ static void stop_with_verdict(struct raft_adapter *adapter,
                               const char *text, const char *other)
 {
     struct raft_guest *guest = guest_of(adapter);
-    if (raft_sim_failure(guest->sim) == NULL) {
+    if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
         guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
         guest->report.rule = 1 + verdict->rule;
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
@@ -314,7 +314,7 @@ void raft_guest_judge(struct raft_guest *guest)
     static const enum raft_live_check checks[] = {RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
                                                   RAFT_LIVE_STATE_MACHINE};
     struct raft_live_result result;
-    for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
+    for (size_t i = 0; !guest->sim->has_forgotten && i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
             guest->report.verdict = raft_json_object();

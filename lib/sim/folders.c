@@ -173,6 +173,7 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
         sim->audit->without = RAFT_SIM_UNCHECKED; /* Its votes and acknowledgements are lost. */
+        sim->has_forgotten = true;
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");
 }

@@ -54,8 +54,9 @@ struct raft_sim {
     uint64_t datagrams;                                  /* the last number given to one */
     struct raft_sim_datagram *archive[RAFT_SIM_ARCHIVE]; /* old ones that may arrive again */
     bool has_dead;                                       /* a process died within this step */
-    bool committed; /* with lease reads: a leader committed in this step */
-    bool reading;   /* lease_reads.c queries a node */
+    bool has_forgotten; /* after a wipe or an edit that breaks promises: safety is not judged */
+    bool committed;     /* with lease reads: a leader committed in this step */
+    bool reading;       /* lease_reads.c queries a node */
     struct raft_sim_client *clients;
     struct raft_sim_call *calls; /* list of the calls of raft_sim_call() */
     struct raft_entry found;     /* the result of raft_sim_entry() */
@@ -91,7 +92,7 @@ struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id);
 /* Delivers a datagram as an event of its own. */
 void raft_sim_deliver(struct raft_sim *sim, struct raft_sim_datagram *datagram);
 /* Stops the world with a finding of this checker, unless it has failed already or the checker is
- * in options.without. */
+ * in options.without. Linearizability ends with has_forgotten. */
 void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Adds a value to the hash of the run. */

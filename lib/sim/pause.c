@@ -118,6 +118,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     if (refusal != NULL) {
         sim->audit->without = without;
     }
+    sim->has_forgotten |= !is_harmless && refusal == NULL;
     return refusal;
 }
 

@@ -222,6 +222,10 @@ bool raft_story_verify(struct raft_story *story)
     raft_time timeout = story->options.election_timeout;
     raft_time time =
         VERIFY_TIMEOUTS * (timeout > 2 * beat ? timeout : 2 * beat) + 3 * beat * asked->count;
+    if (story->sim->has_forgotten) {
+        raft_story_warn(story,
+                        "after wipe or poke, verify does not check the values that it reads");
+    }
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
         good = (key > 1 && asked->newest[key] == 0) || demand_success(story, true, key, time);

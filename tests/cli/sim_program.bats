@@ -188,6 +188,12 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --partial "warning: line 1: seed without faults= injects no faults"
 }
 
+@test "sim PROGRAM: a correct one is not accused after wipe" {
+  printf '%s\n' 'nodes 3 T=1s beat=250ms' 'start all' verify 'wipe all' 'start all' verify > s.story
+  run -0 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
+  assert_line --partial "warning: line 4: wipe ends the checks of safety"
+}
+
 @test "sim PROGRAM: a hint names the first step that was not seen" {
   variant count_votes 'return'
   run -12 raftctl sim -- "$python" my.py

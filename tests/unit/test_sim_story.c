@@ -201,6 +201,7 @@ static void stories_have_the_conditions_of_wait(void **state)
         "nodes 3 without=liveness\nstart all\nhold *>*\nverify\n",
         ("nodes 3 without=linearizability\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\n"
          "run for 9ms\nverify\n"),
+        ("nodes 3\nstart all\nelect n1\nask n1 write\nrun for 20ms\nwipe all\nstart all\nverify"),
         "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
         "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
     };
