@@ -126,19 +126,63 @@ bool raft_story_elect(struct raft_story *story)
     return story->why[0] == '\0';
 }
 
-/* Ends the faults. Starts the nodes that are down only if no majority is up. */
+/* Is a majority of the voters with this flag in the set? True if no member has the flag. */
+static bool is_majority(const struct raft_config *config, uint32_t flag, raft_story_set set)
+{
+    uint32_t voters = 0;
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < config->count; i++) {
+        if ((config->members[i].flags & flag) != 0) {
+            voters++;
+            present += (uint32_t)(set >> (config->members[i].id - 1) & 1);
+        }
+    }
+    return voters == 0 || present > voters / 2;
+}
+
+/* Does a majority run, by the configuration of any node? A lone leader answers even if frozen. */
+static bool has_majority(struct raft_sim *sim)
+{
+    struct raft_node_status status;
+    const struct raft_config *config = &status.core.config;
+    raft_story_set running = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        bool answers =
+            !raft_sim_is_frozen(sim, id) ||
+            (sim->guest == NULL && sim->options.voters == 1 && raft_sim_leader(sim) == id);
+        running |= (raft_story_set)(raft_sim_process(sim, id)->node != NULL && answers) << (id - 1);
+    }
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if ((running >> (id - 1) & 1) == 0) {
+            continue;
+        }
+        raft_node_status(raft_sim_process(sim, id)->node, &status);
+        if (config->count > 0 && is_majority(config, RAFT_MEMBER_VOTER, running) &&
+            is_majority(config, RAFT_MEMBER_OLD_VOTER, running)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Ends the faults. Thaws nodes and starts those that are down only if no majority runs. */
 static bool end_faults(struct raft_story *story)
 {
     struct raft_sim *sim = story->sim;
     uint32_t up = 0;
+    bool has_frozen = false;
     bool good =
         play_command(story, "heal") && (!sim->has_breaks || play_command(story, "break rm all"));
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         up += raft_sim_process(sim, id)->node != NULL;
+        has_frozen |= raft_sim_is_frozen(sim, id);
         good =
             good && (!raft_sim_process(sim, id)->paused || play_command(story, "resume n%u", id));
     }
-    return good && (up > story->options.nodes / 2 || play_command(story, "start down"));
+    good = good && (!has_frozen || has_majority(sim) || play_command(story, "thaw"));
+    bool is_enough =
+        up == story->options.nodes || (up > story->options.nodes / 2 && has_majority(sim));
+    return good && (is_enough || play_command(story, "start down"));
 }
 
 static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
@@ -158,8 +202,40 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
     }
 }
 
+static bool has_faulty_link(const struct raft_sim *sim)
+{
+    static const uint32_t none[sizeof sim->links->lose / sizeof sim->links->lose[0]];
+    for (uint32_t i = 0; i < (sim->options.nodes + 1) * (sim->options.nodes + 1); i++) {
+        const struct raft_sim_link *link = &sim->links[i];
+        if (link->hold != 0 || link->delay != 0 || memcmp(link->lose, none, sizeof none) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Names the first fault that verify has left in force. */
 static const char *describe_faults(struct raft_sim *sim)
 {
+    if (has_faulty_link(sim)) {
+        return "with hold, drop or delay on a link";
+    }
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        const struct raft_sim_process *process = raft_sim_process(sim, id);
+        struct raft_timers timers = {.paused = 0};
+        if (process->node != NULL && sim->guest == NULL) {
+            raft_node_timers(process->node, &timers);
+        }
+        if (process->disk.held || process->disk.full) {
+            return "with a disk that is held or full";
+        }
+        if (timers.paused != 0 || raft_sim_is_frozen(sim, id)) {
+            return "with a frozen node or a paused timer";
+        }
+    }
+    if (sim->options.loss_permille != 0) {
+        return "with loss= in force";
+    }
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if (raft_sim_node(sim, id) == NULL) {
             return "with a minority down and no other fault";

@@ -40,7 +40,8 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nask n1 cas", "2: read or write, not cas"},
     {"nodes 3\nask n1 read key=10", "2: key must be 1..9"},
     {"nodes 3\nask all read count=2000", "2: ask sends at most 4096 requests"},
-    {"nodes 3\nstart all\nhold *>*\nverify", "4: [ 3952.072] liveness: no read was answered"},
+    {"nodes 3\nstart all\nhold *>*\nverify",
+     "4: [ 3952.072] liveness: no read was answered in 4.0 s with hold, drop or delay"},
     {"nodes 3\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\nrun for 9ms\nverify",
      "8: [   20.000] linearizability: no order of the requests"},
     {"nodes 3\nsing", "2: no such command: sing"},
@@ -202,6 +203,8 @@ static void stories_have_the_conditions_of_wait(void **state)
         ("nodes 3 without=linearizability\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\n"
          "run for 9ms\nverify\n"),
         ("nodes 3\nstart all\nelect n1\nask n1 write\nrun for 20ms\nwipe all\nstart all\nverify"),
+        ("nodes 3\nbreak add role=leader\nstart all\nrun until break\nverify"),
+        ("nodes 5 voters=3\nstart all\nkill n1 n2\nverify"),
         "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
         "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
     };
