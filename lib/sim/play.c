@@ -95,7 +95,8 @@ bool raft_sim_play_step(struct raft_sim_play *play, raft_time until)
         if (raft_sim_step(play->sim, next)) {
             return true;
         }
-        if (raft_sim_failure(play->sim) != NULL || next < play->until) {
+        bool has_stopped = raft_sim_now(play->sim) < next; /* at a breakpoint */
+        if (raft_sim_failure(play->sim) != NULL || has_stopped || next < play->until) {
             return false;
         }
         if (end_phase(play)) {
