@@ -194,6 +194,13 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --partial "warning: line 4: wipe ends the checks of safety"
 }
 
+@test "sim PROGRAM: the command that repeats a finding has the rules of the search" {
+  variant become_candidate 'assert self.current_term < 2'
+  sed -i 's/"prev_log_index": first - 1/& or -1/; s/prev = \(body."prev_log_index".\)/prev = max(0, \1)/' my.py
+  run ! raftctl sim --seed 1 -- "$python" my.py
+  assert_line --regexp '^Again: .* --fields .?from_zero=unknown'
+}
+
 @test "sim PROGRAM: a hint names the first step that was not seen" {
   variant count_votes 'return'
   run -12 raftctl sim -- "$python" my.py

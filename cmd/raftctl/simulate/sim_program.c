@@ -147,8 +147,14 @@ static void name_program(struct sim_search *search)
     const struct options *options = &search->call->options;
     (void)snprintf(search->name, sizeof search->name,
                    options_given(options, "lab") ? "lab" : "sim");
-    if (options_given(options, "fields")) {
-        add_word(search, " --fields", options_text(options, "fields", ""));
+    char fields[sizeof search->words] = "";
+    append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
+    if (raft_program_from_zero(&search->names, "unknown")) { /* A story may not show it. */
+        append(fields, sizeof fields, "%sfrom_zero=unknown", fields[0] != '\0' ? " " : "");
+    }
+    search->words[0] = '\0';
+    if (fields[0] != '\0') {
+        add_word(search, " --fields", fields);
     }
     search->fields_bytes = strlen(search->words);
     if (options_given(options, "lab")) {
@@ -307,7 +313,11 @@ static bool run_without_faults(struct sim_search *search, int *code)
     sim_show_progress(search, "");
     print_notices(search);
     if (raft_program_from_zero(report->names, "unknown")) { /* Busy runs may not show it. */
+        bool is_given = raft_program_from_zero(&search->names, "unknown");
         search->names = *report->names;
+        if (!is_given) {
+            name_program(search);
+        }
     }
     if (raft_guest_is_interrupted) {
         raft_guest_is_interrupted = 0;
