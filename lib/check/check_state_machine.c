@@ -30,7 +30,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
         raft_audit_fail(audit, "n%u applies other bytes than entry %llu has", event->id,
                         (ull)index);
     }
-    if (!raft_check_map_note(&s->digests, index, 0, event->digest)) {
+    if (event->digest != 0 && !raft_check_map_note(&s->digests, index, 0, event->digest)) {
         raft_audit_fail(audit, "n%u has another state at %llu", event->id, (ull)index);
     }
     if (!raft_check_map_note(&s->runs, index, 0, result_hash)) {

@@ -190,8 +190,10 @@ static void on_installed(void *context, const struct raft_snapshot *snapshot, bo
                          uint64_t digest)
 {
     struct raft_sim_process *process = context;
-    struct raft_check_event event = {
-        .kind = RAFT_ON_INSTALL, .index = snapshot->index, .keep = keep_suffix, .digest = digest};
+    struct raft_check_event event = {.kind = RAFT_ON_INSTALL,
+                                     .index = snapshot->index,
+                                     .keep = keep_suffix,
+                                     .digest = raft_sim_process_digest(process, digest)};
     raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "installs a snapshot of %llu^%llu%s",
                    (ull)snapshot->index, (ull)snapshot->term,
                    keep_suffix ? ", what follows stays" : "");
@@ -207,7 +209,7 @@ static void on_applied(void *context, const struct raft_entry *entry, uint64_t d
     struct raft_check_event event = {
         .kind = RAFT_ON_APPLY,
         .entry = entry,
-        .digest = digest,
+        .digest = raft_sim_process_digest(process, digest),
         .ran = process->app.last_index == entry->index,
         .result = process->app.last_result,
     };

@@ -60,6 +60,12 @@ static void destroy_ports(struct raft_sim_process *process)
     process->addresses = NULL;
 }
 
+uint64_t raft_sim_process_digest(const struct raft_sim_process *process, uint64_t digest)
+{
+    const struct raft_app *app = process->app.inner;
+    return process->sim->options.app != NULL && app->ops->digest(app) == 0 ? 0 : digest;
+}
+
 uint64_t raft_sim_events(const struct raft_sim_process *process)
 {
     struct raft_node_status status;
@@ -268,9 +274,11 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
             return false;
         }
         raft_node_status(node, &status);
+        status.digest = raft_sim_process_digest(raft_sim_process(sim, id), status.digest);
         if (first.core.leader == 0) {
             first = status;
         }
+        first.digest = first.digest != 0 ? first.digest : status.digest;
         if (!is_settled_like(&status, &first)) {
             return false;
         }
@@ -285,7 +293,7 @@ static bool is_settled_like(const struct raft_node_status *one,
     return one->core.leader != 0 && one->core.commit == one->core.last &&
            one->applied == one->core.commit && one->core.term == other->core.term &&
            one->core.leader == other->core.leader && one->core.last == other->core.last &&
-           one->digest == other->digest;
+           (one->digest == 0 || one->digest == other->digest);
 }
 
 void raft_sim_timeout(struct raft_sim *sim, raft_id id, raft_time timeout)

@@ -83,7 +83,9 @@ raft_time raft_sim_process_time(void *process);
 /* Gives the node the present time of its clock, as a host does before each input. */
 void raft_sim_process_read_clock(struct raft_sim_process *process);
 
-/* process.c: counts the events that its core has stepped in this life. */
+/* process.c: returns the digest of its node, or 0 if the app of a test has none. */
+uint64_t raft_sim_process_digest(const struct raft_sim_process *process, uint64_t digest);
+/* Counts the events that its core has stepped in this life. */
 uint64_t raft_sim_events(const struct raft_sim_process *process);
 /* Counts one effect that leaves the process; false if the process is dead by then. */
 bool raft_sim_process_count_effect(struct raft_sim_process *process);

@@ -173,11 +173,55 @@ static void a_state_that_is_ahead_of_a_damaged_log_is_kept(void **state)
     assert_true(ahead > 10 * seeds.count);
 }
 
+static uint64_t give_no_digest(const struct raft_app *app)
+{
+    (void)app;
+    return 0;
+}
+
+static struct raft_app *open_without_digest_on_n1(void *context, raft_id id)
+{
+    static struct raft_app_ops ops;
+    struct raft_app *app = open_app(context, id);
+    if (id == 1) {
+        ops = *app->ops;
+        ops.digest = give_no_digest;
+        app->ops = &ops;
+    }
+    return app;
+}
+
+static void an_app_without_a_digest_is_not_compared(void **state)
+{
+    struct raft_sim_options options;
+    struct world world = {.disks = {{.every = 1}, {.every = 1}, {.every = 1}}};
+    (void)state;
+    raft_sim_options_init(&options, NODES, 1);
+    options.app = open_without_digest_on_n1;
+    options.app_context = &world;
+    struct raft_sim *sim = raft_sim_create(&options);
+    for (raft_id id = 1; id <= NODES; id++) {
+        raft_sim_start(sim, id);
+    }
+    raft_sim_start_workload(sim,
+                            &(struct raft_sim_workload){.clients = 1, .client_timeout = SECOND});
+    raft_sim_run(sim, raft_sim_now(sim) + SECOND);
+    raft_sim_clients_rest(sim, true);
+    raft_sim_run(sim, raft_sim_now(sim) + SECOND);
+    assert_null(raft_sim_failure(sim));
+    assert_true(raft_sim_is_converged(sim));
+    raft_sim_destroy(&sim);
+    for (int i = 0; i < NODES; i++) {
+        kept_erase(&world.disks[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_state_on_disk_goes_on_after_any_crash),
         cmocka_unit_test(a_state_that_is_ahead_of_a_damaged_log_is_kept),
+        cmocka_unit_test(an_app_without_a_digest_is_not_compared),
     };
     (void)raft_assert_set_hook(fail_assert);
     return cmocka_run_group_tests(tests, NULL, NULL);
