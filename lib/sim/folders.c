@@ -170,6 +170,7 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
     raft_sim_disk_finish(&process->disk);
     process->disk = (struct raft_sim_disk){.log = NULL};
     raft_sim_disk_init(&process->disk, sim, id);
+    process->unknown = 0;
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
         sim->audit->without = RAFT_SIM_UNCHECKED; /* Its votes and acknowledgements are lost. */

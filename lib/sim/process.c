@@ -86,6 +86,11 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "crashes");
     raft_sim_hash_add(sim, id);
     sim->counts.crashes++;
+    if (sim->guest != NULL) {
+        struct raft_node_status status;
+        raft_node_status(process->node, &status);
+        process->unknown = status.unknown;
+    }
     raft_sim_disk_crash(&process->disk, finished);
     sim->counts.events += raft_sim_events(process);
     raft_comms_stop(process->comms); /* A dead process sends nothing more. */

@@ -69,6 +69,7 @@ struct raft_sim_process {
     uint64_t named;    /* id of the disk that has its vote, by the newest committed configuration */
     bool was_member;   /* a committed configuration has listed it */
     raft_index joined; /* index of the first such configuration */
+    uint32_t unknown;  /* while it is down: status.unknown at its crash */
     uint32_t seen;     /* substates since the story's last command, one bit each */
     struct raft_audit_node *facts; /* what the audit knows of it; borrowed */
 };

@@ -19,7 +19,7 @@ struct claim {
     const char *word;
     raft_id id;
     bool is_up;
-    const struct raft_node_status *status; /* all 0 if it is down */
+    const struct raft_node_status *status; /* only `unknown` is set if it is down */
     bool holds;
     char actual[400]; /* the actual state, for the message */
 };
@@ -165,6 +165,9 @@ static bool is_unknown(const struct claim *claim)
                  {"leader=", RAFT_KNOWN_LEADER},   {"leader", RAFT_KNOWN_ROLE},
                  {"follower", RAFT_KNOWN_ROLE},    {"candidate", RAFT_KNOWN_ROLE},
                  {"seen=", RAFT_KNOWN_ALL}};
+    if (!claim->is_up && strncmp(claim->word, "log=", 4) != 0) {
+        return false; /* The other claims are false for a node that is down. */
+    }
     for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
             return (claim->status->unknown & needs[i].field) != 0;
@@ -204,7 +207,7 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
-        struct raft_node_status status = {.unknown = 0};
+        struct raft_node_status status = {.unknown = raft_sim_process(story->sim, id)->unknown};
         bool is_up = raft_sim_status(story->sim, id, &status);
         for (unsigned i = first; i < end; i++) {
             struct claim claim = {story->words[i], id, is_up, .status = &status};

@@ -49,6 +49,7 @@ static struct raft_shm_node read_disk(const struct raft_sim_process *process)
                                   .term = process->facts->disk.term,
                                   .vote = process->facts->disk.vote,
                                   .commit = process->facts->disk.commit,
+                                  .unknown = process->unknown,
                                   .first = 1,
                                   .last = chain->count,
                                   .durable = chain->count,

@@ -201,6 +201,14 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --regexp '^Again: .* --fields .?from_zero=unknown'
 }
 
+@test "sim PROGRAM: an unknown log stays unknown when its node is down" {
+  for condition in 'not n1 log=7' 'last n1>=0'; do
+    printf '%s\n' 'nodes 3 T=1s beat=250ms' 'start all' verify 'kill n1' "expect $condition" > s.story
+    run -1 raftctl sim --story s.story --fields from_zero=unknown -- "$python" "$root/clusters/own/raft.py"
+    assert_output --partial s.story:5:
+  done
+}
+
 @test "sim PROGRAM: a hint names the first step that was not seen" {
   variant count_votes 'return'
   run -12 raftctl sim -- "$python" my.py
