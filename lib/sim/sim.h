@@ -140,7 +140,8 @@ uint32_t raft_sim_log_part(struct raft_sim *sim, raft_id id, raft_index first, r
                            uint32_t terms_max);
 
 /* Are all nodes up, with the same term, leader, commit and applied index and digest, and is the
- * whole log committed? Nodes that are not yet members and never started do not count. */
+ * whole log committed? Nodes that are not yet members and never started do not count. A paused or
+ * frozen node makes it false. */
 bool raft_sim_is_converged(struct raft_sim *sim);
 /* The same for the nodes in set (bit id - 1); their leader is one of them. */
 bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set);

@@ -196,6 +196,12 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
                         struct raft_story_judgement *result)
 {
     raft_story_set set = 0;
+    bool lacks_leader =
+        strcmp(story->words[first], "leader") == 0 && raft_sim_leader(story->sim) == 0;
+    if (lacks_leader) {
+        set = 1; /* The claims are judged for n1, only to refuse invalid ones. */
+        first++;
+    }
     for (; is_node_set(story->words[first]) || set == 0; first++) {
         raft_story_set more;
         if (!raft_story_nodes(story, story->words[first], &more)) {
@@ -216,6 +222,10 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
             }
             add_claim(&claim, result);
         }
+    }
+    if (lacks_leader) { /* A program may have a leader that its messages do not show yet. */
+        *result = (struct raft_story_judgement){.is_unknown = story->guest != NULL,
+                                                .text = "there is no leader"};
     }
     return true;
 }

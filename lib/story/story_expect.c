@@ -164,6 +164,12 @@ static bool demand(struct raft_story *story, unsigned first, unsigned end, const
 
 bool raft_story_expect(struct raft_story *story)
 {
+    for (unsigned i = 1; i < story->words_count; i++) {
+        if (strncmp(story->words[i], "seen=", 5) == 0) {
+            raft_story_warn(story, "%s never holds in expect: write substate=, or run until",
+                            story->words[i]);
+        }
+    }
     return demand(story, 1, story->words_count, NULL);
 }
 

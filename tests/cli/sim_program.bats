@@ -186,6 +186,7 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   printf '%s\n' 'seed 1 nodes=3 time=10000ms' 'expect not n1 seen=joined' > s.story
   run -0 raftctl sim --story s.story
   assert_line --partial "warning: line 1: seed without faults= injects no faults"
+  assert_line --partial "warning: line 2: seen=joined never holds in expect"
 }
 
 @test "sim PROGRAM: a correct one is not accused after wipe" {

@@ -64,6 +64,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nstart n1\nrun until n1 seen=nothing", "3: no such substate: nothing"},
     {"nodes 3\nstart n1\nexpect not n1 substate=nothing", "3: no such substate: nothing"},
     {"nodes 3\nexpect not n1 trem=3", "2: no such thing to expect: trem=3"},
+    {"nodes 3\nexpect not leader trem=3", "2: no such thing to expect: trem=3"},
     {"nodes 3\nexpect n1 term=0", "2: n1 is not term=0: it is down"},
     {"nodes 3\nstart n1\nrun until n1 term=x", "3: not a number: x"},
     {"nodes 3\nexpect leader", "2: not true: leader"},
@@ -207,6 +208,7 @@ static void stories_have_the_conditions_of_wait(void **state)
         ("nodes 5 voters=3\nstart all\nkill n1 n2\nverify"),
         ("seed 1 nodes=3 time=60000ms faults=none\nbreak add role=leader\nrun for 60s\nexpect "
          "break=b1"),
+        ("nodes 3\nstart all\nrun until leader term=1\nkill leader\nrun until leader term=2+"),
         "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
         "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
     };
