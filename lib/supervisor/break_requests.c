@@ -13,6 +13,10 @@
 
 enum { MESSAGE_BYTES = 512 };
 
+/* Values of is_once; 0 = the breakpoint stays. A thaw removes the ARMED breakpoints. One that is
+ * added during a freeze must survive the first thaw, which only changes ADDED to ARMED. */
+enum { ONCE_ADDED = 1, ONCE_ARMED = 2 };
+
 /* Writes an event such as "b1 added: before-process --type append". For each change but ADDED, also
  * removes the breakpoint from the list. */
 static void change_break(struct raft_supervisor *supervisor, const struct raft_break *breakpoint,
@@ -59,9 +63,10 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
 void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
-        const struct raft_break *breakpoint = &supervisor->breaks.list[i];
-        if (breakpoint->id != 0 && breakpoint->is_once != 0 &&
-            raft_shm_break_hits(supervisor->shm, i) > breakpoint->skip) {
+        struct raft_break *breakpoint = &supervisor->breaks.list[i];
+        if (breakpoint->is_once == ONCE_ADDED) {
+            breakpoint->is_once = ONCE_ARMED;
+        } else if (breakpoint->id != 0 && breakpoint->is_once != 0) {
             change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
         }
     }
@@ -132,11 +137,8 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
         !read_number(json, "count", &breakpoint.count, message)) {
         return raft_control_error(EXIT_USAGE, "break: %s", message);
     }
-    breakpoint.is_once = raft_json_bool(json, "once", false);
-    /* `freeze` gets no count: each node that reaches the point before it is frozen must stop. */
-    if (breakpoint.is_once != 0 && breakpoint.count == 0 &&
-        breakpoint.action != RAFT_BREAK_FREEZE) {
-        breakpoint.count = 1;
+    if (raft_json_bool(json, "once", false)) {
+        breakpoint.is_once = raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED : ONCE_ARMED;
     }
     const char *text = raft_json_string(json, "text", raft_json_string(json, "point", ""));
     size_t prefix =

@@ -52,7 +52,7 @@ void raft_fault_begin(struct raft_supervisor *supervisor);
 void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
 void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id);
 
-/* Before a thaw: removes the breakpoints that were added with `once` and have acted. */
+/* Before a thaw: removes the breakpoints that were added with `once` and end with this thaw. */
 void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor);
 
 /* Adds to a message a fault that may be why a node cannot join, if there is one. */

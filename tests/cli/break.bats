@@ -21,22 +21,6 @@ teardown() { cluster_down; }
   assert_output "no breakpoints in cluster default (raftctl break add POINT)"
 }
 
-@test "--once acts once, and only a thaw after its hit removes it" {
-  raftctl up 3 --frozen -d
-  raftctl break add before-send --then drop --once
-  raftctl break add before-send --node n2 --once
-  raftctl break add term=99 --once
-  run -0 raftctl step n1
-  assert_line --partial "sent vote to n3"
-  raftctl step n2
-  raftctl thaw
-  raftctl freeze
-  raftctl thaw
-  run -0 raftctl break ls
-  assert_output --partial term=99
-  refute_output --partial before-send
-}
-
 @test "each filter leaves out the messages that it does not name" {
   raftctl up 3 --frozen -d
   for filter in "-n n2 -p n1 --type vote --if term<5" "-n n1 -p n2" "-n n2 -p n3" "-n n3" "--type append" "--if term>5"; do

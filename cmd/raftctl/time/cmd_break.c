@@ -20,7 +20,7 @@ static const struct option_row break_options[] = {
     ONCE_OPTION(0, "then", "ACTION", "break-actions", "add: what happens (freeze)"),
     COUNT_OPTION(0, "skip", "N", 0, INT64_MAX, "add: ignore the first N hits"),
     COUNT_OPTION(0, "count", "N", 1, INT64_MAX, "add: act on N hits at most"),
-    FLAG_OPTION(0, "once", "add: act once; a thaw then removes it"),
+    FLAG_OPTION(0, "once", "add: remove it after the next stop"),
     {.kind = OPTION_END},
 };
 static const char add_options[] = "node peer type if then skip count once";
