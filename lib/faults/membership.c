@@ -79,7 +79,7 @@ static void rebuild_ordered(struct raft_fault *fault, enum raft_partition kind,
     }
 }
 
-/* Has the node of a star or a bridge left? It is the only one without a cut link. */
+/* Has the node of a star left? It is the only one without a cut link. */
 static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, const raft_id *ids)
 {
     enum raft_partition kind;
@@ -87,8 +87,7 @@ static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, co
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         has_left |= seen[slot] != 0 && seen[slot] != ids[slot] && fault->row[slot] == 0;
     }
-    return has_left && raft_partition_parse(fault->kind, &kind) &&
-           (kind == RAFT_PARTITION_STAR || kind == RAFT_PARTITION_BRIDGE);
+    return has_left && raft_partition_parse(fault->kind, &kind) && kind == RAFT_PARTITION_STAR;
 }
 
 /* Gives a new node the links of RAFT_FAULT_LATER, which stands for nodes added later. Clears the

@@ -172,7 +172,7 @@ static void test_a_later_node_is_no_second_bridge_or_hub(void **state)
     check_heard(4, "n1");
     check_heard(5, "n1");
     check_heard(1, "n2 n3 n4 n5");
-    for (int i = 0; i < 2; i++) { /* Both end with their node, and with no other. */
+    for (int i = 0; i < 2; i++) { /* A star ends with its node; the halves of a bridge stay cut. */
         start(5);
         cut_with(i == 0 ? RAFT_PARTITION_STAR : RAFT_PARTITION_BRIDGE, BIT(2), 0);
         seat(5, 6);
@@ -180,8 +180,9 @@ static void test_a_later_node_is_no_second_bridge_or_hub(void **state)
         seat(4, 0);
         assert_false(raft_fault_is_over(&faults.list[0]));
         seat(2, 0);
-        assert_true(raft_fault_is_over(&faults.list[0]));
+        assert_int_equal(raft_fault_is_over(&faults.list[0]), i == 0);
     }
+    check_heard(4, "n6");
 }
 
 static void test_a_ring_and_a_chain_are_made_again(void **state)
