@@ -28,7 +28,7 @@ enum {
     BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
-#define STOPPED_MEANWHILE "was stopped meanwhile by another command"
+#define STOPPED_MEANWHILE "was stopped meanwhile by another command, or has left the cluster"
 static raft_request_handler answer_ping, answer_why, begin_nodes, begin_down;
 
 /* A verb of the control protocol. */

@@ -285,7 +285,7 @@ static void overlapping_requests_are_answered_and_the_last_one_counts(void **sta
     }
     int fd = begin_slow(place, "restart", "1, 2");
     int kill_fd = begin_slow(place, "kill", "1");
-    bool is_refused = has_answered(fd, "n1 was stopped meanwhile");
+    bool is_refused = has_answered(fd, "n1 was stopped meanwhile by another command, or has left");
     bool is_killed = has_answered(kill_fd, "\"ok\":true");
     const struct raft_shm_service nodes[] = {look(place, 1), look(place, 2)};
     answered += ask(place, "start", 0x2) == 0;
