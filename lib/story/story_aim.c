@@ -140,17 +140,15 @@ static bool is_majority(const struct raft_config *config, uint32_t flag, raft_st
     return voters == 0 || present > voters / 2;
 }
 
-/* Does a majority run, by the configuration of any node? A lone leader answers even if frozen. */
+/* Does a majority run, by the configuration of any node? */
 static bool has_majority(struct raft_sim *sim)
 {
     struct raft_node_status status;
     const struct raft_config *config = &status.core.config;
     raft_story_set running = 0;
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
-        bool answers =
-            !raft_sim_is_frozen(sim, id) ||
-            (sim->guest == NULL && sim->options.voters == 1 && raft_sim_leader(sim) == id);
-        running |= (raft_story_set)(raft_sim_process(sim, id)->node != NULL && answers) << (id - 1);
+        bool runs = raft_sim_process(sim, id)->node != NULL && !raft_sim_is_frozen(sim, id);
+        running |= (raft_story_set)runs << (id - 1);
     }
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if ((running >> (id - 1) & 1) == 0) {
@@ -298,10 +296,6 @@ bool raft_story_verify(struct raft_story *story)
     raft_time timeout = story->options.election_timeout;
     raft_time time =
         VERIFY_TIMEOUTS * (timeout > 2 * beat ? timeout : 2 * beat) + 3 * beat * asked->count;
-    if (story->sim->has_forgotten) {
-        raft_story_warn(story,
-                        "after wipe or poke, verify does not check the values that it reads");
-    }
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
         good = (key > 1 && asked->newest[key] == 0) || demand_success(story, true, key, time);

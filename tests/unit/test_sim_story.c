@@ -205,6 +205,7 @@ static void stories_have_the_conditions_of_wait(void **state)
          "run for 9ms\nverify\n"),
         ("nodes 3\nstart all\nelect n1\nask n1 write\nrun for 20ms\nwipe all\nstart all\nverify"),
         ("nodes 3\nbreak add role=leader\nstart all\nrun until break\nverify"),
+        ("nodes 1\nbreak add role=leader\nstart all\nrun until break\nverify"),
         ("nodes 5 voters=3\nstart all\nkill n1 n2\nverify"),
         ("seed 1 nodes=3 time=60000ms faults=none\nbreak add role=leader\nrun for 60s\nexpect "
          "break=b1"),
