@@ -92,7 +92,7 @@ struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id);
 /* Delivers a datagram as an event of its own. */
 void raft_sim_deliver(struct raft_sim *sim, struct raft_sim_datagram *datagram);
 /* Stops the world with a finding of this checker, unless it has failed already or the checker is
- * in options.without. Linearizability ends with has_forgotten. */
+ * in options.without. */
 void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Adds a value to the hash of the run. */

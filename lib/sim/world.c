@@ -7,7 +7,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -136,9 +135,6 @@ void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format
 {
     char text[sizeof sim->audit->failure];
     uint32_t mask;
-    if (sim->has_forgotten && strcmp(checker, "linearizability") == 0) {
-        return;
-    }
     if (raft_check_parse(checker, &mask, text, sizeof text) && (mask & sim->options.without) != 0) {
         return;
     }

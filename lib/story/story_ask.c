@@ -214,7 +214,7 @@ static void note_answer(void *context, enum raft_reply_status status, raft_index
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
-    if (is_done && request->is_read) {
+    if (is_done && request->is_read && !sim->has_forgotten) {
         check_key(request);
     }
 }

@@ -152,8 +152,14 @@ bool raft_story_execute(struct raft_story *story)
                                    "%s works only with raftctl's own nodes, not with a program",
                                    commands[i].name);
         }
-        return raft_story_arrange(story, commands[i].options, commands[i].usage) &&
-               check_words(story, &commands[i]) && commands[i].run(story);
+        bool had_forgotten = story->sim != NULL && story->sim->has_forgotten;
+        bool good = raft_story_arrange(story, commands[i].options, commands[i].usage) &&
+                    check_words(story, &commands[i]) && commands[i].run(story);
+        if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {
+            raft_story_warn(story, "%s ends the checks of safety, also those of ask and verify",
+                            commands[i].name);
+        }
+        return good;
     }
     return refuse_command(story);
 }

@@ -55,9 +55,6 @@ bool raft_story_each_node(struct raft_story *story)
         i++;
         ASSERT(i < sizeof commands / sizeof commands[0]);
     }
-    if (commands[i].action == raft_sim_wipe && story->guest != NULL) {
-        raft_story_warn(story, "wipe ends the checks of safety, because nodes forget their votes");
-    }
     if (story->words_count == 1) {
         commands[i].action(raft_story_world(story), RAFT_SIM_ALL);
     }

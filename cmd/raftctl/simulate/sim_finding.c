@@ -310,6 +310,9 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                        search->verdicts[SIM_CUT]);
         raft_json_add_string(list, NULL, text);
     }
+    if (search->worst.has_forgotten) {
+        raft_json_add_string(list, NULL, "safety after wipe");
+    }
     if (search->guest != NULL && search->lacks_absent) {
         raft_json_add_string(list, NULL,
                              "reads of a missing key (none was answered with error 20)");
@@ -480,7 +483,7 @@ int sim_conclude_story(struct sim_search *search, const char *name)
     } else if (sim_is_finding(run->verdict)) {
         print_finding(&finding);
     } else if (run->verdict == SIM_HELD) {
-        say(search->call, "no finding in %s", name);
+        say(search->call, "no finding in %s%s", name, run->has_forgotten ? " before wipe" : "");
         say(search->call,
             "it held with %" PRIu64
             " seed%s, but other timing can hide a bug; search again: raftctl sim%s",

@@ -423,6 +423,9 @@ static int run_story(struct sim_search *search, const char *name)
             demand_election(search);
         }
         code = sim_conclude_story(search, name);
+        if (search->worst.has_forgotten) {
+            call_warn(search->call, "safety was not checked after wipe: a lost write would pass");
+        }
     }
     free(story);
     return code;

@@ -57,6 +57,7 @@ struct sim_run {
     struct sim_counts counts;
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
+    bool has_forgotten; /* as in struct raft_sim */
     char checker[32];
     char text[1000];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
