@@ -109,9 +109,10 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run raftctl up -d
   wait_for leader
   raftctl start all
-  until raftctl inspect n2 | grep -qE '^leader +n1$'; do poll_pause; done # converged ignores a learner.
-  run -0 curl -s --noproxy '*' -X PUT -d red -o /dev/null -w '%{redirect_url}' "http://$(raftctl port n2)/kv/colour"
-  assert_output "http://$(raftctl port n1)/kv/colour?redirected=1"
+  url=http://$(raftctl port n2)/kv/colour
+  # converged ignores a learner, and a learner forgets a leader that stalls.
+  until to=$(curl -s --noproxy '*' -X PUT -d red -o /dev/null -w '%{redirect_url}' "$url") && [[ -n $to ]]; do poll_pause; done
+  assert_equal "$to" "http://$(raftctl port n1)/kv/colour?redirected=1"
 }
 
 @test "backup: with 0 to 40 KiB free, --recover and --backup name the full disk, and work after it" {

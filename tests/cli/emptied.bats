@@ -134,7 +134,7 @@ await_vote() {
   raftctl stop n4
   # The last store lacks the last changes of the members. Without --force a node that stalls would count as down.
   raftctl member demote n3 --force
-  raftctl member promote n3
+  raftctl member promote n3 --force
   raftctl stop n1 n2 n3
   for node in n1 n2 n3; do rm -r "$(folder $node)"; done
   run -1 raftctl start n1
