@@ -215,7 +215,7 @@ static long open_fake_file(const char *path)
     return NOT_OURS;
 }
 
-/* Writes the real path of a descriptor's file to `real`; "" if there is none. */
+/* Sets `real` to the path of the file that fd refers to, or to "" if that is unknown. */
 static void find_real_path(long fd, char real[PATH_MAX])
 {
     char link[32] = "/proc/self/fd/";

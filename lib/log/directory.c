@@ -80,8 +80,9 @@ static bool lacks_space(int fd, uint64_t bytes)
            bytes > (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
 }
 
-/* Returns 0 or errno. A failed fallocate() of ext4 keeps all space that the disk had left, so it is
- * avoided or undone. Nobody else may write the file meanwhile. */
+/* Returns 0 or errno. On ext4, a failed fallocate() keeps the blocks that it got, which fills the
+ * disk. So this checks the free space first, and truncates the file after a failure. The caller
+ * must be the only writer of the file. */
 static int allocate_blocks(int fd, uint64_t from, uint64_t to)
 {
     struct stat before;

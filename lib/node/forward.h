@@ -64,7 +64,7 @@ struct raft_forwards {
     raft_term term;        /* in which it leads */
     raft_time since;       /* when this node learned of that leader */
     raft_time reads_end;   /* when waiting reads are refused; 0 = none wait for a leader */
-    raft_time stall_check; /* when to check the reads that have an index; 0 = there are none */
+    raft_time stall_check; /* when to check the reads that wait for entries; 0 = never */
     raft_time pending_end; /* when a former leader gives up its pending commands; 0 = none */
     enum raft_forward_copies copies;
 };

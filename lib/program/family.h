@@ -18,7 +18,7 @@ void raft_family_kill(pid_t leader);
  * them has run since. */
 bool raft_family_sleeps(pid_t pid, uint64_t *work);
 
-/* Reads the number that follows `name` in a file of /proc; 0 if there is none. */
+/* Returns the number after `name` in a file of /proc, or 0 if it is not found. */
 uint64_t raft_family_read_number(const char *path, const char *name, int base);
 
 #endif

@@ -168,7 +168,8 @@ static int judge_standstill(const struct chaos *chaos)
     return EXIT_NOT_LIVE;
 }
 
-/* Returns 0 if there is none. A frozen leader soon becomes stale; then the view has no leader. */
+/* Returns the id of a frozen leader, or 0. view->leader becomes 0 soon after the leader freezes,
+ * so this also looks at the roles. */
 static raft_id find_frozen_leader(const struct raft_view *view)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {

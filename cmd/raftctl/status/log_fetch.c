@@ -22,7 +22,8 @@ struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
     return fetch(call, id, &(struct log_range){1, -1}, EXIT_INCONCLUSIVE);
 }
 
-/* `failure` is the exit code for an error that has no code of its own. */
+/* Reads the log from the node, or from its folder if it is down. Exits with `failure` instead of
+ * the general exit code 1. */
 static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
                                int failure)
 {

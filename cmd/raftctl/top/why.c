@@ -164,7 +164,8 @@ void top_why_find(const struct top_model *model, struct top_why *why)
 }
 
 /* An entry beyond the leader's log differs if its term is older, because the leader appends only
- * entries of its own term. For a user's program it returns false: that log is only inferred. */
+ * entries of its own term. Returns false for a user's program, because raftctl knows its log only
+ * from its messages. */
 bool top_why_differs(const struct top_model *model, raft_index index, raft_term term)
 {
     const struct raft_view_node *leader = raft_view_find(&model->view, model->view.leader);
