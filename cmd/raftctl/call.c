@@ -256,8 +256,7 @@ int call_own_nodes(const struct call *call)
     if (call->view == NULL) {
         return EXIT_DONE;
     }
-    bool is_server = !raft_view_can(call->view, RAFT_CAN_CUT); /* such as etcd */
-    if (is_server && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return complain(call, EXIT_USAGE,
                         "cluster %s is only watched (raftctl help connect lists what works)",
                         call->paths.name);
@@ -265,11 +264,12 @@ int call_own_nodes(const struct call *call)
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
     }
+    bool has_ports = !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT);
     return complain(call, EXIT_USAGE,
                     "cluster %s runs a %s, and this needs raftctl's own nodes "
                     "(man raftctl-%s lists what works)",
-                    call->paths.name, is_server ? "server" : "program of yours",
-                    is_server ? "servers" : "own-nodes");
+                    call->paths.name, has_ports ? "server" : "program of yours",
+                    has_ports ? "servers" : "own-nodes");
 }
 
 /* A node may have had other permissions at its start than this command has. */

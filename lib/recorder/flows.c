@@ -113,7 +113,7 @@ static bool is_holding(const struct raft_view_node *node)
 /* Does a cut only delay messages? A server's relay stalls a stream, and delivers it later. */
 static bool can_stall(const struct raft_view *view)
 {
-    return !raft_view_can(view, RAFT_CAN_CUT);
+    return !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
 }
 
 bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft_message *message,

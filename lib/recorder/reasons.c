@@ -103,7 +103,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
             view->nodes_count, answering == 1 ? "gives" : "give");
         return true;
     }
-    if (raft_view_can(view, RAFT_CAN_CUT)) { /* Only servers with ports lack this ability. */
+    if (raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE)) { /* There are no probes. */
         return false;
     }
     const char *why = names_other                 ? "the named leader matches no node"

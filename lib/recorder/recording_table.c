@@ -25,7 +25,7 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
     table->recording->members = view->config;
     table->recording->config_index = view->config_index;
-    table->recording->has_servers = !raft_view_can(view, RAFT_CAN_CUT);
+    table->recording->has_servers = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
     table->recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
 
@@ -361,7 +361,7 @@ static bool has_records(struct raft_recording_table *table, raft_id id)
 }
 
 /* Returns the mask of a process that has not reported yet: all fields are unknown. The exception is
- * our own Raft (RAFT_CAN_MANAGE) if the node's ring has records, which show its state. */
+ * a node that reports its whole state, if its ring has records: they show this state. */
 static uint32_t find_unreported_mask(struct raft_recording_table *table,
                                      const struct raft_view *view, raft_id id)
 {
@@ -369,7 +369,7 @@ static uint32_t find_unreported_mask(struct raft_recording_table *table,
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         is_polled |= raft_view_is_polled(&view->nodes[i]);
     }
-    if (raft_view_can(view, RAFT_CAN_MANAGE) && has_records(table, id)) {
+    if (raft_view_can(view, RAFT_CAN_REPORT) && has_records(table, id)) {
         return 0;
     }
     return RAFT_KNOWN_ALL | (is_polled ? RAFT_SHM_POLLED : 0);
@@ -390,7 +390,7 @@ static void update_masks(struct raft_recording_table *table, const struct raft_v
             is_unreported ? find_unreported_mask(table, view, node->id) : node->node.unknown;
         uint32_t unknown = find_earlier_mask(table, node->id, present);
         raft_recording_unknown(table->recording, node->id, unknown | lost);
-        any_mask |= is_unreported && raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : unknown;
+        any_mask |= is_unreported && raft_view_can(view, RAFT_CAN_REPORT) ? 0 : unknown;
     }
     /* A node that has left the cluster has no record. Assumes that it was like the others. */
     for (size_t i = 0; i < table->events_count && any_mask != 0; i++) {

@@ -39,13 +39,12 @@ static void add_bool_or_null(struct raft_json *to, const char *key, bool is_know
     }
 }
 
-/* Returns false for a third-party server such as etcd, which ignores the cluster's timeouts. Its
- * cluster is recognized by the lack of RAFT_CAN_CUT (shm/abilities.h). */
+/* Returns false for a third-party server such as etcd, which ignores the cluster's timeouts. */
 static bool has_cluster_timing(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;
     return !raft_shm_cluster_read(server->options.shm, &cluster) ||
-           (cluster.lacks & RAFT_CAN_CUT) == 0;
+           (cluster.lacks & RAFT_CAN_USE_TIMING) == 0;
 }
 
 static void add_timers(struct raft_json *self, const struct raft_server *server,

@@ -166,6 +166,22 @@ bool raft_shm_service_read(const struct raft_shm *shm, uint32_t slot,
     return true;
 }
 
+/* Adds the bits that an older supervisor does not write. The oldest one writes no bit at all. */
+static uint32_t complete_lacks(const struct raft_shm_cluster *record)
+{
+    const uint32_t of_programs = RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT;
+    const uint32_t of_servers = RAFT_CAN_USE_TRANSPORT | RAFT_CAN_USE_TIMING |
+                                RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_TAKE_COMMANDS;
+    uint32_t lacks = record->lacks;
+    if (record->has_program == 0 || (lacks & (of_programs | of_servers)) != 0) {
+        return lacks;
+    }
+    if (lacks == 0) {
+        return RAFT_PROGRAM_LACKS;
+    }
+    return lacks | of_programs | ((lacks & RAFT_CAN_CUT) != 0 ? of_servers : 0);
+}
+
 bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *record)
 {
     const struct raft_shm_cluster_cell *cell = &shm->table->cluster;
@@ -173,9 +189,7 @@ bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *
         return false;
     }
     record->created = raft_shm_wall_load(shm, record->created);
-    if (record->has_program != 0 && record->lacks == 0) { /* from an older supervisor */
-        record->lacks = RAFT_PROGRAM_LACKS;
-    }
+    record->lacks = complete_lacks(record);
     record->name[sizeof record->name - 1] = '\0';
     record->app[sizeof record->app - 1] = '\0';
     record->timing[sizeof record->timing - 1] = '\0';

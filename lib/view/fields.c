@@ -217,7 +217,7 @@ static void print_process(const struct raft_field_cell *cell)
     const char *name = raft_view_process_name(cell->node);
     if (raft_view_is_down(cell->node) && service->exit_signal != 0) {
         write_text(cell, "%s: signal %d", name, service->exit_signal);
-    } else if (raft_view_is_down(cell->node) && cell->view->cluster.has_program != 0 &&
+    } else if (raft_view_is_down(cell->node) && !raft_view_can(cell->view, RAFT_CAN_REPORT) &&
                (service->exit_code == RAFT_SHM_EXIT_PROGRAM ||
                 service->exit_code == RAFT_SHM_EXIT_CONFIG)) { /* These codes are the adapter's. */
         write_text(cell, "%s: %s", name,

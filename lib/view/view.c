@@ -290,11 +290,11 @@ static void note_if_not_following(struct raft_view *view, struct raft_view_node 
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool refuses =
-        node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_DIGEST);
-    bool is_server = !raft_view_can(view, RAFT_CAN_CUT);
+        node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_REPORT);
+    bool is_probed = !raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
     if (leader != NULL && node != leader && raft_view_is_up(node) &&
         node->cause.kind == RAFT_SHM_CAUSE_NONE &&
-        (raft_view_follows(leader, node) ? refuses : is_server)) {
+        (raft_view_follows(leader, node) ? refuses : is_probed)) {
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
         node->cause.kind = RAFT_SHM_CAUSE_APART;

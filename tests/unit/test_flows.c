@@ -124,7 +124,7 @@ static void test_a_message_that_can_still_arrive_is_not_lost(void **state)
         fixture.view.nodes[1].process =
             why == PAUSED ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
         fixture.view.nodes[0].node.held_out = why == HELD;
-        fixture.view.cluster.lacks = why == STALLED ? RAFT_CAN_CUT : 0;
+        fixture.view.cluster.lacks = why == STALLED ? RAFT_CAN_USE_TRANSPORT : 0;
         fixture.view.rate = 1000; /* A delay of 10 s takes almost three hours. */
         if (why >= STALLED) {
             add_fault(0, why == DELAYED ? 10000000 : 0);

@@ -16,13 +16,10 @@ void chaos_choose(struct chaos *chaos)
     const struct call *call = chaos->call;
     const char *given = options_text(&call->options, "faults", NULL);
     char message[512];
-    if (raft_view_can(call->view, RAFT_CAN_DIGEST)) { /* raftctl's own nodes: all faults apply */
+    if (raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) { /* It takes all faults. */
         return;
     }
     must(call_spec(call, &spec));
-    if (spec.recipe[0] == 0) {
-        return;
-    }
     chaos->recipe = raft_malloc(sizeof *chaos->recipe);
     if (raft_recipe_read(&spec, "the recipe", chaos->recipe, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);

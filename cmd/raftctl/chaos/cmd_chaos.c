@@ -325,13 +325,16 @@ static int run_chaos(struct call *call)
     raft_view_checks_read(&chaos.checks, call->shm);
     chaos.failed_before = check_count_failed(&chaos.checks);
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
-    bool is_program = !raft_view_can(call->view, RAFT_CAN_DIGEST);
-    if (!is_program || !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {
+    /* Without digests, only the answers to clients show whether the nodes keep their data. */
+    bool needs_clients = !raft_view_can(call->view, RAFT_CAN_DIGEST);
+    if (!needs_clients ||
+        !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }
     chaos.begin_ms = raft_clock_ms();
     int code = revive_nodes(&chaos, true);
-    if (code == EXIT_DONE && is_program && (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
+    if (code == EXIT_DONE && needs_clients &&
+        (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
         code = chaos.recipe != NULL ? chaos_trial(&chaos) : code;
         chaos.clients = chaos_clients_start(call, &chaos.before.nodes, chaos.recipe);
     }

@@ -24,7 +24,7 @@ const struct command command_ls = {
 static bool is_unsafe(const struct call *call)
 {
     struct raft_view_checks checks;
-    if (call->shm == NULL || call->view->cluster.has_program == 0) {
+    if (call->shm == NULL || raft_view_can(call->view, RAFT_CAN_REPORT)) {
         return false;
     }
     raft_view_checks_init(&checks);

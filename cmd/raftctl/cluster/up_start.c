@@ -135,19 +135,13 @@ static bool needs_election(const struct raft_view *view)
     return has_run && view->leader == 0 && view->voters > 1;
 }
 
-/* Are the nodes servers with their own ports, such as etcd? */
-static bool has_servers(const struct raft_view *view)
-{
-    return !raft_view_can(view, RAFT_CAN_CUT);
-}
-
 /* Says what a node of this kind does before it counts as up. */
 static const char *describe_start(const struct raft_view *view)
 {
-    if (has_servers(view)) {
+    if (!raft_view_can(view, RAFT_CAN_USE_TRANSPORT)) {
         return "a server must open a port";
     }
-    return raft_view_can(view, RAFT_CAN_MANAGE) ? "a node must read its log"
+    return raft_view_can(view, RAFT_CAN_REPORT) ? "a node must read its log"
                                                 : "a program of yours must read init from stdin";
 }
 
@@ -188,8 +182,8 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
         }
     }
     bool probe_names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
-    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && has_servers(call->view) &&
-        !probe_names_cause) {
+    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 &&
+        !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) && !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
     return code;

@@ -203,7 +203,7 @@ static void explain_no_leader(const struct call *call, raft_id only)
     } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->leader != 0 &&
                only != view->leader) {
         fprintf(stderr, /* A user's program may pass commands on. */
-                raft_view_can(view, RAFT_CAN_MANAGE)
+                raft_view_can(view, RAFT_CAN_REDIRECT)
                     ? "  n%u leads, and only the leader takes commands: --via n%u goes on to it\n"
                     : "  n%u leads, and n%u was asked\n",
                 view->leader, only);
@@ -291,7 +291,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         /* EXIT_FALSE is a result, such as "no such key", so a refusal needs another code. A busy
          * node was asked until the timeout. */
         if (code == EXIT_FALSE && answer->status == RAFT_REPLY_BUSY &&
-            (!asking->is_never_false || !raft_view_can(call->view, RAFT_CAN_CUT))) {
+            (!asking->is_never_false || !raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS))) {
             code = EXIT_TIMEOUT;
         }
         end_program(code == EXIT_FALSE && !asking->is_never_false ? EXIT_REFUSED : code);

@@ -176,7 +176,8 @@ static void check_recipe(struct call *call, enum raft_kv_op op)
     static struct raft_spec spec;
     char why[512];
     must(call_open(call, false));
-    if (raft_view_can(call->view, RAFT_CAN_CUT) || strcmp(call->view->cluster.app, "kv") != 0) {
+    if (raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) ||
+        strcmp(call->view->cluster.app, "kv") != 0) {
         return;
     }
     must(call_spec(call, &spec));

@@ -245,7 +245,7 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
 /* The entries of a user's program are known only from its messages. */
 static bool is_inferred(const struct call *call)
 {
-    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_MANAGE);
+    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
 }
 
 /* Whether the node has neither entries nor a snapshot. Its log is the beginning of every log. */

@@ -115,7 +115,7 @@ static void print_status(const struct call *call, struct status_request *request
                          const struct raft_target *only)
 {
     struct raft_live_result results[RAFT_LIVE_COUNT];
-    bool has_checks = call->view->cluster.has_program != 0 && read_checks(call, request);
+    bool has_checks = !raft_view_can(call->view, RAFT_CAN_REPORT) && read_checks(call, request);
     uint32_t failed = 0;
     for (enum raft_live_check check = 0; has_checks && check < RAFT_LIVE_COUNT; check++) {
         raft_live_result(request->checks.live, check, &results[failed]);

@@ -71,7 +71,7 @@ static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t
         must(code == EXIT_FALSE ? failure : code);
         const struct raft_json *answer = call->answer;
         if (raft_json_count(raft_json_get(answer, "entries")) > 0 ||
-            !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_MANAGE)) {
+            !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)) {
             return answer;
         }
     }
@@ -116,7 +116,7 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     char what[PATH_MAX + 64];
     struct raft_json *lines = NULL;
     static struct raft_spec spec; /* too large for a stack */
-    if (call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_MANAGE)
+    if (call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
                            : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec)) {
         fatal(call, failure, "n%u is down, and raftctl cannot read the files of its program", id);
     }

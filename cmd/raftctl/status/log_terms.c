@@ -26,7 +26,7 @@ static bool can_answer(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     return node == NULL || raft_view_is_up(node) ||
-           (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_MANAGE));
+           (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_SHOW_LOG));
 }
 
 static void fetch(struct call *call, struct logs *logs)
@@ -77,7 +77,7 @@ static void write_end(const struct call *call, const struct raft_view_node *node
 {
     size_t count = raft_json_count(entries);
     if (count > 0) {
-        bool is_whole = node == NULL || raft_view_can(call->view, RAFT_CAN_MANAGE);
+        bool is_whole = node == NULL || raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
         snprintf(text, TEXT_BYTES, "%s index %" PRId64, is_whole ? "ends at" : "was read up to",
                  raft_json_integer(raft_json_at(entries, count - 1), "index", 0));
     } else if (node != NULL && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
