@@ -58,6 +58,7 @@ struct raft_native {
     bool started;
     bool busy;        /* inside a step */
     bool leading;     /* the core's role is leader */
+    bool is_full;     /* the core was told that the disk is full */
     uint64_t boots;   /* starts on this log */
     raft_index first; /* of the log, once all submitted writes are done */
     uint64_t durable; /* newest completed persist */
