@@ -161,8 +161,9 @@ static void follow_events(struct wait_run *run)
         if (run->waiting->or_fail != NULL) {
             raft_condition_event(run->waiting->or_fail, &event);
         }
-        run->has_event |= run->waiting->is_awaited != NULL && event.seq > run->waiting->after &&
-                          run->waiting->is_awaited(&event, run->waiting);
+        run->has_event = run->has_event ||
+                         (run->waiting->is_awaited != NULL && event.seq > run->waiting->after &&
+                          run->waiting->is_awaited(&event, run->waiting));
         /* A program sends fields that cannot be read and that hide its leader (shm/event.h). */
         run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0 &&
                              event.seq > run->waiting->after;

@@ -24,7 +24,7 @@ struct waiting {
      * is left. */
     bool quorum_matters;
     /* If set, the condition counts only after an event for which this is true. It gets the events
-     * after `after`. */
+     * after `after`, up to that one. */
     bool (*is_awaited)(const struct raft_shm_event *event, const struct waiting *waiting);
     raft_id node;     /* for is_awaited; the wait ends if this node ends; 0 = none */
     raft_index index; /* for is_awaited */

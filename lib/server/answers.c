@@ -147,6 +147,7 @@ struct raft_json *raft_server_answer_snapshot(struct raft_server *server,
     if (index == 0) {
         return raft_control_error(EXIT_FALSE, "n%u has applied nothing yet", self);
     }
+    server->publisher.asked_snapshot = error == RAFT_OK ? index : 0;
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_count(answer, "index", index);
     raft_json_add_bool(answer, "taken", error == RAFT_OK);

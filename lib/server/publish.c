@@ -15,6 +15,7 @@
 #include "comms/endpoint.h"
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 
@@ -402,6 +403,18 @@ static void report_role_known(struct raft_server_publisher *publisher)
     }
 }
 
+static void report_dropped_snapshot(struct raft_server_publisher *publisher,
+                                    const struct raft_node_status *status)
+{
+    if (!status->taking_snapshot && status->core.snapshot.index < publisher->asked_snapshot) {
+        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE,
+                                       .a = RAFT_SHM_SNAPSHOT_DROPPED,
+                                       .text = "has dropped the snapshot that was asked for"};
+        publisher->asked_snapshot = 0;
+        (void)raft_server_publish_event(publisher, &event);
+    }
+}
+
 static void fill_record(struct raft_server_publisher *publisher, raft_time now)
 {
     struct raft_shm_node *record = &publisher->record;
@@ -450,6 +463,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         report_other_version(publisher, &counters.other_version, now);
     }
     report_role_known(publisher);
+    report_dropped_snapshot(publisher, &status);
 }
 
 void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)

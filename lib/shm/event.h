@@ -24,7 +24,7 @@ enum { RAFT_SHM_TEXT = 120, RAFT_SHM_DETAIL = 512, RAFT_SHM_PROOFS = 2 };
     X(PROCESS, "process")   /* a: enum raft_shm_process, b: pid, c: exit code, d: exit signal */   \
     X(FAULT, "fault")       /* a: fault id, b: 1 made, 0 ended */                                  \
     X(COMMAND, "command")   /* a: pid of its sender, 0 = unknown; text: the command of a user */   \
-    X(STORAGE, "storage")   /* a: 1 full, 0 room again */                                          \
+    X(STORAGE, "storage")   /* a: 1 full, 0 room again, 2 a snapshot was dropped */                \
     X(FREEZE, "freeze")     /* a: 1 frozen, 0 thawed, b: mask of slots, 0 = the cluster;           \
                                a: 2: a node loses messages because too many wait */                \
     X(BREAK, "break")       /* a: breakpoint id, b: enum raft_point, c: peer, d: message type;     \

@@ -39,6 +39,9 @@ static inline bool raft_shm_is_found_dead(const struct raft_shm_event *event)
     return event->b == 0 && event->c == UINT64_MAX && event->d == 0;
 }
 
+/* STORAGE: this value of a says that the node has not stored the snapshot of `raftctl snapshot`. */
+enum { RAFT_SHM_SNAPSHOT_DROPPED = 2 };
+
 /* TRACE: enum raft_trace_code */
 static inline uint64_t raft_shm_trace_of(const struct raft_shm_event *event)
 {

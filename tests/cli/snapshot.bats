@@ -29,6 +29,19 @@ log_of() { raftctl status --json | json "[\"nodes\"][int(\"${1#n}\") - 1]$2"; }
   assert_equal "$(raftctl get k1)" v1
 }
 
+@test "snapshot says at once that a node with a full disk has dropped it" {
+  cluster_up 1 --timing fast
+  must_put k v
+  pid=$(node_pid n1)
+  prlimit --pid "$pid" --fsize=1:
+  run raftctl snapshot n1
+  prlimit --pid "$pid" --fsize=unlimited:
+  assert_failure 1
+  assert_output "raftctl: snapshot: n1 has not stored the snapshot; is its disk full? raftctl logs n1 says why"
+  run -0 raftctl snapshot n1
+  refute_output --partial already
+}
+
 # The way of a node that was away for long: what it needs is gone from the leader's log.
 @test "snapshot brings a node back that was away for long" {
   cluster_up 3

@@ -3,6 +3,7 @@
  * snapshot: asks a node to take a snapshot, and waits until it is stored.
  */
 
+#include "shm/event_fields.h"
 #include "waiting.h"
 
 static int run_snapshot(struct call *call);
@@ -29,11 +30,18 @@ const struct command command_snapshot = {
 
 enum { TIMEOUT_MS = 30000 };
 
-/* Does the event report the node's snapshot? Its field c is the last index in the snapshot. */
-static bool is_stored(const struct raft_shm_event *event, const struct waiting *waiting)
+static bool is_dropped; /* set by is_outcome() */
+
+/* Does the event say that the node has stored its snapshot, or has dropped it? */
+static bool is_outcome(const struct raft_shm_event *event, const struct waiting *waiting)
 {
-    return event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_SNAPSHOT_TAKEN &&
-           event->node == waiting->node && event->c >= waiting->index;
+    if (event->node != waiting->node) {
+        return false;
+    }
+    is_dropped = event->type == RAFT_SHM_EVENT_STORAGE && event->a == RAFT_SHM_SNAPSHOT_DROPPED;
+    return is_dropped || (event->type == RAFT_SHM_EVENT_TRACE &&
+                          raft_shm_trace_of(event) == RAFT_TRACE_SNAPSHOT_TAKEN &&
+                          raft_shm_index_of(event) >= waiting->index);
 }
 
 static int run_snapshot(struct call *call)
@@ -54,13 +62,18 @@ static int run_snapshot(struct call *call)
             .after = after,
             .timeout_ms = timeout,
             .deaths_matter = true,
-            .is_awaited = is_stored,
+            .is_awaited = is_outcome,
             .node = id,
             .index = (raft_index)index,
             .late = "the snapshot is not stored: it takes longer, or the disk has no space for it"};
         char condition[32];
         snprintf(condition, sizeof condition, "up n%u", id);
         must(waiting_for(call, &waiting, condition));
+        if (is_dropped) {
+            fatal(call, EXIT_FALSE,
+                  "n%u has not stored the snapshot; is its disk full? raftctl logs n%u says why",
+                  id, id);
+        }
     }
     struct raft_target target = {.count = 1, .ids = {id}};
     print_change(call, answer, &target, "n%u has a snapshot of entry %lld%s", id, index,
