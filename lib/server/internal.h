@@ -6,8 +6,7 @@
  * pass the node's gate (gate/gate.h), which holds them while a user has frozen the node. "The
  * table" is the status table in shared memory (shm/shm.h); the node's "record" is its row there.
  *
- * Each section below names the file that implements it. log_thread.h, mailbox.h, discovery.h,
- * http.h and open.h describe the other parts.
+ * Each section below names the file that implements it. The other parts have their own headers.
  */
 #ifndef RAFT_SERVER_INTERNAL_H
 #define RAFT_SERVER_INTERNAL_H
