@@ -32,15 +32,7 @@ for line in sys.stdin:
 EOF
   raftctl up 1 -d -- python3 store.py
 }
-
-# If chaos cannot start a node at its end, its guard process tries again after it.
-teardown() {
-  local pid
-  for pid in $(cluster_processes); do
-    if grep -qszx restore "/proc/$pid/cmdline"; then await_exit "$pid"; fi
-  done
-  cluster_down
-}
+teardown() { cluster_down; }
 
 @test "own answers: only the right type is a success, and the text of an error is shown" {
   run -0 raftctl put 1 7

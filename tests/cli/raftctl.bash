@@ -57,11 +57,22 @@ cluster_processes() {
   return 0
 }
 
+# If chaos is killed or cannot undo a fault, its guard process does that after chaos has ended.
+cluster_await_guards() {
+  local pid guards=
+  for pid in $(cluster_processes); do
+    if grep -qszx chaos "/proc/$pid/cmdline"; then return 0; fi # Its guard would wait for it.
+    if grep -qszx restore "/proc/$pid/cmdline"; then guards+=" $pid"; fi
+  done
+  for pid in $guards; do timeout 60 tail --pid="$pid" -s 0.01 -f /dev/null || true; done
+}
+
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
   local status=0 left pid
   # A test that failed shows what it left.
   [[ -n ${BATS_TEST_COMPLETED:-} ]] || { raftctl status; raftctl logs -n 20; raftctl events | tail -n 20; } >&2 || true
+  cluster_await_guards
   raftctl down --all > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
   left=$(cluster_processes)
   if [[ -n $left ]]; then
