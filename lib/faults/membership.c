@@ -3,6 +3,7 @@
  * Updates network faults (faults.h) when nodes are added or removed. Bit d of fault->row[s] is the
  * link from slot s to slot d. The extra slot RAFT_FAULT_LATER stands for nodes added later.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "faults/faults.h"
@@ -79,7 +80,7 @@ static void rebuild_ordered(struct raft_fault *fault, enum raft_partition kind,
     }
 }
 
-/* Has the node of a star left? It is the only one without a cut link. */
+/* Has the hub of a star left? It is the only one without a cut link. */
 static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, const raft_id *ids)
 {
     enum raft_partition kind;
@@ -101,15 +102,25 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
-/* Rewrites the target text, which named the former nodes. */
-static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
+/* Does the target list a set such as "all" node by node, to which these new slots belong too? */
+static bool target_omits(const struct raft_fault *fault, uint64_t added)
 {
-    if (target_lists_sides) {
-        raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if (!raft_link_is_shaped(&fault->link)) {
-        /* Without arguments the text stays. */
-        (void)raft_fault_arguments(fault, fault->target, sizeof fault->target);
+    enum raft_partition kind;
+    if ((raft_fault_slots(fault) & added) == 0 || !raft_partition_parse(fault->kind, &kind)) {
+        return false;
     }
+    bool are_later_isolated = (fault->row[RAFT_FAULT_LATER] & RAFT_FAULT_LATER_BIT) != 0;
+    return kind == RAFT_PARTITION_CUT || kind == RAFT_PARTITION_ONE_WAY ||
+           (kind == RAFT_PARTITION_ISOLATE && are_later_isolated);
+}
+
+/* Replaces the target by a text of the links that are cut at present. */
+static void renew_target(struct raft_fault *fault, const raft_id *ids)
+{
+    char text[RAFT_FAULT_TEXT];
+    fault->target[0] = '\0';
+    raft_fault_target(fault, ids, text, sizeof text);
+    (void)snprintf(fault->target, sizeof fault->target, "%s", text);
 }
 
 void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_MAX],
@@ -117,7 +128,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
 {
     enum raft_partition kind;
     char sides[RAFT_FAULT_TEXT];
-    bool has_new = false;
+    uint64_t added = 0;
     raft_fault_sides(fault, seen, sides, sizeof sides);
     bool target_lists_sides = strcmp(fault->target, sides) == 0;
     if (has_hub_left(fault, seen, ids)) {
@@ -126,15 +137,19 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
-            has_new |= ids[slot] != 0;
+            added |= ids[slot] != 0 ? BIT(slot) : 0;
         }
     }
     if (depends_on_order(fault, &kind)) {
         rebuild_ordered(fault, kind, ids);
     }
-    /* A fault that is over keeps its text for its last event. */
-    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
-        renew_target(fault, target_lists_sides, ids);
+    if (raft_fault_is_over(fault)) {
+        return; /* It keeps its text for its last event. */
+    }
+    if (target_lists_sides) {
+        raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
+    } else if (target_omits(fault, added)) {
+        renew_target(fault, ids);
     }
 }
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Turns the arguments of `partition` and `link` into a fault, and sends it to the supervisor. */
 #include "chaos/fault_make.h"
 
 #include <inttypes.h>
@@ -33,7 +34,8 @@ void fault_find_nodes(const struct call *call, const char *text, struct fault_no
         fault_mask_text(call->view, nodes->mask, nodes->words, sizeof nodes->words);
         return;
     }
-    nodes->words[0] = 0; /* "!leader" would mean other nodes after an election. */
+    /* Names the excluded nodes by id: "!leader" would mean other nodes after an election. */
+    nodes->words[0] = 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if ((nodes->mask >> node->slot & 1) == 0) {
@@ -42,7 +44,7 @@ void fault_find_nodes(const struct call *call, const char *text, struct fault_no
         }
     }
     if (nodes->words[0] == 0) {
-        snprintf(nodes->words, sizeof nodes->words, "%s", strcmp(text, "*") == 0 ? "*" : "all");
+        snprintf(nodes->words, sizeof nodes->words, "all");
     }
 }
 
@@ -70,6 +72,7 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
     }
 }
 
+/* Adds the fault to a request. With "members" the supervisor sees whether a slot has a new node. */
 static void add_fault(struct raft_json *request, const struct raft_view *view,
                       const struct raft_fault *fault)
 {
@@ -150,24 +153,17 @@ void fault_send(struct call *call, struct raft_json *request, const struct raft_
                  fault->kind, text);
 }
 
-/* Adds "n1>n2,n3" to the fault's target. */
-static void add_target(const struct raft_view *view, const struct raft_link_ends *ends,
+/* Adds "n1>n2,n3" to the fault's target. "*" stands for all other nodes. */
+static void add_target(const struct raft_link_ends *ends, const char *from, const char *to,
                        struct raft_fault *fault)
 {
-    char from[RAFT_FAULT_TEXT] = "*";
-    char to[RAFT_FAULT_TEXT] = "*";
-    if (ends->from != RAFT_LINK_OTHERS) {
-        fault_mask_text(view, ends->from, from, sizeof from);
-    }
-    if (ends->to != RAFT_LINK_OTHERS) {
-        fault_mask_text(view, ends->to, to, sizeof to);
-    }
     const char *blank = fault->target[0] == 0 ? "" : " ";
     if (ends->from == RAFT_LINK_OTHERS && ends->to == RAFT_LINK_OTHERS) {
         append(fault->target, sizeof fault->target, "%s*", blank);
     } else {
-        append(fault->target, sizeof fault->target, "%s%s%c%s", blank, from, ends->both ? '-' : '>',
-               to);
+        append(fault->target, sizeof fault->target, "%s%s%c%s", blank,
+               ends->from == RAFT_LINK_OTHERS ? "*" : from, ends->both ? '-' : '>',
+               ends->to == RAFT_LINK_OTHERS ? "*" : to);
     }
 }
 
@@ -194,8 +190,8 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
     if (!raft_fault_add_ends(fault, &ends)) {
         fatal(call, EXIT_USAGE, "%s: there is no link between two nodes in it", text);
     }
-    add_target(call->view, &ends, fault);
+    add_target(&ends, from.words, to.words, fault);
     bool is_short = strpbrk(text, ":>-") == NULL;
-    const char *sign = is_short ? "" : sides.both ? "-" : strchr(text, '>') != NULL ? ">" : ":";
+    const char *sign = is_short ? "" : sides.both ? "-" : ":"; /* In a shell > redirects. */
     append(fault->rule, sizeof fault->rule, " %s%s%s", from.words, sign, is_short ? "" : to.words);
 }
