@@ -380,7 +380,8 @@ static uint32_t note_config(struct raft_audit *audit, const struct raft_entry *e
         }
     }
     if (!raft_check_config_decode(entry, &config) && !audit->forged) {
-        raft_audit_fail(audit, "config: entry %llu holds none", (unsigned long long)entry->index);
+        raft_audit_fail(audit, "config: entry %llu holds no configuration",
+                        (unsigned long long)entry->index);
     }
     return add_config(audit, config);
 }

@@ -43,8 +43,8 @@ static void judge_leader(struct raft_audit *audit, const struct raft_audit_node 
 {
     raft_index start = find_term_start(&node->chain, node->term);
     if (!is_committed(audit, &node->chain, before->index)) {
-        raft_audit_fail(audit, "leader n%u appends configuration %llu while %llu is open", node->id,
-                        (ull)entry->index, (ull)before->index);
+        raft_audit_fail(audit, "leader n%u appends configuration %llu before %llu is committed",
+                        node->id, (ull)entry->index, (ull)before->index);
     }
     if (start > node->chain.count || !is_committed(audit, &node->chain, start)) {
         raft_audit_fail(audit,

@@ -84,7 +84,7 @@ static void on_start(struct raft_audit *audit, const struct raft_check_event *ev
     }
     if (audit->committed.count >= node->disk.commit &&
         !raft_chain_agree(chain, &audit->committed, node->disk.commit)) {
-        raft_audit_fail(audit, "n%u stored a commit index of %llu that is not", event->id,
+        raft_audit_fail(audit, "n%u stored a commit index of %llu that is not committed", event->id,
                         (ull)node->disk.commit);
     }
 }

@@ -34,6 +34,12 @@ static bool is_routine(const struct raft_fact *fact)
            fact->kind == RAFT_FACT_LEARN || fact->kind == RAFT_FACT_STORE;
 }
 
+/* Is it a part of an election or of log replication? */
+static bool is_act_of_raft(const struct raft_fact *fact)
+{
+    return fact->kind >= RAFT_FACT_ASK && fact->kind <= RAFT_FACT_LEARN;
+}
+
 bool raft_facts_are_busy(const struct raft_recording *recording)
 {
     return recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_BUSY;
@@ -61,6 +67,7 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     }
     facts->list[facts->count] = *fact;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
+    /* Where no log is seen, a new commit index is the first sign of a write. */
     bool begins_write = fact->kind == RAFT_FACT_WRITE ||
                         (is_routine(fact) && node->log.last == 0 && fact->kind != RAFT_FACT_STORE);
     if (facts->count == 0 && begins_write && recording->routine_left == 0) {
@@ -119,7 +126,8 @@ void raft_facts_end_step_of(struct raft_recording *recording, raft_id id)
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        if (fact->node == id && fact->kind >= RAFT_FACT_ASK && fact->kind <= RAFT_FACT_COMMIT) {
+        bool shows_former_state = is_act_of_raft(fact) && fact->kind != RAFT_FACT_LEARN;
+        if (fact->node == id && shows_former_state) {
             raft_facts_end_step(recording, find_step_begin(recording, fact));
         }
     }
@@ -182,10 +190,9 @@ static bool merge_into_open_step(struct raft_recording *recording, const struct 
     const struct raft_fact *first = &recording->facts.list[0];
     /* The step of a failed check includes the act of the node that has broken the rule. */
     if (recording->facts.count > 0 && first->kind == RAFT_FACT_BROKEN) {
-        bool is_later =
-            fact->kind <= RAFT_FACT_ANSWER && first->term != 0 && fact->term > first->term;
-        return first->node == fact->node && !is_later && fact->kind >= RAFT_FACT_ASK &&
-               fact->kind <= RAFT_FACT_LEARN &&
+        bool is_voting = fact->kind == RAFT_FACT_ASK || fact->kind == RAFT_FACT_ANSWER;
+        bool is_later_election = is_voting && first->term != 0 && fact->term > first->term;
+        return first->node == fact->node && !is_later_election && is_act_of_raft(fact) &&
                recording->now - recording->facts_begin <= TOGETHER_NS;
     }
     for (uint32_t i = 0; i < recording->facts.count && is_routine(fact); i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Matches the records of sent and received messages, and decides which messages are lost.
+ * Matches the records of sent and received messages, and decides which messages are lost. A flow is
+ * one message with its two times (flows.h).
  */
 #include "recorder/flows.h"
 

@@ -123,18 +123,19 @@ __attribute__((format(printf, 2, 3))) static void add_reason(struct raft_leaderl
     va_end(list);
 }
 
-/* Returns why a node stopped leading at the beginning of a span; "" = it is not known. */
+/* Returns why a node stopped leading at the end of the span `led`; "" = it is not known. */
 static const char *find_ending(const struct raft_elections *elections, raft_id id,
-                               const struct raft_timeline_span *next)
+                               const struct raft_timeline_span *led)
 {
+    const struct raft_timeline_span *next = led + 1;
     const char *text = next->state == RAFT_TIMELINE_DOWN     ? "it went down"
                        : next->state == RAFT_TIMELINE_PAUSED ? "it was paused"
                        : next->state == RAFT_TIMELINE_STALE  ? "no majority was seen to follow it"
                                                              : "";
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
-        bool ends_here = candidacy->id == id && candidacy->until > next[-1].begin &&
-                         candidacy->until <= next->begin;
+        bool ends_here =
+            candidacy->id == id && candidacy->until > led->begin && candidacy->until <= next->begin;
         text = ends_here ? raft_reasons_end(&candidacy->ending) : text;
     }
     return text;
@@ -148,7 +149,7 @@ static void explain_former(const struct raft_leaderless_run *run, struct raft_le
         for (uint32_t s = 1; s < node->count && node->spans[s].begin <= gap->begin; s++) {
             const struct raft_timeline_span *led = &node->spans[s - 1];
             if (node->spans[s].begin == gap->begin && led->state == RAFT_TIMELINE_LEADER) {
-                const char *why = find_ending(run->elections, node->id, &node->spans[s]);
+                const char *why = find_ending(run->elections, node->id, led);
                 /* The precision 0 prints nothing for the unknown term 0. */
                 add_reason(gap, "n%u had led%s%.0" PRIu64 "%s%s.", node->id,
                            led->term != 0 ? " term " : "", led->term,
@@ -175,8 +176,8 @@ static uint32_t count_running(const struct raft_timeline *timeline, const struct
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
-        bool learns = seen != NULL && !raft_view_is_voter(seen);
-        count += !learns && runs_at(node, time) ? 1 : 0;
+        bool has_no_vote = seen != NULL && !raft_view_is_voter(seen);
+        count += !has_no_vote && runs_at(node, time) ? 1 : 0;
     }
     return count;
 }

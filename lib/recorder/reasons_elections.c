@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Past elections in words.
+ * Writes the sentences about past elections (reasons.h). A candidacy is one node's attempt to lead
+ * a term, and a round has all candidacies of a term (elections.h).
  */
 #include <inttypes.h>
 #include <stdio.h>

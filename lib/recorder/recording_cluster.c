@@ -204,8 +204,9 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
     } else if (node != NULL && recording->lacks_configs) {
         set_member(recording, node, member);
     }
-    if (node != NULL && node->votes == (member == RAFT_RECORDING_VOTER) &&
-        (!is_joining || node->votes)) { /* A joining learner gets its step when it is promoted. */
+    bool is_shown = node != NULL && node->votes == (member == RAFT_RECORDING_VOTER);
+    if (is_shown &&
+        (!is_joining || node->votes)) { /* A joining learner gets its step as a voter. */
         raft_facts_record(recording, &fact, NULL);
     }
 }
@@ -268,8 +269,8 @@ void raft_recording_config_event(struct raft_recording *recording,
                           recording->now);
 }
 
-/* Uses the configuration of the leader, or the newest one if there is no leader. The status table
- * lags, so a change that is committed already gets no step. */
+/* The scene shows the configuration of the leader, or the newest one if there is no leader. A real
+ * cluster may report a change after its commit; such a change gets no step. */
 void raft_recording_config(struct raft_recording *recording, raft_id id, raft_index index,
                            const struct raft_config *config, uint64_t time)
 {

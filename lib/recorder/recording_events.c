@@ -245,6 +245,18 @@ static void take_state(struct raft_recording *recording, const struct raft_shm_e
     }
 }
 
+/* Stores in the fact how a process has ended. Only an error gets a text. */
+static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact)
+{
+    uint64_t signal = event->d;
+    int64_t code = (int64_t)event->c;
+    fact->process = signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
+    fact->process = raft_shm_is_found_dead(event) ? RAFT_FACT_FOUND_DOWN : fact->process;
+    if (signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0) {
+        raft_shm_event_text(event, fact->text, sizeof fact->text);
+    }
+}
+
 /* Records a start, a pause or the end of a process, if it changes the node's role in the scene. */
 static void take_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
@@ -281,14 +293,7 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
         fact.process = RAFT_FACT_PAUSED;
     } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
         role = RAFT_SCENE_DOWN;
-        uint64_t exit_signal = event->d;
-        bool is_error = exit_signal != 0 ? exit_signal != SIGKILL && exit_signal != SIGTERM
-                                         : (int64_t)event->c > 0; /* the exit code */
-        fact.process = exit_signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
-        fact.process = raft_shm_is_found_dead(event) ? RAFT_FACT_FOUND_DOWN : fact.process;
-        if (is_error) {
-            raft_shm_event_text(event, fact.text, sizeof fact.text);
-        }
+        read_exit(event, &fact);
     }
     if (role != node->role) {
         raft_facts_add(recording, &fact);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records messages. Heartbeats without news, their replies and repeated requests are left out.
+ * A flight is a recorded message that is not yet received or lost (recording_internal.h).
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences that follow from the logs, roles and terms of one moment.
+ * Writes sentences about a scene: the logs, roles and terms of one moment (scene.h). A set of nodes
+ * is a mask `places`, with the bit i for scene->nodes[i].
  */
 #include <inttypes.h>
 #include <stdio.h>

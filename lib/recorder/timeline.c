@@ -481,9 +481,9 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             add_unseen_end(node, time);
         }
         /* A program that has never shown a term or a role is not known to be a follower. */
-        bool is_silent = node != NULL && !raft_view_is_polled(seen) &&
-                         !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
-        for (uint32_t s = 0; is_silent && s < node->count; s++) {
+        bool has_shown_nothing = node != NULL && !raft_view_is_polled(seen) &&
+                                 !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
+        for (uint32_t s = 0; has_shown_nothing && s < node->count; s++) {
             if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER && node->spans[s].term == 0) {
                 node->spans[s].state = RAFT_TIMELINE_UNKNOWN;
             }

@@ -146,6 +146,7 @@ static void load_passed_counts(struct raft_live *live, const struct raft_shm *sh
     raft_json_free(&passed);
 }
 
+/* Do the nodes run elsewhere, so that raftctl only watches them? */
 static bool is_remote(const struct raft_shm *shm)
 {
     struct raft_shm_cluster cluster;
@@ -167,8 +168,8 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
     return node.term;
 }
 
-/* Reports two nodes that lead the same term, from their records. After the checks begin anew, a
- * watched node that goes on leading writes no event. */
+/* Reports two nodes that lead the same term, from their records. The checks forget all leaders at
+ * the event ANEW, and a node that goes on leading writes no new event. */
 static void take_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -184,15 +185,30 @@ static void take_leaders_of_one_term(struct raft_live *live, const struct raft_s
     }
 }
 
+/* The event ANEW says that terms may repeat from there on. It may be among the lost events. */
+static void take_events(struct raft_view_checks *checks, const struct raft_shm *shm,
+                        uint64_t last_seq)
+{
+    struct raft_shm_event event;
+    uint64_t lost = checks->cursor.lost;
+    while (checks->cursor.next <= last_seq && raft_shm_event_next(shm, &checks->cursor, &event)) {
+        bool may_lack_anew = checks->cursor.lost > lost && is_remote(shm);
+        if (event.data.change == RAFT_SHM_CHANGE_ANEW || may_lack_anew) {
+            raft_live_anew(checks->live);
+        }
+        take_event(checks->live, &event);
+        lost = checks->cursor.lost;
+    }
+}
+
 /* Reads the nodes before the events, because the table keeps only their newest marks (shm/marks.h).
  * Events that were overwritten before the first call are no gap: the checks begin with that call.
  * The first call reads all nodes twice, because the log of a leader is compared with what later
  * nodes have applied. */
 void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
-    struct raft_shm_event event;
     uint64_t lost = checks->cursor.lost;
-    uint64_t end = raft_shm_seq(shm);
+    uint64_t last_seq = raft_shm_seq(shm);
     uint32_t count = (uint32_t)RAFT_NODES_MAX * (checks->is_reading ? 1 : 2);
     if (is_remote(shm)) {
         raft_live_remote(checks->live);
@@ -204,15 +220,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     for (uint32_t i = 0; i < count; i++) {
         take_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
-    for (uint64_t missed = lost;
-         checks->cursor.next <= end && raft_shm_event_next(shm, &checks->cursor, &event);
-         missed = checks->cursor.lost) {
-        if (event.data.change == RAFT_SHM_CHANGE_ANEW ||
-            (checks->cursor.lost > missed && is_remote(shm))) { /* ANEW may be lost. */
-            raft_live_anew(checks->live);
-        }
-        take_event(checks->live, &event);
-    }
+    take_events(checks, shm, last_seq);
     if (is_remote(shm)) {
         take_leaders_of_one_term(checks->live, shm);
     }

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The table of a node's fields (fields.h), and their values as text and as JSON. A row names a
+ * member of struct raft_view_node with VALUE(), or has its own functions `print` and `add`.
+ */
 #include "view/fields.h"
 
 #include <inttypes.h>

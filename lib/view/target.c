@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the nodes of a target such as "1-3,!leader" (target.h). read_item() parses one item of the
+ * list, and resolve_item() marks its nodes.
+ */
 #include "view/target.h"
 
 #include <stdio.h>

@@ -67,7 +67,7 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
     }
 }
 
-/* Without -c, changes to an exercise when it becomes the current cluster. */
+/* Without the option -c, switches to the cluster of a `lab` exercise when that becomes current. */
 static void follow_exercise(struct web_stream *stream, struct call *call)
 {
     char why[256];
@@ -100,6 +100,7 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
         top_table_check(file);
         stream->table.shm = NULL;
     }
+    /* The lines begin again for a new table, and when there are too many. */
     if (stream->table.shm == NULL && file->shm != NULL) {
         raft_view_read(file->shm, call->view);
         if (!view_runs(call->view)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * trace: prints the messages between nodes while they are sent, or draws them.
+ * trace: prints the messages between nodes while they are sent, or draws them. A flow is one
+ * message with the times of its sending and its arrival (recorder/flows.h).
  */
 #include <inttypes.h>
 #include <limits.h>
@@ -272,8 +273,10 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     uint64_t for_ms = options_number(&trace->call->options, "for", 0);
     uint64_t end = raft_clock_ms() + for_ms;
+    enum { OUTPUT, SIGNALS };
     struct pollfd ends[] = {
-        output_reader(), {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
+        [OUTPUT] = output_reader(),
+        [SIGNALS] = {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
     bool is_last = false;
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
@@ -288,14 +291,15 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         raft_shm_messages_want(shm);
         const struct raft_flows_source source = {shm, trace->call->view, take_flow, trace};
         raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
-        is_last = is_last || trace->messages_left == 0 || ends[0].revents != 0 ||
-                  fflush(stdout) != 0 || (trace->end != 0 && !awaits_message(trace, flows));
+        bool is_output_closed = ends[OUTPUT].revents != 0 || fflush(stdout) != 0;
+        is_last = is_last || trace->messages_left == 0 || is_output_closed ||
+                  (trace->end != 0 && !awaits_message(trace, flows));
         if (trace->is_empty && explain_ms != UINT64_MAX &&
             (is_last || raft_clock_ms() >= explain_ms)) {
             explain_ms = explain_silence(trace, is_last) ? UINT64_MAX : explain_ms;
         }
     }
-    raft_file_close(&ends[1].fd);
+    raft_file_close(&ends[SIGNALS].fd);
     if (flows->reader.cursor.lost > 0) {
         (void)complain(trace->call, EXIT_DONE,
                        "warning: %" PRIu64 " messages were overwritten before they were read",

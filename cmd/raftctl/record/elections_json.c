@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Makes the JSON of the elections for a report. A round is one term; it has a candidacy for each
+ * node that wanted to lead it, with the answers of the voters (recorder/elections.h).
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
