@@ -25,7 +25,10 @@ EOF
     keep_leader
     leads=$(leader)
     pids=$(raftctl status -o pid)
+    columns=id,process,state,term,vote,commit,applied,log,digest,member,udp,http
+    nodes=$(raftctl status -o "$columns")
     play_version "$difference"
+    assert_equal "$(raftctl status -o "$columns" 2> /dev/null)" "$nodes"
     run -0 raftctl status
     assert_output --partial "this version cannot read the table of cluster default"
     assert_output --partial "healthy, leader $leads"

@@ -269,6 +269,88 @@ static void test_lost_events_are_no_failure(void **state)
     assert_non_null(strstr(result.text, "3 events"));
 }
 
+static void expect_result(const struct raft_live *live, enum raft_live_check check,
+                          enum raft_live_state state, const char *text)
+{
+    struct raft_live_result result;
+    raft_live_result(live, check, &result);
+    assert_int_equal(result.state, state);
+    assert_string_equal(result.text, text);
+}
+
+/* The terms 3 and 1027 have one place, and so have the indexes 5 and 16389. */
+static void test_a_late_report_does_not_replace_a_newer_one(void **state)
+{
+    struct raft_live *live = *state;
+    raft_live_leader(live, 1, 3);
+    raft_live_leader(live, 2, 1027);
+    raft_live_leader(live, 3, 3);
+    raft_live_entry(live, 1, 16389, 2, 7, 0);
+    raft_live_entry(live, 2, 5, 2, 8, 0);
+    apply(live, 1, 5, 1, 6);
+    apply(live, 2, 16389, 2, 7);
+    apply(live, 3, 5, 2, 8);
+    assert_int_equal(find_broken(live), 0);
+    raft_live_leader(live, 4, 1027);
+    raft_live_leader(live, 5, 1027); /* The first failure stays. */
+    raft_live_entry(live, 1, 16389, 2, 9, 0);
+    apply(live, 4, 16389, 2, 9);
+    expect_result(live, RAFT_LIVE_ELECTION, RAFT_LIVE_BROKEN, "n2 and n4 both lead term 1027");
+    expect_result(live, RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_BROKEN,
+                  "n1 has had two different entries 16389 of term 2");
+    expect_result(live, RAFT_LIVE_STATE_MACHINE, RAFT_LIVE_BROKEN,
+                  "n4's state differs from n2's after entry 16389");
+}
+
+static void test_a_proof_is_a_message_with_one_of_the_two_entries(void **state)
+{
+    struct raft_live *live = *state;
+    struct raft_live_result result;
+    raft_live_program(live, false);
+    apply(live, 1, 5, 2, 7);
+    apply(live, 2, 5, 3, 7);
+    apply(live, 1, 6, 4, 7);
+    apply(live, 2, 6, 4, 7);
+    raft_live_result(live, RAFT_LIVE_STATE_MACHINE, &result);
+    assert_string_equal(
+        result.text,
+        "n1 has committed entry 5 of term 2 and n2 that of term 3, according to the messages");
+    assert_string_equal(raft_live_proof(&result, "5 2 one"), "one");
+    assert_string_equal(raft_live_proof(&result, "5 3 other"), "other");
+    assert_null(raft_live_proof(&result, "5 4 x"));
+    assert_null(raft_live_proof(&result, "6 2 x"));
+    raft_live_found(live, RAFT_LIVE_STATE_MACHINE, "own");
+    raft_live_result(live, RAFT_LIVE_STATE_MACHINE, &result);
+    assert_string_equal(result.text, "own");
+    assert_null(raft_live_proof(&result, "5 2 one"));
+}
+
+static void test_what_is_no_failure_of_a_program(void **state)
+{
+    struct raft_live *live = *state;
+    struct raft_live_node node = {.id = 1,
+                                  .incarnation = 1,
+                                  .role = RAFT_ROLE_LEADER,
+                                  .term = 5,
+                                  .last = 9,
+                                  .promised_term = 5};
+    raft_live_program(live, true);
+    raft_live_program(live, true);
+    expect_result(live, RAFT_LIVE_STATE_MACHINE, RAFT_LIVE_OK,
+                  "the commands that the nodes applied match; together they count as 1");
+    raft_live_node(live, &node);
+    node.last = 8; /* It is only inferred. */
+    raft_live_node(live, &node);
+    node.incarnation = 2;
+    node.vote = 3; /* It had promised no vote. */
+    raft_live_node(live, &node);
+    apply(live, 2, 5, 2, 7);
+    raft_live_entry(live, 1, 5, 2, 7, 5);
+    assert_int_equal(find_state(live, RAFT_LIVE_APPEND_ONLY), RAFT_LIVE_OK);
+    assert_int_equal(find_state(live, RAFT_LIVE_PROMISES), RAFT_LIVE_OK);
+    assert_int_equal(find_state(live, RAFT_LIVE_COMPLETENESS), RAFT_LIVE_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +370,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_programs_pass_by_their_messages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_what_was_compared, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_lost_events_are_no_failure, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_late_report_does_not_replace_a_newer_one, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_proof_is_a_message_with_one_of_the_two_entries,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_what_is_no_failure_of_a_program, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

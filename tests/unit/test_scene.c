@@ -203,6 +203,71 @@ static void test_conflict_at_a_snapshot(void **state)
     assert_int_not_equal(raft_scene_is_committed(&scene, stale, 2), RAFT_SCENE_YES);
 }
 
+static void test_nodes_that_are_behind(void **state)
+{
+    (void)state;
+    set(1, RAFT_SCENE_LEADER, 1);
+    for (raft_id id = 1; id <= 5; id++) {
+        append(id, 2, 1);
+    }
+    raft_scene_find(&scene, 1)->commit = raft_scene_find(&scene, 2)->commit = 2;
+    set(3, RAFT_SCENE_PAUSED, 1);
+    raft_scene_find(&scene, 5)->votes = false;
+    expect("n4 does not know yet that index 2 is committed: a heartbeat carries that.", 0, false);
+    raft_scene_find(&scene, 5)->learns = true;
+    expect("n4 and n5 do not know yet that index 2 is committed: a heartbeat carries that.", 0,
+           false);
+    raft_scene_truncate(raft_scene_find(&scene, 5), 2);
+    expect("n5 still lacks committed entries. The last one has index 2.", 0, false);
+    raft_scene_find(&scene, 4)->side = 1;
+    expect("n4 is cut off, and does not know that index 2 is committed.", 0, false);
+    scene.is_joint = true;
+    expect("", 0, false);
+}
+
+static void test_the_leader_of_the_highest_term_counts(void **state)
+{
+    (void)state;
+    set(2, RAFT_SCENE_LEADER, 2);
+    set(3, RAFT_SCENE_LEADER, 4);
+    set(4, RAFT_SCENE_LEADER, 3);
+    assert_int_equal(raft_scene_leader(&scene)->id, 3);
+    append(3, 2, 4);
+    set(5, RAFT_SCENE_FOLLOWER, 5); /* Its entry may be the one that stays. */
+    append(5, 2, 5);
+    expect("Index 2 (term 4) is on 1 of 5 nodes: a commit needs 3.", 2, false);
+    raft_scene_find(&scene, 5)->votes = false;
+    expect("Index 2 (term 4) is on 1 of 4 voters: a commit needs 3.", 2, false);
+    raft_scene_find(&scene, 1)->is_late = true; /* It may have the entry. */
+    expect("", 0, false);
+}
+
+static void test_two_logs_agree_up_to_their_last_equal_entry(void **state)
+{
+    const struct raft_terms *one = &raft_scene_find(&scene, 1)->log;
+    const struct raft_terms *other = &raft_scene_find(&scene, 2)->log;
+    (void)state;
+    for (raft_index index = 2; index <= 4; index++) {
+        append(1, index, index < 4 ? 2 : 5);
+        append(2, index, index);
+    }
+    assert_int_equal(raft_scene_common(one, other, 9), 2);
+    assert_int_equal(raft_scene_common(other, one, 9), 2);
+    assert_int_equal(raft_scene_common(one, other, 1), 1);
+    raft_scene_install(raft_scene_find(&scene, 1), &(struct raft_snapshot){.index = 3, .term = 2},
+                       true);
+    assert_int_equal(one->last, 4);
+}
+
+static void test_counted_votes_stay_with_their_nodes(void **state)
+{
+    (void)state;
+    raft_scene_take(&scene, 9)->counted_votes = 1 << 4 | 1 << 5; /* n5 and n9 */
+    (void)raft_scene_take(&scene, 7);
+    assert_string_equal(raft_scene_group(&scene, raft_scene_find(&scene, 9)->counted_votes).names,
+                        "n5 and n9");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +279,10 @@ int main(void)
         cmocka_unit_test_setup(test_names_of_entries, begin),
         cmocka_unit_test_setup(test_long_logs, begin),
         cmocka_unit_test_setup(test_conflict_at_a_snapshot, begin),
+        cmocka_unit_test_setup(test_nodes_that_are_behind, begin),
+        cmocka_unit_test_setup(test_the_leader_of_the_highest_term_counts, begin),
+        cmocka_unit_test_setup(test_two_logs_agree_up_to_their_last_equal_entry, begin),
+        cmocka_unit_test_setup(test_counted_votes_stay_with_their_nodes, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

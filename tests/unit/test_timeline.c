@@ -12,6 +12,8 @@
 #include <cmocka.h>
 
 #include "recorder/timeline.h"
+#include "shm/cause.h"
+#include "shm/event_fields.h"
 
 static struct raft_timeline timeline;
 static uint64_t seq;
@@ -268,6 +270,116 @@ static void a_node_that_joins_after_a_loss_hides_no_time(void **state)
     assert_int_equal(raft_timeline_known(&timeline), 60);
 }
 
+static void the_time_before_an_unseen_end_is_unknown(void **state)
+{
+    static struct raft_view view = {.nodes_count = 1,
+                                    .nodes = {{.id = 2,
+                                               .member = RAFT_MEMBER_VOTER,
+                                               .process = RAFT_SHM_PROCESS_DOWN,
+                                               .has_record = true,
+                                               .service.process = RAFT_SHM_PROCESS_UP}}};
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 4, 10);
+    turn(2, RAFT_ROLE_FOLLOWER, 4, 10);
+    add(1, RAFT_SHM_EVENT_TRACE, RAFT_TRACE_COMMITTED, 0, 1, 20);
+    add(1, RAFT_SHM_EVENT_PROCESS, RAFT_SHM_PROCESS_DOWN, 0, UINT64_MAX, 30);
+    expect_spans(1, "10 leader 4, 20 unknown 4, 30 down 4");
+    view.supervised = true;
+    raft_timeline_end(&timeline, &view, 40);
+    view.supervised = false;
+    view.cluster.lacks = RAFT_CAN_CONTROL;
+    raft_timeline_end(&timeline, &view, 40);
+    expect_spans(2, "10 follower 4");
+    view.cluster.lacks = 0;
+    raft_timeline_end(&timeline, &view, 40);
+    expect_spans(2, "10 follower 4, 11 unknown 4, 40 down 4");
+}
+
+static void watch(raft_id id, enum raft_shm_process to, uint64_t time)
+{
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
+                                         .node = id,
+                                         .a = to,
+                                         .data.change = RAFT_SHM_CHANGE_WATCHER};
+    raft_timeline_event(&timeline, &event, time);
+}
+
+static void a_watched_leader_stays_until_an_event_says_otherwise(void **state)
+{
+    (void)state;
+    watch(1, RAFT_SHM_PROCESS_STARTING, 10);
+    watch(2, RAFT_SHM_PROCESS_UP, 15);
+    turn(1, RAFT_ROLE_LEADER, 4, 20);
+    turn(2, RAFT_ROLE_LEADER, 9, 30); /* It may be of another cluster. */
+    watch(2, RAFT_SHM_PROCESS_UP, 35);
+    watch(1, RAFT_SHM_PROCESS_DOWN, 40);
+    expect_spans(1, "10 unknown 0, 20 leader 4, 40 unknown 4");
+    expect_spans(2, "10 unknown 0, 30 leader 9");
+}
+
+static void a_probe_changes_only_the_role_of_a_node_that_runs(void **state)
+{
+    const uint64_t leads = RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
+    const struct raft_shm_event no_term = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = 1, .a = 1, .d = 1};
+    (void)state;
+    turn(1, RAFT_ROLE_FOLLOWER, 3, 10);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, leads, 4, 20);
+    raft_timeline_event(&timeline, &no_term, 25);
+    process(1, RAFT_SHM_PROCESS_PAUSED, 30);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, RAFT_SHM_ROLE_UNKNOWN, 4, 40);
+    process(1, RAFT_SHM_PROCESS_DOWN, 50);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, leads, 4, 60);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, RAFT_SHM_ROLE_UNKNOWN, 4, 70);
+    process(1, RAFT_SHM_PROCESS_UP, 80);
+    add(1, RAFT_SHM_EVENT_LEADER, 2, 0, 5, 90);
+    expect_spans(1,
+                 "10 follower 3, 20 leader 4, 30 paused 4, 50 down 4, 80 unknown 4, 90 follower 5");
+}
+
+static void a_program_that_has_shown_nothing_is_no_follower(void **state)
+{
+    static struct raft_view view = {.nodes_count = 3};
+    (void)state;
+    for (raft_id id = 1; id <= 3; id++) {
+        view.nodes[id - 1] = (struct raft_view_node){.id = id,
+                                                     .process = RAFT_SHM_PROCESS_UP,
+                                                     .has_record = true,
+                                                     .node.unknown = id < 3 ? RAFT_KNOWN_ROLE : 0};
+        process(id, RAFT_SHM_PROCESS_UP, 10);
+    }
+    turn(2, RAFT_ROLE_FOLLOWER, 1, 20);
+    raft_timeline_end(&timeline, &view, 30);
+    expect_spans(1, "10 unknown 0");
+    expect_spans(2, "10 follower 0, 20 follower 1");
+    expect_spans(3, "10 follower 0");
+}
+
+static void the_state_of_a_sample_follows_the_process_first(void **state)
+{
+    static const struct {
+        enum raft_shm_process process;
+        uint32_t unknown;
+        bool is_silent;
+        enum raft_timeline_state state;
+    } rows[] = {{RAFT_SHM_PROCESS_UP, 0, false, RAFT_TIMELINE_PRE_VOTE},
+                {RAFT_SHM_PROCESS_STOPPING, 0, false, RAFT_TIMELINE_PRE_VOTE},
+                {RAFT_SHM_PROCESS_BACKOFF, 0, false, RAFT_TIMELINE_DOWN},
+                {RAFT_SHM_PROCESS_UP, RAFT_KNOWN_SUBSTATE, false, RAFT_TIMELINE_CANDIDATE},
+                {RAFT_SHM_PROCESS_UP, RAFT_KNOWN_ROLE, false, RAFT_TIMELINE_UNKNOWN},
+                {RAFT_SHM_PROCESS_DOWN, 0, true, RAFT_TIMELINE_UNKNOWN}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct raft_view_node node = {.process = rows[i].process,
+                                            .has_record = true,
+                                            .is_silent = rows[i].is_silent,
+                                            .node = {.role = RAFT_ROLE_CANDIDATE,
+                                                     .substate = RAFT_SUBSTATE_PRE_VOTE,
+                                                     .unknown = rows[i].unknown}};
+        assert_int_equal(raft_timeline_state(&node), rows[i].state);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +396,11 @@ int main(void)
         TEST(a_leader_that_dies_at_once_has_led),
         TEST(after_lost_events_no_role_is_assumed),
         TEST(a_node_that_joins_after_a_loss_hides_no_time),
+        TEST(the_time_before_an_unseen_end_is_unknown),
+        TEST(a_watched_leader_stays_until_an_event_says_otherwise),
+        TEST(a_probe_changes_only_the_role_of_a_node_that_runs),
+        TEST(a_program_that_has_shown_nothing_is_no_follower),
+        TEST(the_state_of_a_sample_follows_the_process_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "shm/cause.h"
 #include "shm/marks.h"
 #include "shm/notes.h"
 #include "view/checks.h"
@@ -280,6 +281,97 @@ static void the_last_notes_of_all_kinds_do_not_overlap(void **state)
     }
 }
 
+static void tell_leader(raft_id id, raft_term term)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .b = RAFT_ROLE_LEADER, .c = term};
+    (void)raft_shm_event_write(writer, id, &event);
+}
+
+static void watched_nodes_may_be_restored_without_notice(void **state)
+{
+    static const char doubt[] =
+        "n1 and n2 have led term 4, but the cluster may have been restored or made anew in between";
+    const struct raft_shm_event anew = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                        .data.change = RAFT_SHM_CHANGE_ANEW};
+    struct raft_view_checks checks;
+    (void)state;
+    raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.lacks = RAFT_CAN_CONTROL});
+    raft_view_checks_init(&checks);
+    for (raft_term term = 9; term >= 8; term--) {
+        publish(3, (struct raft_shm_node){.incarnation = 1, .term = term});
+        assert_int_equal(read_state(&checks, RAFT_LIVE_MONOTONE), RAFT_LIVE_OK);
+    }
+    raft_view_checks_finish(&checks);
+    tell_leader(2, 4);
+    (void)raft_shm_event_write(writer, 1, &anew);
+    tell_leader(1, 4);
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
+    for (raft_id id = 1; id <= 2; id++) { /* A leader that goes on writes no event. */
+        publish(id, (struct raft_shm_node){.role = RAFT_ROLE_LEADER,
+                                           .term = 4,
+                                           .unknown = id == 2 ? RAFT_SHM_LOOSE_TERM : 0});
+        raft_shm_service_write(
+            writer, id, &(struct raft_shm_service){.id = id, .process = RAFT_SHM_PROCESS_UP});
+    }
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
+    raft_shm_node_write(writer, 2,
+                        &(struct raft_shm_node){.id = 2, .role = RAFT_ROLE_LEADER, .term = 4});
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNCHECKED, doubt);
+}
+
+static void only_a_written_record_of_the_present_process_counts(void **state)
+{
+    struct raft_shm_node leader = {.incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 4};
+    (void)state;
+    publish(1, leader);
+    publish(2, leader);
+    raft_shm_service_write(writer, 2, &(struct raft_shm_service){.id = 2, .incarnation = 2});
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
+    leader.id = 2;
+    leader.incarnation = 2;
+    raft_shm_node_write(writer, 2, &leader);
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
+    leader.unknown = RAFT_SHM_LOOSE_TERM;
+    publish(2, leader);
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_OK, "");
+    leader.edited = 1;
+    publish(2, leader);
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNKNOWN, "a node was edited by hand");
+    publish(2, (struct raft_shm_node){.incarnation = 3});
+    raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.edited = 1});
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNKNOWN, "a node was edited by hand");
+}
+
+static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
+{
+    const struct raft_view_rule rule = {"words", "causes", 11, 12};
+    struct raft_view_checks checks;
+    (void)state;
+    assert_true(raft_shm_note_write(writer, RAFT_SHM_NOTE_CHECKED, 0, "{}"));
+    for (uint32_t i = 0; i < 8; i++) {
+        assert_true(
+            raft_shm_note_write(writer, RAFT_SHM_NOTE_ENTRY, i, i == 0 ? "4 2 no" : "5 2 yes"));
+    }
+    append(1, 7);
+    append(2, 8);
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, reader);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "text", &rule);
+    raft_view_checks_finish(&checks);
+    struct raft_json *note = raft_view_note(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_LOG_MATCHING);
+    assert_int_equal(raft_json_count(raft_json_get(note, "messages")), 6);
+    assert_string_equal(raft_json_string_at(raft_json_get(note, "messages"), 0), "yes");
+    assert_non_null(strstr(raft_json_string(note, "causes", ""), "prev_log_index"));
+    raft_json_free(&note);
+    note = raft_view_note(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_VOTES);
+    assert_string_equal(raft_json_string(note, "rule", ""), "words");
+    assert_string_equal(raft_json_string(note, "causes", ""), "causes");
+    assert_int_equal(raft_json_integer(note, "zero_us", 0), 11);
+    assert_int_equal(raft_json_integer(note, "end_us", 0), 12);
+    raft_json_free(&note);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -294,6 +386,9 @@ int main(void)
         TEST(events_and_exits_reach_their_checks),
         TEST(a_node_that_stops_itself_without_a_supervisor_fails),
         TEST(the_last_notes_of_all_kinds_do_not_overlap),
+        TEST(watched_nodes_may_be_restored_without_notice),
+        TEST(only_a_written_record_of_the_present_process_counts),
+        TEST(a_stored_verdict_has_its_rule_and_its_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

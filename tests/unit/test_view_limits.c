@@ -306,6 +306,85 @@ static void all_includes_later_nodes_unless_it_is_removed(void **state)
     }
 }
 
+static void and_binds_more_tightly_than_or_and_each_argument_must_hold(void **state)
+{
+    (void)state;
+    (void)begin(3);
+    (void)judge();
+    assert_int_equal(ask("leader | down n1 | down n2"), 'y');
+    assert_int_equal(ask("leader | down n1 & down n2"), 'y');
+    assert_int_equal(ask("down n1;leader;leader"), 'n');
+    assert_int_equal(ask("leader | down n1;down n2"), 'n');
+    assert_int_equal(ask("event a | leader"), 'y');
+    assert_int_equal(ask("event;a | leader"), 'n'); /* All of it is the regular expression. */
+    assert_int_equal(ask("frozen | leader"), 'y');
+    assert_int_equal(ask("not frozen not down n1"), 'y');
+    assert_int_equal(ask("last n1!=9;last !n1=10"), 'y');
+}
+
+static void a_condition_knows_whether_it_expects_an_exit(void **state)
+{
+    static const struct {
+        const char *text;
+        bool expects_death;
+        bool is_only_stable;
+    } rows[] = {{"down n1", true, false},    {"event x", true, false},
+                {"no-leader", true, false},  {"not up n1", true, false},
+                {"not leader", true, false}, {"stable;not quorum", true, false},
+                {"quorum", false, false},    {"not stable", false, false},
+                {"stable", false, true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char message[200];
+        struct raft_condition *condition = parse(rows[i].text, 0, message, sizeof message);
+        assert_int_equal(raft_condition_expects_death(condition), rows[i].expects_death);
+        assert_int_equal(raft_condition_is_only_stable(condition), rows[i].is_only_stable);
+        raft_condition_free(&condition);
+    }
+}
+
+static void a_true_condition_names_the_node_that_does_not_exist(void **state)
+{
+    static const char *const rows[][2] = {
+        {"not down n9",
+         "not down n9 is true, but there is no node n9 in cluster demo (it has n1..n3)"},
+        {"leader!=n9",
+         "leader!=n9 is true, but there is no node n9 in cluster demo (it has n1..n3)"},
+        {"down n9", ""},
+        {"not down n2", ""},
+        {"not up learners", ""}};
+    (void)state;
+    (void)begin(3);
+    (void)judge();
+    memcpy(view.name, "demo", sizeof "demo");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char message[200] = "";
+        struct raft_condition *condition = parse(rows[i][0], 0, message, sizeof message);
+        (void)raft_condition_holds(condition, &view);
+        assert_int_equal(raft_condition_lacks_node(condition, &view, message, sizeof message),
+                         i < 2);
+        assert_string_equal(message, rows[i][1]);
+        raft_condition_free(&condition);
+    }
+}
+
+static void an_explanation_has_the_breakpoints_and_the_frozen_nodes(void **state)
+{
+    (void)state;
+    struct raft_view_node *nodes = begin(3);
+    nodes[0].process = RAFT_SHM_PROCESS_PAUSED;
+    nodes[1].frozen = nodes[2].frozen = nodes[2].parked = true;
+    view.breaks.list[1] = (struct raft_break){.id = 4, .text = "one"};
+    view.breaks.list[2] = (struct raft_break){.id = 5, .text = "two"};
+    view.hits[2] = 7;
+    (void)judge();
+    expect_explanation("break", ": b4 one: 0 hits, b5 two: 7 hits\n");
+    expect_explanation("break=b5", ": b5 two: 7 hits\n");
+    expect_explanation("break=b6", ": it does not exist\n");
+    expect_explanation("frozen n2,n3", ": n2 up still works, n3 up frozen\n");
+    expect_explanation("stable", ": none (term 3, 2 of 3 up, n1 paused) for 0 ms\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +399,10 @@ int main(void)
         cmocka_unit_test(a_condition_on_a_node_uses_that_node),
         cmocka_unit_test(stable_needs_two_timeouts),
         cmocka_unit_test(all_includes_later_nodes_unless_it_is_removed),
+        cmocka_unit_test(and_binds_more_tightly_than_or_and_each_argument_must_hold),
+        cmocka_unit_test(a_condition_knows_whether_it_expects_an_exit),
+        cmocka_unit_test(a_true_condition_names_the_node_that_does_not_exist),
+        cmocka_unit_test(an_explanation_has_the_breakpoints_and_the_frozen_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
