@@ -295,6 +295,8 @@ static void print_members(const struct copy *copy)
     }
 }
 
+/* Copies the source into a new store with this node's id, appends the members of the new cluster,
+ * and only then puts the store into the data folder. After an error the later steps are skipped. */
 static int recover(struct node_options *options)
 {
     static struct parts parts; /* large */

@@ -216,7 +216,7 @@ static enum raft_error copy_entries(struct copy *copy)
             note_config(copy, &entries[i]);
         }
         next += write.count;
-        write.commit = next > state->commit ? state->commit : 0;
+        write.commit = next > state->commit ? state->commit : 0; /* once that entry is copied */
         error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
     }
     return error;

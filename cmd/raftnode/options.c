@@ -139,6 +139,7 @@ static bool is_copy_job(const struct node_options *options)
     return options->backup != NULL || options->recover != NULL;
 }
 
+/* --check and --status only report something, and change no data. */
 static bool is_query_job(const struct node_options *options)
 {
     return (options->check || options->status) && !is_copy_job(options);
@@ -197,7 +198,7 @@ static bool check_options(const struct node_options *options, char *message, siz
     if (!find_job(options, &job, message, bytes)) {
         return false;
     }
-    if (options->dump != NULL && !is_query_job(options) && !options->accept_loss) {
+    if (job != NULL && strcmp(job, "--dump") == 0) { /* It needs no other option. */
         return true;
     }
     warn_of_dump_options(options);

@@ -191,7 +191,7 @@ static void choose_founding(const struct node_options *options, const struct raf
                             struct raft_node_options *node)
 {
     bool is_founder = raft_spec_is_founder(spec, options->id);
-    bool by_supervisor = options->table != NULL && spec->founded != 0;
+    bool by_supervisor = options->table != NULL && spec->founded != 0; /* `raftctl up` founded it */
     if (options->config != NULL || raft_spec_is_foreign(spec) ||
         (options->start != NULL && !by_supervisor)) {
         return;

@@ -91,7 +91,8 @@ static void report_ready(struct node_options *options, enum raft_error error)
     options->ready_fd = -1;
 }
 
-/* Uses the members that the node knew when it last ran. */
+/* Counts the voters that the node knew when it last ran, or else the nodes of the cluster's file.
+ */
 static bool has_other_voter(void)
 {
     struct raft_shm_node record;

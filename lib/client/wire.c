@@ -13,7 +13,8 @@
 /* Small enough that several clients together do not fill the socket buffer of a node. */
 enum { PART_BYTES = 16 * 1024 };
 
-/* Verifies a datagram by its seal or checksum, and answers a greeting. */
+/* Verifies a datagram by its seal or checksum. Answers a greeting, the first step of the handshake
+ * (comms/seal.h); the caller does not get it. */
 static bool verify_datagram(struct raft_client_wire *wire, uint32_t slot, struct raft_span datagram,
                             const struct raft_datagram_header *header)
 {
@@ -116,7 +117,7 @@ static bool send_whole(struct raft_client_wire *wire, uint32_t slot,
 bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
                            const struct raft_packet *packet)
 {
-    /* Reading the error of an earlier datagram clears it. */
+    /* Clears the socket's error by reading it: it belongs to an earlier datagram. */
     int old_error;
     socklen_t old_error_bytes = sizeof old_error;
     (void)getsockopt(wire->members.list[slot].fd, SOL_SOCKET, SO_ERROR, &old_error,

@@ -135,8 +135,8 @@ bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *
             problem = "apply: expected functions for apply, query, snapshot and restore";
         }
     }
-    if (problem == NULL &&
-        (config->applied == NULL) != (config->recall == NULL || config->stored == NULL)) {
+    bool has_recall_and_stored = config->recall != NULL && config->stored != NULL;
+    if (problem == NULL && (config->applied != NULL) != has_recall_and_stored) {
         problem = "applied: expected applied, recall and stored, or none of them";
     }
     if (problem == NULL && config->freeze != NULL && config->snapshot_piece == NULL) {

@@ -206,7 +206,8 @@ static void request_change(struct change *change, struct raft_node *node,
         return;
     }
     if (adds && is_in_config(node, status, member)) {
-        /* Asks for no change, to learn whether a former leader's removal may still take effect. */
+        /* A former leader may have removed this member, in an entry that can still be committed. An
+         * empty change is refused with NOT_READY until this leader has committed in its term. */
         const struct raft_change_request same = {.target = &target};
         change->needs_step = raft_node_request_change(node, &same, NULL) == RAFT_REFUSAL_NOT_READY;
         change->is_appended = !change->needs_step;

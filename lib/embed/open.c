@@ -28,6 +28,7 @@ struct member_list {
     uint32_t others_count;
 };
 
+/* Writes the reason, whose format has one %s for the word. Returns false. */
 static bool fail(char *why, size_t why_bytes, const char *format, const char *word)
 {
     (void)snprintf(why, why_bytes, format, word);
@@ -58,8 +59,8 @@ static bool read_members(const struct raftctl_config *config, struct member_list
         }
     }
     return member_list->self.id != 0 ||
-           fail(why, why_bytes, "members: expected this node too, as ID=ADDRESS:PORT with its %s",
-                "id");
+           fail(why, why_bytes, "%s",
+                "members: expected this node too, as ID=ADDRESS:PORT with its id");
 }
 
 #define X(name, text) text,

@@ -106,7 +106,7 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
     }
     raft_gate_take(gate, input);
     if (fate == RAFT_GATE_COPY) {
-        /* The copy keeps the id and the place in the queue. */
+        /* The copy stays in the queue with the id, and the original passes with a new one. */
         raft_gate_hold(gate, (struct raft_gate_item *)input);
         input->id = ++gate->id;
     }
@@ -123,6 +123,7 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
     if (input->ops == NULL) {
         return ((const struct raft_gate_item *)input)->entry == 0 || fate == RAFT_GATE_DELIVER;
     }
+    /* Finds the oldest input of the same source. */
     while (first->ops != input->ops || first->stream != input->stream) {
         first = first->after;
     }

@@ -42,6 +42,8 @@ void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *coun
 
 bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_gate_message *next)
 {
+    /* The order is: a ready input, a delayed message that is due, and the earliest timer. The end
+     * of a delay counts as a timer. */
     const struct raft_gate_input *input = raft_gate_ready(gate, kinds);
     const struct raft_gate_input *delayed = input == NULL ? raft_gate_due(gate) : NULL;
     bool has_delayed = delayed != NULL && (kinds >> delayed->kind & 1) != 0;

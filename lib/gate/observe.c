@@ -52,7 +52,8 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
     (void)check_point(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
 }
 
-/* After a hit, committed entries wait like messages. */
+/* Returns false and queues the entry if it must wait: after a hit, after the one entry of a step,
+ * or because it hits a breakpoint itself. */
 static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;

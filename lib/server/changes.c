@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the node's messages and the changes of its log into the status table (shm/messages.h).
- * A rate limit (the quota) allows BURST records at once, then one each REFILL_US. While the quota
- * is used up, appended entries are collected and written later as one change. A change with is_late
- * warns the readers of this delay, and one without it ends the warning once RESUME_QUOTA records
- * are allowed again. Vote messages refill the quota, so that an election is recorded completely.
+ *
+ * A rate limit (the quota) allows BURST records at once, then one each REFILL_US. Vote messages
+ * refill it, so that an election is recorded completely.
+ *
+ * While the quota is used up, appended entries are collected and written later as one change. The
+ * changes then have is_late, which tells readers that the table is behind the log. The flag is
+ * cleared when the quota allows RESUME_QUOTA records again.
  */
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/messages.h"
 
-enum { KEPT_ENTRIES = 64, BURST = 400, RESUME_QUOTA = 20, REFILL_US = 1000000 / 40 };
+enum { BURST = 400, RESUME_QUOTA = 20, REFILL_US = 1000000 / 40 };
+enum { KEPT_ENTRIES = 64 }; /* A node that starts shows the terms of so many of its entries. */
 
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval)
@@ -42,8 +46,9 @@ static void write_change(struct raft_server *server, enum raft_shm_message_kind 
 static void write_if_allowed(struct raft_server *server)
 {
     struct raft_server_changes *changes = &server->changes;
-    if (changes->log.is_late &&
-        changes->used_until < server->now + (uint64_t)(BURST - RESUME_QUOTA) * REFILL_US) {
+    bool can_resume =
+        changes->used_until < server->now + (uint64_t)(BURST - RESUME_QUOTA) * REFILL_US;
+    if (changes->log.is_late && can_resume) {
         changes->log.is_late = false;
         write_change(server, RAFT_SHM_LOG);
     } else if (changes->has_unwritten && take_quota(server)) {

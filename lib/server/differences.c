@@ -88,7 +88,21 @@ static void publish(struct raft_server *server, const char *text)
     (void)raft_server_publish_event(&server->publisher, &event);
 }
 
-/* A difference or a loss has begun or ended: updates the files, and reports it. */
+/* A loss or a difference of this node is over: removes its file, and reports the end. */
+static void end_difference(struct raft_server *server, bool is_loss, const char *text)
+{
+    if (is_loss) {
+        server->loss.last = 0;
+        server->loss.is_reported = false;
+    }
+    remove_file(server, is_loss ? lost_file : differs_file);
+    if (is_loss || !is_edited(server)) {
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+        publish(server, text);
+    }
+}
+
+/* Reports a difference or a loss of any node. Only this node's own are kept in files. */
 static void note_differs(void *context, const struct raft_node_difference *difference)
 {
     struct raft_server *server = context;
@@ -96,16 +110,8 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     bool is_self = difference->node == server->options.node.core.id;
     bool is_own_loss = is_self && difference->lost != 0;
     raft_node_difference_text(difference, text, sizeof text);
-    if (difference->is_over && difference->lost != 0) {
-        server->loss.last = 0;
-        server->loss.is_reported = false;
-    }
     if (difference->is_over) {
-        remove_file(server, difference->lost != 0 ? lost_file : differs_file);
-        if (difference->lost != 0 || !is_edited(server)) {
-            raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
-            publish(server, text);
-        }
+        end_difference(server, difference->lost != 0, text);
         return;
     }
     if (is_own_loss && difference->lost != server->loss.last) {
@@ -114,10 +120,13 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     }
     if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
-    } else if (is_self && !is_own_loss && difference->other != 0) { /* 0: recalled at start */
+        return;
+    }
+    bool is_from_file = difference->other == 0; /* It was read at the start, and not compared. */
+    if (is_self && !is_own_loss && !is_from_file) {
         write_number_file(server, differs_file, difference->differs, "");
     }
-    if (is_edited(server) || (is_own_loss && server->loss.is_reported)) {
+    if (is_own_loss && server->loss.is_reported) {
         return;
     }
     server->loss.is_reported = server->loss.is_reported || is_own_loss;
@@ -154,7 +163,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
     if (server->stopping || (is_commit_lost && is_edited(server))) {
         return;
     }
-    if (error == RAFT_VERSION) { /* A small snapshot ends the start in the same way. */
+    if (error == RAFT_VERSION) { /* The app cannot load the stored snapshot. */
         char text[RAFT_ERROR_TEXT];
         raft_watchdog_explain(&server->app, RAFT_CORRUPT, text, sizeof text);
         raft_server_fail(server, RAFT_TROUBLE_START_FAILED, RAFT_CORRUPT, text);
@@ -267,9 +276,9 @@ static enum raft_error check_commit_lost(struct raft_server *server, char *messa
                                          size_t message_bytes)
 {
     char path[PATH_MAX];
-    if (!raft_folder_is_related(read_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE),
-                                read_folder_id(server)) ||
-        !make_path(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
+    uint64_t marked_folder = read_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
+    bool is_same_log = raft_folder_is_related(marked_folder, read_folder_id(server));
+    if (!is_same_log || !make_path(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
         remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
         return RAFT_OK;
     }

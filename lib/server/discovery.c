@@ -36,7 +36,7 @@ struct known_node {
     bool was_heard;                  /* by this process */
     bool is_move_checked;            /* its name was looked up because it seemed to have moved */
     uint32_t attempt;                /* attempt % count selects one of its name's addresses */
-    uint32_t heard_attempt;          /* the attempt at which it last answered */
+    uint32_t heard_attempt;          /* at which it last replied; an append is no reply */
     uint64_t silent_since;           /* when it was last heard, or another endpoint was tried */
     uint64_t retry_ns;               /* of silence, before the next endpoint is tried */
     bool delays_bootstrap;           /* never heard, and it may run at an untried address */
@@ -154,8 +154,8 @@ static void use_endpoint(struct raft_discovery *discovery, struct known_node *no
     const struct raft_endpoint *endpoint = choose_endpoint(node);
     union raft_socket_address address;
     bool is_numeric = raft_endpoint_parse(endpoint, &address) == RAFT_OK;
-    if (endpoint->port == 0 ||
-        (is_self(discovery, node) && (is_numeric || discovery->keyless_peers == NULL))) {
+    bool needs_own_address = !is_numeric && discovery->keyless_peers != NULL; /* to send from it */
+    if (endpoint->port == 0 || (is_self(discovery, node) && !needs_own_address)) {
         return;
     }
     if (is_numeric) {
@@ -181,10 +181,10 @@ static void handle_resolved(struct raft_discovery *discovery, const struct raft_
             (is_self(discovery, node) && discovery->keyless_peers == NULL)) {
             continue;
         }
-        if (node->delays_bootstrap && !is_self(discovery, node) &&
-            strcmp(node->given.host, answer->name) == 0 &&
-            !raft_tried_skip(&node->tried, answer, &node->attempt)) {
-            delay_bootstrap(discovery, node, !answer->is_complete); /* All of these were tried. */
+        bool is_awaited = node->delays_bootstrap && !is_self(discovery, node) &&
+                          strcmp(node->given.host, answer->name) == 0;
+        if (is_awaited && !raft_tried_skip(&node->tried, answer, &node->attempt)) {
+            delay_bootstrap(discovery, node, !answer->is_complete); /* Only IPv6 may be untried. */
         }
         bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
         if (answer->count > 0 && is_self(discovery, node)) {

@@ -137,6 +137,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     call->on_result(call, result);
 }
 
+/* A redirect adds this to the query, so that two nodes do not send a client back and forth. */
 static const char redirect_mark[] = "redirected=1";
 
 /* Only a parameter of the query counts; the same text in a path or a value is user data. */
@@ -209,7 +210,6 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
         int code;
         const char *reason;
     } table[] = {
-        [RAFT_REPLY_OK] = {503, "busy"},
         [RAFT_REPLY_NOT_LEADER] = {503, "not the leader"},
         [RAFT_REPLY_NO_LEADER] = {503, "there is no leader"},
         [RAFT_REPLY_BUSY] = {503, "busy"},
@@ -220,7 +220,7 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
         [RAFT_REPLY_EXPIRED] = {503,
                                 "outcome unknown: the session has newer commands or was removed"},
     };
-    ASSERT((size_t)status < sizeof table / sizeof table[0]);
+    ASSERT(status != RAFT_REPLY_OK && (size_t)status < sizeof table / sizeof table[0]);
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
     if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         /* The queue's contract (raftctl-rest(7)) demands 400 from a follower, and 503 from a leader
@@ -293,18 +293,19 @@ void raft_http_end_waiting(struct raft_http_call *call)
     }
 }
 
-/* Answers the calls with a deadline up to this moment. Their commands may still be committed. */
-static void answer_unknown(struct raft_http *http, uint64_t until, const char *reason)
+/* Ends the waits whose deadline is `until` or earlier; UINT64_MAX ends all, because the node stops.
+ * A command that the node has got may still be committed, so its outcome is unknown. */
+static void end_waits(struct raft_http *http, uint64_t until, const char *reason)
 {
     char text[64];
     while (!TAILQ_EMPTY(&http->waiting) && TAILQ_FIRST(&http->waiting)->deadline <= until) {
         struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
         raft_http_end_waiting(call);
-        if (call->probed != NULL && until != UINT64_MAX) { /* UINT64_MAX: the node stops */
+        if (call->probed != NULL && until != UINT64_MAX) { /* A probe fails, or a pause ends. */
             call->probed(call, false);
             continue;
         }
-        bool has_no_effect = call->is_read || call->is_held; /* A held command has no effect. */
+        bool has_no_effect = call->is_read || call->is_held;
         (void)snprintf(text, sizeof text, "%s%s", has_no_effect ? "" : "outcome unknown: ", reason);
         raft_http_refuse(call, 503, text);
     }
@@ -315,7 +316,7 @@ void raft_http_call_expire(evutil_socket_t fd, short what, void *context)
 {
     (void)fd;
     (void)what;
-    answer_unknown(context, raft_clock_ms(), "no majority in time");
+    end_waits(context, raft_clock_ms(), "no majority in time");
 }
 
 /* Frozen time does not count: a thaw moves each deadline by the time that its call was frozen. */
@@ -327,8 +328,9 @@ void raft_http_freeze(struct raft_http *http, bool is_frozen)
     } else {
         for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != NULL;
              call = TAILQ_NEXT(call, link)) {
-            uint64_t begin = call->deadline - http->options.answer_ms;
-            call->deadline += now - (begin > http->frozen_since ? begin : http->frozen_since);
+            uint64_t arrived = call->deadline - http->options.answer_ms;
+            uint64_t frozen_since = arrived > http->frozen_since ? arrived : http->frozen_since;
+            call->deadline += now - frozen_since;
         }
         http->frozen_since = 0;
     }
@@ -339,5 +341,5 @@ void raft_http_freeze(struct raft_http *http, bool is_frozen)
 
 void raft_http_call_stop(struct raft_http *http)
 {
-    answer_unknown(http, UINT64_MAX, "this node is stopping");
+    end_waits(http, UINT64_MAX, "this node is stopping");
 }

@@ -62,7 +62,8 @@ static void put_role(struct raft_http_call *call, const struct raft_node_status 
     }
 }
 
-/* Whether the list says that the node has lost its data (lost) or has another state (!lost). */
+/* With `lost`: whether the list says that the node has lost its data. Else: whether it says that
+ * the node's state differs. */
 static bool has_difference(const struct raft_node_difference *list, raft_id id, bool lost)
 {
     uint32_t i = 0;

@@ -157,11 +157,12 @@ static void find_health(const struct raft_server *server, struct health *health)
     } else if (health->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW) {
         reason = text;
     }
-    bool is_about_wait = warning == health->wait_text; /* see find_warning() */
+    /* Two kinds of wait are about another node. While there is a leader, this one still serves. */
     enum raft_wait_kind kind = raft_node_wait(server->node).kind;
-    if (status.core.leader != 0 && is_about_wait &&
-        (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE)) {
-        text = text != NULL ? text : warning; /* only a note: this node's own cluster works */
+    bool is_about_other_node =
+        warning == health->wait_text && (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE);
+    if (status.core.leader != 0 && is_about_other_node) {
+        text = text != NULL ? text : warning;
     } else if (reason == NULL) {
         reason = warning;
     }

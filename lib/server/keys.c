@@ -49,8 +49,11 @@ static void change_keys(void *context, struct raft_node *node)
 
 enum raft_error raft_server_change_keys(struct raft_server *server, const struct raft_keys *keys)
 {
-    if (server == NULL || lacks_key(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
-        return server == NULL ? RAFT_CLOSED : RAFT_INVALID;
+    if (server == NULL) {
+        return RAFT_CLOSED;
+    }
+    if (lacks_key(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
+        return RAFT_INVALID;
     }
     struct key_change *change = raft_malloc(sizeof *change);
     change->server = server;

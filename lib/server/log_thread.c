@@ -314,6 +314,18 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
     return is_ok;
 }
 
+static void *run_thread(void *context)
+{
+    struct raft_operation *batch[BATCH_MAX];
+    uint32_t count = 0;
+    do {
+        count = take_batch(context, batch);
+    } while (count > 0 && run_batch(context, batch, count));
+    return NULL;
+}
+
+/* -- on the loop's thread: its own writes, start and end, outcomes ------------------------------*/
+
 static void end_thread(struct raft_server_log_thread *thread)
 {
     raft_lock(&thread->mutex);
@@ -322,8 +334,8 @@ static void end_thread(struct raft_server_log_thread *thread)
     raft_unlock(&thread->mutex);
 }
 
-/* Takes the log for the loop if the thread has nothing to do and only small writes are gathered.
- * Then release_log() must follow. */
+/* Takes the log for the loop if only small writes are gathered and the thread is idle: all its open
+ * operations are with the worker. Then release_log() must follow. */
 static bool acquire_log(struct raft_server_log_thread *thread)
 {
     if (thread->gathered.head == NULL || !thread->is_running || thread->sink.is_quick == NULL ||
@@ -342,8 +354,8 @@ static bool acquire_log(struct raft_server_log_thread *thread)
     return thread->is_loop_writing;
 }
 
-/* One slow write does not move the writing to the thread: the next one is likely to be quick, and
- * the switch takes time. */
+/* After the first slow write the loop skips none, because the next one is likely to be quick. Each
+ * further slow write doubles the number that it skips; each quick one lowers it. */
 static void note_write_time(struct raft_server_log_thread *thread, uint64_t took_ns)
 {
     if (took_ns <= SLOW_NS) {
@@ -395,16 +407,6 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
     }
     raft_operation_push(&thread->written, operation);
     return true;
-}
-
-static void *run_thread(void *context)
-{
-    struct raft_operation *batch[BATCH_MAX];
-    uint32_t count = 0;
-    do {
-        count = take_batch(context, batch);
-    } while (count > 0 && run_batch(context, batch, count));
-    return NULL;
 }
 
 struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
@@ -463,8 +465,6 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
     free(ended);
     *thread = NULL;
 }
-
-/* -- outcomes, on the loop's thread -------------------------------------------------------------*/
 
 void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_gate *gate)
 {

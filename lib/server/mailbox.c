@@ -229,6 +229,13 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
     }
 }
 
+/* Returns whether an earlier command of its thread was refused (see struct thread_slot). */
+static bool follows_refusal(const struct message *message)
+{
+    uint64_t refused_up_to = message->mailbox->slots[message->slot].refused_up_to;
+    return message->is_refused || (message->kind == SUBMIT && message->number <= refused_up_to);
+}
+
 /* With node NULL the server is being freed, and the node is gone. */
 static void handle_message(struct message *message, struct raft_node *node)
 {
@@ -237,9 +244,7 @@ static void handle_message(struct message *message, struct raft_node *node)
     switch (message->kind) {
     case SUBMIT:
     case QUERY:
-        if (node == NULL || message->is_refused ||
-            (message->kind == SUBMIT &&
-             message->number <= message->mailbox->slots[message->slot].refused_up_to)) {
+        if (node == NULL || follows_refusal(message)) {
             reply_to(message, RAFT_REPLY_BUSY, 0, (struct raft_span){0});
         } else if (message->kind == SUBMIT) {
             raft_node_submit(node, command, answer_message, message);

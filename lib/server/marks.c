@@ -32,8 +32,9 @@ static void note_installed(void *context, const struct raft_snapshot *snapshot, 
     note_truncated(context, 1);
 }
 
-/* An append can bring a new term and commit entries. The record gets the term only after they are
- * applied. With the old term in their marks, a deposed leader would seem to lack them. */
+/* The mark of an applied entry has the node's present term. The published record may still have
+ * the old one: a single append can bring a new term and also commit entries. With the old term,
+ * `raftctl check` would expect these entries in the log of the former leader. */
 static void note_term(void *context, raft_term from, raft_term to)
 {
     struct raft_server *server = context;

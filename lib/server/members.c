@@ -22,6 +22,7 @@ static const struct {
     {"joining", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING},
 };
 
+/* Forgets the peer in this slot of the table, unless it is still the node `id`. */
 static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft_id id)
 {
     struct raft_endpoint *known = &server->peers.known[slot];
@@ -118,6 +119,12 @@ static const char *read_endpoint(const struct raft_json *change, const char *key
                  "db4.example.org:9100";
 }
 
+/* Returns whether an endpoint was given, and is not the one in the log. */
+static bool is_changed(const struct raft_endpoint *given, const struct raft_endpoint *logged)
+{
+    return given->port != 0 && !raft_endpoint_is_same(given, logged);
+}
+
 /* Adds the member's endpoints to the change, unless the log has them already. Returns NULL, or what
  * is wrong. */
 static const char *read_endpoints(const struct raft_server *server, const struct raft_json *change,
@@ -140,10 +147,8 @@ static const char *read_endpoints(const struct raft_server *server, const struct
                 endpoints->http = endpoints->endpoint; /* Its HTTP port moves with the host. */
                 endpoints->http.port = known[i].http.port;
             }
-            is_new = (endpoints->endpoint.port != 0 &&
-                      !raft_endpoint_is_same(&endpoints->endpoint, &known[i].endpoint)) ||
-                     (endpoints->http.port != 0 &&
-                      !raft_endpoint_is_same(&endpoints->http, &known[i].http));
+            is_new = is_changed(&endpoints->endpoint, &known[i].endpoint) ||
+                     is_changed(&endpoints->http, &known[i].http);
         }
     }
     wanted->places_count += is_new ? 1 : 0;
@@ -168,8 +173,8 @@ static const char *read_change(const struct raft_json *change, bool is_leader, b
                    ? NULL
                    : "id: this node is no member: check the id, or add the node first";
     }
-    /* GET /members shows "leaving" during a joint change, for a voter that goes or becomes a
-     * learner. The word removes no learner. */
+    /* A client may send back the answer of GET /members. During a joint change, that has "leaving"
+     * for a voter that is removed or becomes a learner. Such an entry changes nothing. */
     bool may_be_leaving = flags == 0 || is_joint || !is_leader;
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0 && may_be_leaving) {
         return NULL;
@@ -216,8 +221,8 @@ static void add_refusal(struct raft_json *answer, const struct raft_server *serv
     raft_json_add_string(answer, "why", why);
 }
 
-/* Builds the target from the configuration in force now, so that a client can send the same request
- * again to a new leader. */
+/* A request lists only the members that change. They are applied to the configuration in force, so
+ * a client can send the same request again to a new leader. */
 struct raft_json *raft_server_answer_change(struct raft_server *server,
                                             const struct raft_json *request,
                                             uint32_t heard_within_ms)

@@ -57,6 +57,7 @@ static void call_all(struct raft_server_monitors *monitors, enum callback callba
     }
 }
 
+/* Ends a change of the role: at its first substate, at the next change, or after the turn. */
 void raft_monitor_turn(struct raft_server_monitors *monitors)
 {
     if (monitors->is_changing) {

@@ -23,7 +23,8 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     }
 }
 
-/* The node reports a message just before it gives it to the gate, so it is the last in `sent`. */
+/* The gate has lost, held or delayed a message. If it had waited, it is the input of this step.
+ * Else the node has just sent it: it is the last one in `sent`, and moves to the notes. */
 static void note_stopped(void *context, const struct raft_packet *packet, bool has_waited,
                          const char *verb)
 {
@@ -157,8 +158,8 @@ bool raft_step_next(const struct raft_server *server, uint32_t kinds,
     const struct raft_delayed *delayed = raft_comms_fault_delayed(server->comms);
     raft_time due = delayed != NULL ? raft_delayed_due(delayed) : UINT64_MAX;
     bool is_found = raft_gate_next(server->gate, kinds, next);
-    if (next->kind == RAFT_GATE_TIMER && (kinds >> RAFT_GATE_TIMER & 1) != 0 && due != UINT64_MAX &&
-        due <= next->due) {
+    bool is_timer_next = next->kind == RAFT_GATE_TIMER && (kinds >> RAFT_GATE_TIMER & 1) != 0;
+    if (is_timer_next && due != UINT64_MAX && due <= next->due) { /* The link's delay ends first. */
         *next =
             (struct raft_gate_message){.id = RAFT_STEP_LINK, .kind = RAFT_GATE_TIMER, .due = due};
         return true;

@@ -168,7 +168,7 @@ static void describe(struct raft_step *step, const struct raft_gate_message *inp
     } else if (step->fate != NULL) {
         verb = step->fate;
     } else if (input->kind == RAFT_GATE_OUTGOING && input->type == 0) {
-        verb = "went on:";
+        verb = "went on:"; /* no message, but a write or an entry to apply */
     }
     step->kind = kinds[input->kind].name;
     (void)snprintf(step->content, sizeof step->content, "%s", input->text + input->content_at);
@@ -221,6 +221,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
             raft_step_cancel(step);
             return raft_step_send_delayed(server);
         }
+        /* A timer is either the end of a held message's delay, or one of the node's own. */
         if (next.kind == RAFT_GATE_TIMER && !raft_gate_find(gate, next.id, &next)) {
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
@@ -341,7 +342,8 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
     raft_node_status(server->node, &now);
     bool was_leader = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;
-    if (!step->has_campaigned && !was_leader && (!is_voting || now.core.disk_full)) {
+    bool is_ignored = !step->has_campaigned && !was_leader;
+    if (is_ignored && (!is_voting || now.core.disk_full)) {
         raft_step_cancel(step);
         return refuse_campaign(server->node, &now.core);
     }
@@ -354,7 +356,7 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
     step->kind = "command";
     (void)snprintf(step->text, sizeof step->text,
                    was_leader ? "leads already" : "began an election");
-    if (!step->has_campaigned && !was_leader) {
+    if (is_ignored) {
         (void)snprintf(step->text, sizeof step->text,
                        "is in an election already: the write of its vote for term %llu waits",
                        (unsigned long long)now.core.term);

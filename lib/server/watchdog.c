@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 
-enum { BOUND_MS = 50, NS_PER_MS = 1000000 };
+enum { BOUND_MS = 50, NS_PER_MS = 1000000 }; /* BOUND_MS: the default limit of one callback */
 
 /* From this limit on, the coarse clock is exact enough: it is at most 10 ms late. */
 enum { COARSE_BOUND_MS = 20 };
