@@ -69,7 +69,8 @@ static inline void send_reply(const struct node *node, raft_id id, const struct 
     assert_int_equal(sendto(node->fd, buffer, bytes, 0, &to->any, to_bytes), bytes);
 }
 
-/* Sends answers that the client must ignore: to another request, from another node, incomplete. */
+/* Sends answers that the client must ignore: to another request, from another node or cluster,
+ * incomplete. */
 static inline void send_garbage(const struct node *node, raft_id id,
                                 const struct raft_packet *reply,
                                 const union raft_socket_address *to)
@@ -85,6 +86,15 @@ static inline void send_garbage(const struct node *node, raft_id id,
     wrong.reply.seq--;
     wrong.reply.client[0] ^= 1;
     send_reply(node, id, &wrong, to);
+    wrong.reply.client[0] ^= 1;
+    wrong.from = id % NODES + 1;
+    send_reply(node, wrong.from, &wrong, to);
+    wrong.from = id;
+    uint8_t foreign[512];
+    size_t bytes = raft_datagram_encode(raft_serializer_msgpack(), CLUSTER + 1, &wrong, foreign,
+                                        sizeof foreign);
+    assert_true(bytes > 0);
+    assert_int_equal(sendto(node->fd, foreign, bytes, 0, &to->any, raft_endpoint_bytes(to)), bytes);
     assert_int_equal(sendto(node->fd, "RFT1", 4, 0, &to->any, raft_endpoint_bytes(to)), 4);
     assert_int_equal(sendto(node->fd, "", 0, 0, &to->any, raft_endpoint_bytes(to)), 0);
 }

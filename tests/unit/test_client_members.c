@@ -2,6 +2,7 @@
  *
  * How a client updates its list of nodes, and which lists it refuses.
  */
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "client/client.h"
 #include "client/members.h"
 #include "comms/datagram.h"
 
@@ -193,7 +195,53 @@ static void a_broken_connection_is_no_closed_port(void **state)
     assert_int_equal(recv(accepted, message, 1, 0), 1);
     assert_int_equal(close(accepted), 0);
     assert_int_equal(await_end(), RAFT_CLIENT_BROKEN);
+    for (int i = 0; i < 2; i++) { /* A connection that has ended while it was idle is replaced. */
+        assert_true(raft_client_members_send(&members, 0, datagram));
+        accepted = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
+        assert_true(raft_stream_flush(&members.list[0].stream));
+        assert_true(recv(accepted, message, sizeof message, 0) > 0);
+        assert_int_equal(close(accepted), 0);
+        struct pollfd ended = {.fd = members.list[0].stream.fd, .events = POLLIN};
+        assert_int_equal(poll(&ended, 1, -1), 1);
+    }
     assert_int_equal(close(fd) | close_all(state), 0);
+}
+
+static int silent_node;
+
+static void *abort_call(void *client)
+{
+    char byte;
+    if (recv(silent_node, &byte, 1, 0) == 1) {
+        raft_client_abort(client);
+    }
+    return NULL;
+}
+
+static void another_thread_can_end_a_call(void **state)
+{
+    union raft_socket_address address = make_place(1, "127.0.0.1", 0).address;
+    struct raft_endpoint endpoint = {.id = 1};
+    const struct raft_client_options options = {.endpoints = &endpoint,
+                                                .endpoints_count = 1,
+                                                .seq = 1,
+                                                .serializer = raft_serializer_msgpack()};
+    struct raft_client *client = NULL;
+    struct raft_client_answer answer;
+    socklen_t bytes = sizeof address.v4;
+    pthread_t thread;
+    (void)state;
+    silent_node = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(silent_node, &address.any, bytes), 0);
+    assert_int_equal(getsockname(silent_node, &address.any, &bytes), 0);
+    raft_endpoint_write(&address, &endpoint);
+    assert_int_equal(raft_client_open(&options, &client, answer.why, sizeof answer.why), RAFT_OK);
+    assert_int_equal(pthread_create(&thread, NULL, abort_call, client), 0);
+    raft_client_call(client, (struct raft_span){"c", 1}, 0, 0, UINT32_MAX, &answer);
+    assert_int_equal(pthread_join(thread, NULL) | close(silent_node), 0);
+    assert_int_equal(answer.outcome, RAFT_CLIENT_NO_LEADER);
+    assert_string_equal(answer.why, "no node answered, and the command was not sent");
+    raft_client_close(&client);
 }
 
 int main(void)
@@ -207,6 +255,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_new_node_replaces_a_missing_one_if_the_list_is_full,
                                         open_three, close_all),
         cmocka_unit_test(a_broken_connection_is_no_closed_port),
+        cmocka_unit_test(another_thread_can_end_a_call),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -162,14 +162,15 @@ static void a_new_client_replaces_an_inactive_one(void **state)
         run();
     }
     send_text(clients[0], "{\"verb\":\"later\"}\n");
+    send_text(clients[1], " "); /* Any input counts as activity. */
     run();
     int late = connect_to(path);
     send_text(late, "{\"verb\":\"now\"}\n");
     assert_string_equal(receive(late), "{\"ok\":true,\"seq\":0}\n");
     assert_string_equal(receive(clients[0]), "");
-    assert_string_equal(receive(clients[1]), "closed");
+    assert_string_equal(receive(clients[2]), "closed");
     for (uint32_t i = 2; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
-        send_text(clients[i], "{\"verb\":\"later\"}\n");
+        send_text(clients[i == 2 ? 1 : i], "{\"verb\":\"later\"}\n");
     }
     send_text(late, "{\"verb\":\"later\"}\n");
     run();
@@ -189,6 +190,31 @@ static void a_new_client_replaces_an_inactive_one(void **state)
     assert_int_equal(rmdir(folder), 0);
 }
 
+static void a_large_answer_arrives_whole_and_the_last_one_is_sent_at_the_end(void **state)
+{
+    static char text[900000];
+    size_t bytes = 0;
+    (void)state;
+    serve(NULL);
+    int fd = add_client();
+    send_text(fd, "{}\n{}\n");
+    run();
+    struct raft_json *answer = raft_json_object();
+    memset(text, 'x', sizeof text - 1);
+    raft_json_add_string(answer, "a", text);
+    raft_control_server_answer(server, requests[0], answer);
+    while (requests_count < 2 || bytes < sizeof text + strlen("{\"a\":\"\"}")) {
+        const char *part = receive(fd);
+        assert_true(part[0] != '\0' && (bytes == 0 || strchr(part, '{') == NULL));
+        bytes += strlen(part);
+    }
+    raft_control_server_answer(server, requests[1], raft_control_ok(2));
+    raft_control_server_free(&server, 0);
+    assert_int_equal(recv(fd, text, sizeof text, MSG_DONTWAIT),
+                     strlen("{\"ok\":true,\"seq\":2}\n"));
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +223,7 @@ int main(void)
         cmocka_unit_test(requests_of_a_disconnected_client_are_executed),
         cmocka_unit_test(a_malformed_or_too_long_request_is_refused),
         cmocka_unit_test(a_new_client_replaces_an_inactive_one),
+        cmocka_unit_test(a_large_answer_arrives_whole_and_the_last_one_is_sent_at_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

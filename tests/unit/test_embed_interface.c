@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The parts of raftctl_node.h that need no running node: configurations, error codes, the queue of
- * results, and the calls of the program's functions.
+ * The parts of raftctl_node.h that need no running cluster: configurations, error codes, the queue
+ * of results, and the calls of the program's functions.
  */
 #include <poll.h>
 
+#include "server/internal.h"
 #include "unit/join_fixture.h"
 
 static void each_name_sets_its_own_field(void **state)
@@ -299,6 +300,40 @@ static void a_state_on_disk_gets_its_calls_and_has_no_digest(void **state)
     raft_app_destroy(&app);
 }
 
+static void the_choices_of_a_program_reach_its_node(void **state)
+{
+    char members[96], folder[128];
+    uint32_t count = 0;
+    const struct raftctl_config config = {.size = sizeof config,
+                                          .cluster = "c",
+                                          .directory = folder,
+                                          .members = members,
+                                          .id = 1,
+                                          .election_ms = 700,
+                                          .heartbeat_ms = 30,
+                                          .founding = "never",
+                                          .copies = "assume",
+                                          .http_token = "t",
+                                          .context = &count,
+                                          .apply = apply,
+                                          .query = query,
+                                          .snapshot = snapshot,
+                                          .restore = restore};
+    (void)state;
+    (void)snprintf(folder, sizeof folder, "%s/n1", directory);
+    (void)snprintf(members, sizeof members, "1=%s", endpoints[0]);
+    struct raftctl_node *node = raftctl_open(&config, message, sizeof message);
+    assert_non_null(node);
+    const struct raft_server_options options = node->server->options;
+    raftctl_close(node);
+    assert_true(options.node.founding == RAFT_FOUNDING_NEVER &&
+                options.node.copies == RAFT_COPIES_ASSUME);
+    assert_true(options.node.core.election_timeout == 700000 &&
+                options.node.core.heartbeat_interval == 30000);
+    assert_true(options.node.forwards && options.node.folder != 0 &&
+                options.http.token == config.http_token);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -310,6 +345,8 @@ int main(void)
         cmocka_unit_test(results_wait_in_order_and_only_refused_commands_block),
         cmocka_unit_test(a_callback_can_close_the_node_while_a_refusal_waits),
         cmocka_unit_test(a_state_on_disk_gets_its_calls_and_has_no_digest),
+        cmocka_unit_test_setup_teardown(the_choices_of_a_program_reach_its_node, make_directory,
+                                        remove_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Calls of the log that wait in the gate, their outcomes, and the texts of what waits. */
+/* What waits in the gate, in which order and with which text: calls of the log, and inputs. */
+#include "base/text.h"
 #include "gate/operation.h"
 #include "raft/known.h"
 #include "unit/gate_fixture.h"
@@ -161,6 +162,161 @@ static void a_hit_has_the_state_of_the_node(void **state)
     assert_int_equal(f->hits[0].moment.value, 4);
 }
 
+static char noted[64]; /* the number of each input that was delivered, or dropped: -1 */
+
+static void note_delivered(struct raft_gate_input *input)
+{
+    raft_text_append(noted, sizeof noted, "%d ", (int)input->number);
+}
+
+static void note_dropped(struct raft_gate_input *input)
+{
+    raft_text_append(noted, sizeof noted, "-%d ", (int)input->number);
+}
+
+static void describe_nothing(const struct raft_gate_input *input, struct raft_gate_message *message)
+{
+    (void)input, (void)message;
+}
+
+/* Such inputs are the traffic of a server. Bytes of TCP must keep their order. */
+static void an_input_of_the_host_waits_only_for_its_own_stream(void **state)
+{
+    static const struct raft_gate_input_ops ops = {note_delivered, note_dropped, describe_nothing};
+    static const char tcp, udp;
+    struct fixture *f = *state;
+    struct raft_gate_input inputs[7];
+    const void *const streams[] = {&tcp, &udp, &tcp, &udp, &tcp, NULL, &udp};
+    raft_gate_close(f->gate);
+    for (uint64_t i = 0; i < 7; i++) {
+        inputs[i] = (struct raft_gate_input){.ops = &ops,
+                                             .kind = RAFT_GATE_MESSAGE,
+                                             .can_be_lost = streams[i] == &udp,
+                                             .number = i,
+                                             .stream = streams[i]};
+        assert_false(raft_gate_give(f->gate, &inputs[i]));
+    }
+    assert_false(raft_gate_pass(f->gate, inputs[2].id, RAFT_GATE_DELIVER));
+    assert_false(raft_gate_pass(f->gate, inputs[0].id, RAFT_GATE_LOSE));
+    assert_false(raft_gate_pass(f->gate, inputs[1].id, RAFT_GATE_COPY));
+    assert_true(raft_gate_pass(f->gate, inputs[1].id, RAFT_GATE_LOSE));
+    assert_true(raft_gate_pass(f->gate, inputs[3].id, RAFT_GATE_DELIVER));
+    assert_true(raft_gate_pass(f->gate, inputs[0].id, RAFT_GATE_DELIVER));
+    raft_gate_drop_stream(f->gate, &tcp);
+    assert_string_equal(noted, "-1 3 0 -2 -4 ");
+    raft_gate_drop_stream(f->gate, NULL);
+    raft_gate_open(f->gate);
+    assert_string_equal(noted, "-1 3 0 -2 -4 -6 5 ");
+}
+
+static void only_the_same_request_takes_the_place_of_a_held_one(void **state)
+{
+    static const struct {
+        struct raft_request request;
+        uint32_t held;
+    } rows[] = {{{.client = "a", .seq = 1}, 1},
+                {{.client = {[15] = 1}, .seq = 1}, 2},
+                {{.client = {[15] = 2}, .seq = 1}, 3},
+                {{.client = "a", .seq = 2}, 4},
+                {{.client = "a", .seq = 1, .read = RAFT_READ_INDEX}, 5},
+                {{.client = "a", .seq = 1}, 5}};
+    struct fixture *f = *state;
+    struct raft_gate_message held[8];
+    raft_gate_close(f->gate);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        deliver(
+            f, &(struct raft_packet){
+                   .kind = RAFT_PACKET_REQUEST, .to = 1, .id = 10 + i, .request = rows[i].request});
+        assert_int_equal(raft_gate_list(f->gate, held, 8), rows[i].held);
+    }
+    assert_true(raft_gate_pass(f->gate, held[0].id, RAFT_GATE_DELIVER));
+    assert_int_equal(f->sent_ids[0], 15);
+    assert_int_equal(f->address.data[0], 15);
+}
+
+static void delays_add_up_and_the_earliest_message_is_next(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_gate_message next;
+    add_break(f, "before-process", NULL, NULL, "delay=1ms");
+    add_break(f, "before-process", "vote", NULL, "delay=2ms");
+    receive_vote(f, 3, 1);
+    receive_append(f, 0, 0, 0);
+    raft_gate_close(f->gate);
+    assert_true(raft_gate_next(f->gate, UINT32_MAX, &next));
+    assert_true(next.kind == RAFT_GATE_TIMER && next.id == 2 && next.due == f->now + 1000);
+    assert_true(raft_gate_next(f->gate, 1 << RAFT_GATE_TIMER, &next) && next.id == 0);
+    assert_false(raft_gate_next(f->gate, 1 << RAFT_GATE_MESSAGE, &next));
+    f->now += 1000;
+    assert_true(raft_gate_next(f->gate, 1 << RAFT_GATE_MESSAGE, &next));
+    assert_true(next.kind == RAFT_GATE_MESSAGE && next.peer == 2);
+    assert_int_equal(raft_gate_run(f->gate), UINT64_MAX);
+    raft_gate_open(f->gate);
+    assert_int_equal(raft_gate_run(f->gate), f->now + 2000);
+}
+
+/* `raftctl step` chooses among the nodes by this order. */
+static void inputs_are_ordered_by_kind_and_then_by_time(void **state)
+{
+    static const struct raft_gate_message order[] = {
+        {.kind = RAFT_GATE_OUTCOME, .arrived = 9, .due = 9},
+        {.kind = RAFT_GATE_MESSAGE, .arrived = 3, .due = 8},
+        {.kind = RAFT_GATE_MESSAGE, .arrived = 4, .due = 7},
+        {.kind = RAFT_GATE_TIMER, .arrived = 2, .due = 5},
+        {.kind = RAFT_GATE_TIMER, .arrived = 1, .due = 6}};
+    (void)state;
+    for (size_t i = 0; i < 25; i++) {
+        assert_int_equal(raft_gate_is_before(&order[i / 5], &order[i % 5]), i / 5 < i % 5);
+    }
+}
+
+static void count_failure(void *context, enum raft_error error)
+{
+    *(int *)context += error == RAFT_IO;
+}
+
+static void count_read(void *context, bool is_for_host, uint64_t token, enum raft_error error,
+                       const struct raft_entry *entries, uint32_t count)
+{
+    (void)token, (void)entries;
+    *(int *)context += is_for_host && error == RAFT_NOT_FOUND && count == 0;
+}
+
+static void a_failure_and_a_read_of_the_host_pass_a_closed_gate(void **state)
+{
+    struct fixture *f = *state;
+    int count = 0;
+    const struct raft_operation_sink sink = {
+        .context = &count, .entries = count_read, .failed = count_failure};
+    struct raft_operation *failure = raft_operation_make(RAFT_OPERATION_FAILED, 0);
+    struct raft_operation *read = raft_operation_range(true, 1, 5, 7, 100);
+    failure->error = RAFT_IO;
+    raft_operation_read(read, f->log);
+    raft_gate_close(f->gate);
+    raft_operation_deliver(failure, &sink, f->gate);
+    raft_operation_deliver(read, &sink, f->gate);
+    assert_int_equal(count, 2);
+}
+
+/* The event loop makes only small writes itself. */
+static void small_writes_have_256_KiB_together_and_no_snapshot(void **state)
+{
+    const struct raft_entry entries[2] = {{.bytes = 64 * 1024}, {.bytes = 64 * 1024}};
+    struct raft_operations queue = {.head = NULL};
+    (void)state;
+    for (uint64_t seq = 1; seq <= 2; seq++) {
+        raft_operation_push(
+            &queue,
+            raft_operation_persist(seq, &(struct raft_log_write){.entries = entries, .count = 2}));
+    }
+    assert_true(raft_operation_are_small(&queue));
+    queue.tail->copied[1].bytes++;
+    assert_false(raft_operation_are_small(&queue));
+    queue.tail->write = (struct raft_log_write){.install = &(struct raft_snapshot){.index = 1}};
+    assert_false(raft_operation_are_small(&queue));
+    raft_operation_free_all(&queue);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -170,6 +326,12 @@ int main(void)
         TEST(only_messages_count_as_unsent),
         TEST(messages_show_their_fields_and_what_is_unknown),
         TEST(a_hit_has_the_state_of_the_node),
+        TEST(an_input_of_the_host_waits_only_for_its_own_stream),
+        TEST(only_the_same_request_takes_the_place_of_a_held_one),
+        TEST(delays_add_up_and_the_earliest_message_is_next),
+        TEST(inputs_are_ordered_by_kind_and_then_by_time),
+        TEST(a_failure_and_a_read_of_the_host_pass_a_closed_gate),
+        TEST(small_writes_have_256_KiB_together_and_no_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -162,8 +162,10 @@ static void test_the_thread_retries_what_the_loop_could_not_write(void **state)
     assert_false(raft_server_log_write(thread));
     raft_server_log_release(thread);
     wait_for('g', 0);
+    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_LACKS_SPACE);
     atomic_store(&gate.error, RAFT_OK);
     wait_for('p', 1);
+    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_RESTS);
 }
 
 static void test_nothing_is_written_after_the_loop_failed(void **state)
@@ -245,6 +247,22 @@ static void test_a_thread_that_never_started_is_freed(void **state)
     assert_int_equal(told_count, 0);
 }
 
+/* One write has at most 256 persists, and only those may be reported as durable. */
+static void test_the_loop_reports_only_what_it_has_written(void **state)
+{
+    (void)state;
+    start_quick_thread();
+    for (uint64_t seq = 1; seq <= 300; seq++) {
+        submit(seq);
+    }
+    assert_true(raft_server_log_write(thread));
+    raft_server_log_deliver(thread, door);
+    assert_true(told_count == 1 && told[0].number == 256 && gate.term == 256);
+    raft_server_log_release(thread);
+    wait_for('p', 300);
+    assert_int_equal(gate.sizes[1], 44);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start_thread, end_thread)
@@ -261,6 +279,7 @@ int main(void)
         TEST(test_any_other_error_ends_the_thread),
         TEST(test_the_thread_can_end_while_the_disk_is_full),
         TEST(test_a_thread_that_never_started_is_freed),
+        TEST(test_the_loop_reports_only_what_it_has_written),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);
