@@ -8,8 +8,8 @@
 
 #include "base/array.h"
 
-/* So many bytes of a chunk's size line are free; the rest counts against the header limit. */
-enum { SIZE_DIGITS_MAX = 8 };
+/* Of the lines before and after a chunk, only further bytes count against the header limit. */
+enum { CHUNK_LINE_BYTES = 8 };
 
 static size_t take_data(struct raft_http_reader *reader, const char *data, size_t bytes);
 static size_t take_line(struct raft_http_reader *reader, const char *data, size_t bytes);
@@ -121,10 +121,10 @@ static bool end_line(struct raft_http_reader *reader)
     if (reader->part == RAFT_HTTP_START && !reader->has_blank_line) {
         reader->has_bare_lf = has_bare_lf;
     }
-    if (reader->part != RAFT_HTTP_CHUNK_SIZE) {
+    if (reader->part != RAFT_HTTP_CHUNK_SIZE && reader->part != RAFT_HTTP_CHUNK_END) {
         reader->head_bytes += size;
-    } else if (size > SIZE_DIGITS_MAX) {
-        reader->head_bytes += size - SIZE_DIGITS_MAX;
+    } else if (size > CHUNK_LINE_BYTES) {
+        reader->head_bytes += size - CHUNK_LINE_BYTES;
     }
     for (size_t i = 0; i < line->bytes; i++) {
         unsigned char character = (unsigned char)line->data[i];

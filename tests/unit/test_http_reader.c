@@ -46,6 +46,9 @@ static void test_a_request_is_read(void **state)
         {PUT "Content-Length: 0\r\n\r\n", "PUT", "/a", "x", "", ""},
         {CHUNKED "3\r\none\r\n0004;a=\"b\"\r\n two\r\n0 ; c\r\nX: trailer\r\n\r\n", "PUT", "/a",
          "x", "", "one two"},
+        {CHUNKED "A\r\n0123456789\r\n0\r\nA: b\r\nContent-Length: x\r\n\r\n", "PUT", "/a", "x", "",
+         "0123456789"},
+        {"POST HTTPS://y HTTP/1.1\r\nHost: x\r\nB: a\r\nA: b\t\r\n\r\n", "POST", "/", "y", "b", ""},
         {"\r\nGET / HTTP/1.1\r\nHost:\r\n\r\n", "GET", "/", "", "", ""},
         {"GET / HTTP/1.0\r\n\r\n", "GET", "/", NULL, "", ""},
         {"GET / HTTP/1.1\nHost: x\n\n", "GET", "/", "x", "", ""},
@@ -114,6 +117,7 @@ static const struct {
     {PUT "Transfer-Encoding: xchunked\r\n\r\n", 400, "only be chunked"},
     {PUT "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n", 400, "once"},
     {"PUT / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n", 400, "need HTTP/1.1"},
+    {"PUT / HTTP/1.1\nHost: x\nTransfer-Encoding: chunked\n\n", 400, "end with CR LF"},
     {"HEAD / HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n", 400, "cannot have a body"},
     {"TRACE / HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n", 400, "cannot have a body"},
     {"BREW / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n", 400, "cannot have a body"},
@@ -148,6 +152,7 @@ static const struct {
     {PUT "A: b\nContent-Length: 3\r\n\r\n", 400, "CR LF"},
     {PUT "A: b\rContent-Length: 3\r\n\r\n", 400, "control"},
     {PUT "A: b\x01\r\n\r\n", 400, "control"},
+    {PUT "A: b\x7f\r\n\r\n", 400, "control"},
     {PUT "Expect: tea\r\n\r\n", 417, "100-continue"},
     /* the first line */
     {"\r\n\r\n", 400, "first line"},
@@ -205,7 +210,7 @@ static void test_headers_have_a_limit(void **state)
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
         struct raft_http_reader reader = {.part = RAFT_HTTP_START};
         size_t bytes = read_pieces(&reader, ways[i].start, 1000);
-        while (bytes < 3 * RAFT_HTTP_HEADER_BYTES_MAX && reader.part != RAFT_HTTP_REFUSED) {
+        while (bytes < 4 * RAFT_HTTP_HEADER_BYTES_MAX && reader.part != RAFT_HTTP_REFUSED) {
             bytes += read_pieces(&reader, ways[i].more, 1000);
         }
         assert_int_equal(reader.part, RAFT_HTTP_REFUSED);
@@ -288,6 +293,36 @@ static void test_each_limit_is_exact(void **state)
     }
 }
 
+static void test_100_continue_is_not_sent_to_http_1_0_or_after_the_body_has_begun(void **state)
+{
+    static const char *const texts[] = {
+        "PUT / HTTP/1.0\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\n",
+        PUT "Content-Length: 3\r\nExpect: 100-continue\r\n\r\no",
+        PUT "Transfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n3",
+        PUT "Transfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n"};
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        struct raft_http_reader reader = {.part = RAFT_HTTP_START};
+        (void)read_pieces(&reader, texts[i], 1000);
+        assert_int_equal(raft_http_reader_is_awaited(&reader), i == 3);
+        raft_http_reader_next(&reader);
+    }
+}
+
+/* The lines around a chunk do not count as headers. */
+static void test_a_body_may_have_thousands_of_chunks(void **state)
+{
+    struct raft_http_reader reader = {.part = RAFT_HTTP_START};
+    (void)state;
+    (void)read_pieces(&reader, CHUNKED, 1000);
+    for (int i = 0; i < 20000; i++) {
+        (void)read_pieces(&reader, "000001\r\na\r\n", 1000);
+    }
+    (void)read_pieces(&reader, "0\r\n\r\n", 1000);
+    assert_true(reader.part == RAFT_HTTP_WHOLE && reader.body.bytes == 20000);
+    raft_http_reader_next(&reader);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +333,8 @@ int main(void)
         cmocka_unit_test(test_the_answer_does_not_depend_on_later_bytes),
         cmocka_unit_test(test_zero_bytes_are_allowed_in_a_body),
         cmocka_unit_test(test_100_continue_is_sent_once),
+        cmocka_unit_test(test_100_continue_is_not_sent_to_http_1_0_or_after_the_body_has_begun),
+        cmocka_unit_test(test_a_body_may_have_thousands_of_chunks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
