@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What waits in the gate, in which order and with which text: calls of the log, and inputs. */
 #include "base/text.h"
+#include "gate/internal.h"
 #include "gate/operation.h"
 #include "raft/known.h"
 #include "unit/gate_fixture.h"
@@ -317,6 +318,39 @@ static void small_writes_have_256_KiB_together_and_no_snapshot(void **state)
     raft_operation_free_all(&queue);
 }
 
+static void expect_payload(void *context, const struct raft_packet *packet,
+                           const struct raft_address *address)
+{
+    const struct raft_span payload = packet->kind == RAFT_PACKET_REPLY   ? packet->reply.result
+                                     : packet->kind == RAFT_PACKET_CHUNK ? packet->chunk.data
+                                                                         : packet->line.text;
+    (void)address;
+    assert_memory_equal(payload.data, "old", 3);
+    ++*(int *)context;
+}
+
+/* The buffer of a packet is used again while the packet waits. */
+static void a_held_packet_has_its_own_bytes(void **state)
+{
+    struct fixture *f = *state;
+    char bytes[] = "old";
+    const struct raft_packet packets[] = {
+        {.kind = RAFT_PACKET_REPLY, .to = 1, .reply.result = {bytes, 3}},
+        {.kind = RAFT_PACKET_CHUNK, .to = 1, .chunk.data = {bytes, 3}},
+        {.kind = RAFT_PACKET_LINE, .to = 1, .line.text = {bytes, 3}}};
+    int count = 0;
+    f->gate->receiver = expect_payload;
+    f->gate->receiver_context = &count;
+    raft_gate_close(f->gate);
+    for (size_t i = 0; i < 3; i++) {
+        deliver(f, &packets[i]);
+    }
+    bytes[0] = 'x';
+    assert_int_equal(count, 0);
+    raft_gate_open(f->gate);
+    assert_int_equal(count, 3);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -332,6 +366,7 @@ int main(void)
         TEST(inputs_are_ordered_by_kind_and_then_by_time),
         TEST(a_failure_and_a_read_of_the_host_pass_a_closed_gate),
         TEST(small_writes_have_256_KiB_together_and_no_snapshot),
+        TEST(a_held_packet_has_its_own_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

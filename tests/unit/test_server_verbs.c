@@ -399,6 +399,40 @@ static void each_field_of_a_configuration_reaches_the_node(void **state)
     }
 }
 
+static void send_two_votes(void)
+{
+    for (raft_id to = 7; to <= 8; to++) {
+        const struct raft_packet packet = {
+            .kind = RAFT_PACKET_MESSAGE,
+            .to = to,
+            .message = {.type = RAFT_MESSAGE_VOTE, .to = to, .term = 6}};
+        TELL(message, true, &packet.message);
+        raft_comms_send(stub.ports.comms, &packet, &(struct raft_address){.bytes = 0});
+    }
+}
+
+static void a_step_does_not_list_a_lost_message_as_sent(void **state)
+{
+    static struct raft_breaks breaks;
+    struct raft_break drop = {.id = 0};
+    char message[256];
+    uint64_t id;
+    (void)state;
+    raft_breaks_init(&breaks);
+    assert_int_equal(raft_break_read_point(&drop, "before-send", message, sizeof message), RAFT_OK);
+    assert_int_equal(raft_break_read_action(&drop, "drop", message, sizeof message), RAFT_OK);
+    drop.skip = 1;
+    assert_int_equal(raft_breaks_add(&breaks, &drop, &id, message, sizeof message), RAFT_OK);
+    raft_shm_breaks_write(world.shm, &breaks);
+    raft_shm_freeze_slots(world.shm, 1 << SLOT);
+    run_turn();
+    receive((struct raft_message){.type = RAFT_MESSAGE_TIMEOUT_NOW});
+    stub.on_call = send_two_votes;
+    check("{'verb':'step'}", "'notes':['lost vote to n8: term 6, log ends with 0^0'],"
+                             "'sent':['vote to n7: term 6, log ends with 0^0']");
+    check_calls("receive from n9; send to n7; ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +446,7 @@ int main(void)
         cmocka_unit_test(a_removal_is_ok_only_when_it_is_committed),
         STARTED(the_status_of_an_embedded_node_has_each_value),
         MADE(each_field_of_a_configuration_reaches_the_node),
+        STARTED(a_step_does_not_list_a_lost_message_as_sent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
