@@ -87,7 +87,8 @@ bool raft_endpoint_is_loopback(const union raft_socket_address *address)
 
 void raft_endpoint_text(const struct raft_endpoint *endpoint, char *text, size_t bytes)
 {
-    bool is_v6 = memchr(endpoint->host, ':', sizeof endpoint->host) != NULL;
+    bool is_v6 =
+        memchr(endpoint->host, ':', strnlen(endpoint->host, sizeof endpoint->host)) != NULL;
     snprintf(text, bytes, is_v6 ? "[%.*s]:%u" : "%.*s:%u", (int)sizeof endpoint->host,
              endpoint->host, endpoint->port);
 }
