@@ -170,7 +170,7 @@ struct pollfd raft_client_members_watch(const struct raft_client_members *member
         const struct raft_client_member *member = &members->list[slot];
         bool is_stream = members->transport == RAFT_TRANSPORT_TCP;
         watched.fd = is_stream ? member->stream.fd : member->fd;
-        watched.events = raft_stream_is_full(&member->stream) ? POLLIN | POLLOUT : POLLIN;
+        watched.events = raft_stream_has_queue(&member->stream) ? POLLIN | POLLOUT : POLLIN;
     }
     return watched;
 }
@@ -194,7 +194,7 @@ static enum raft_client_received receive_by_stream(struct raft_stream *stream, v
     if (is_fine && next == RAFT_STREAM_PARTIAL && state == RAFT_STREAM_EMPTY) {
         return RAFT_CLIENT_NOTHING;
     }
-    bool was_sent = !raft_stream_is_full(stream); /* Else the request is still in our queue. */
+    bool was_sent = !raft_stream_has_queue(stream); /* Else the request is still in our queue. */
     raft_stream_close(stream);
     return was_sent ? RAFT_CLIENT_BROKEN : RAFT_CLIENT_CLOSED;
 }

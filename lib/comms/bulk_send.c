@@ -1,6 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* The sending half of bulk.h. Sends the first packet of each queue as fragments within a window,
- * and retransmits the fragments that no report (acknowledgement) covers. */
+/* SPDX-License-Identifier: MIT
+ *
+ * The sending half of bulk.h. Sends the first packet of each queue as fragments within a window,
+ * and retransmits the fragments that no report (acknowledgement) covers. After several timeouts the
+ * path counts as "narrow": it may drop large datagrams, so the packets are split into smaller
+ * parts.
+ */
 #include <stdlib.h>
 #include <string.h>
 

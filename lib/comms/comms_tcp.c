@@ -206,13 +206,15 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
 static void greet_nodes(struct tcp_comms *self)
 {
     self->has_greeted = true;
-    for (uint32_t i = 0; i < self->net.peers.count * RAFT_KEYS_MAX; i++) {
-        const struct raft_node_address node = self->net.peers.nodes[i / RAFT_KEYS_MAX];
+    for (uint32_t i = 0; i < self->net.peers.count; i++) {
+        const struct raft_node_address node = self->net.peers.nodes[i];
         const struct raft_packet greeting = {
             .kind = RAFT_PACKET_MESSAGE, .to = node.id, .message.type = RAFT_MESSAGE_VOTE};
-        size_t bytes = raft_peers_greet(&self->net.peers, &node, i % RAFT_KEYS_MAX, self->outgoing);
-        if (bytes > 0) {
-            send_outgoing(self, &greeting, NULL, bytes);
+        for (uint32_t key = 0; key < RAFT_KEYS_MAX; key++) {
+            size_t bytes = raft_peers_greet(&self->net.peers, &node, key, self->outgoing);
+            if (bytes > 0) {
+                send_outgoing(self, &greeting, NULL, bytes);
+            }
         }
     }
 }

@@ -56,12 +56,13 @@ static void send_outgoing(struct udp_comms *self, size_t bytes,
 /* With a key, sends greetings to all nodes. This saves the first vote request a round trip. */
 static void greet_nodes(struct udp_comms *self)
 {
-    uint32_t count = self->net.peers.self != 0 ? self->net.peers.count : 0;
-    for (uint32_t i = 0; i < count * RAFT_KEYS_MAX; i++) {
-        const struct raft_node_address *node = &self->net.peers.nodes[i / RAFT_KEYS_MAX];
-        size_t bytes = raft_peers_greet(&self->net.peers, node, i % RAFT_KEYS_MAX, self->outgoing);
-        if (bytes > 0) {
-            send_outgoing(self, bytes, node);
+    struct raft_peers *peers = &self->net.peers;
+    for (uint32_t i = 0; peers->self != 0 && i < peers->count; i++) {
+        for (uint32_t key = 0; key < RAFT_KEYS_MAX; key++) {
+            size_t bytes = raft_peers_greet(peers, &peers->nodes[i], key, self->outgoing);
+            if (bytes > 0) {
+                send_outgoing(self, bytes, &peers->nodes[i]);
+            }
         }
     }
 }

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Adapts the window and the chunk size of a download to the measured rate. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Adapts the window and the chunk ("piece") size of a download. A "sample" measures the rate over
+ * some round trips. A "trial" is a sample with changed sizes, which stay if the rate is good
+ * enough. After a failed trial, some samples pass without one.
+ */
 #include "comms/flow.h"
 
 enum {

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Splits one packet into fragments, and reassembles it. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Splits one packet into fragments, and reassembles it. The receiver acknowledges with a "report":
+ * a bitmap of the parts that it has. The report has a new "generation" number whenever the receiver
+ * has begun the packet again.
+ */
 #include "comms/fragment.h"
 
 #include <stdlib.h>

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Switches to fragments when large datagrams to a node are lost. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides whether a large packet is sent in fragments. A packet that is sent twice was probably
+ * lost because of its size, so it starts a series of packets in fragments.
+ */
 #include "comms/mtu_loss.h"
 
 #include "base/hash.h"

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Keeps the addresses of peers, and decides which datagrams to accept. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the addresses of peers, and decides which datagrams to accept. The "home" of a node is the
+ * address that the host has given for it. A "sender" is an address that is known only from received
+ * datagrams. peers->seal is set if the cluster has a key. peers.h has the rules.
+ */
 #include "comms/peers.h"
 
 #include <errno.h>

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Adds a seal or a checksum to outgoing datagrams, and verifies incoming ones. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Completes outgoing datagrams and verifies incoming ones: with a checksum if there is no key (seal
+ * is NULL), else also with the authentication tag of seal.h. Two processes with a key first
+ * exchange "greetings", the handshake that "pairs" them.
+ */
 #include "comms/sealed.h"
 
 #include <string.h>

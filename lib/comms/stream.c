@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Sends and receives length-prefixed datagrams on a non-blocking TCP socket. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Sends and receives datagrams on a non-blocking TCP socket. A "frame" is the length of a datagram,
+ * followed by its bytes.
+ */
 #include "comms/stream.h"
 
 #include <errno.h>
@@ -119,7 +122,7 @@ void raft_stream_close(struct raft_stream *stream)
 
 bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t tag)
 {
-    uint32_t wanted = EPOLLIN | (raft_stream_is_full(stream) ? EPOLLOUT : 0);
+    uint32_t wanted = EPOLLIN | (raft_stream_has_queue(stream) ? EPOLLOUT : 0);
     int change = stream->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
     struct epoll_event event = {.events = wanted, .data.u32 = tag};
     if (stream->events != wanted && epoll_ctl(epoll, change, stream->fd, &event) != 0) {
@@ -234,7 +237,7 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
                              {.iov_base = (void *)datagram.data, .iov_len = datagram.bytes}};
     ssize_t sent = 0;
     (void)raft_bytes_put(length, datagram.bytes, sizeof length);
-    if (!raft_stream_is_full(stream)) {
+    if (!raft_stream_has_queue(stream)) {
         sent = write_parts(stream, parts, 2);
     }
     if (sent == (ssize_t)(sizeof length + datagram.bytes)) {
@@ -256,7 +259,7 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
 bool raft_stream_flush(struct raft_stream *stream)
 {
     struct raft_stream_buffer *out = &stream->out;
-    while (raft_stream_is_full(stream)) {
+    while (raft_stream_has_queue(stream)) {
         size_t begin = out->first + stream->written;
         struct iovec rest = {.iov_base = out->data + begin, .iov_len = out->end - begin};
         ssize_t sent = write_parts(stream, &rest, 1);
@@ -264,7 +267,7 @@ bool raft_stream_flush(struct raft_stream *stream)
             return sent == 0;
         }
         stream->written += (size_t)sent;
-        while (raft_stream_is_full(stream) &&
+        while (raft_stream_has_queue(stream) &&
                stream->written >= measure_frame(out->data + out->first)) {
             size_t frame = measure_frame(out->data + out->first);
             note_sent(stream, frame - RAFT_STREAM_LENGTH_BYTES);

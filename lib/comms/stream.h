@@ -80,7 +80,7 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
 bool raft_stream_flush(struct raft_stream *stream);
 
 /* Whether frames wait for the kernel. If so, flush when the socket is writable. */
-static inline bool raft_stream_is_full(const struct raft_stream *stream)
+static inline bool raft_stream_has_queue(const struct raft_stream *stream)
 {
     return stream->out.end > stream->out.first;
 }

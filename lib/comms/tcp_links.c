@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Opens, uses and reopens the outgoing TCP connections to peers. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Opens, uses and reopens the outgoing TCP connections. A link to a node has two connections
+ * ("lanes"): one for entries and snapshots, and one for urgent messages. A lane is "late" while the
+ * kernel retransmits on it.
+ */
 #include "comms/tcp_links.h"
 
 #include <string.h>
@@ -178,7 +182,7 @@ static enum raft_tcp_lane choose_lane(const struct raft_tcp_link *link,
                                       const struct raft_packet *packet)
 {
     const struct raft_stream *bulk = &link->lanes[RAFT_TCP_BULK].stream;
-    bool is_free = bulk->fd >= 0 && !raft_stream_is_full(bulk);
+    bool is_free = bulk->fd >= 0 && !raft_stream_has_queue(bulk);
     return raft_tcp_links_is_bulk(packet) || (raft_bulk_is_append(packet) && is_free)
                ? RAFT_TCP_BULK
                : RAFT_TCP_URGENT;
@@ -188,14 +192,14 @@ bool raft_tcp_links_is_busy(struct raft_tcp_links *links, raft_id to)
 {
     struct raft_tcp_link *link = find_link(links, to);
     struct raft_tcp_lane_state *bulk = link != NULL ? &link->lanes[RAFT_TCP_BULK] : NULL;
-    return bulk != NULL && raft_stream_is_full(&bulk->stream) && open_lane(links, link, bulk) &&
-           raft_stream_is_full(&bulk->stream); /* open_lane() may have replaced the connection. */
+    return bulk != NULL && raft_stream_has_queue(&bulk->stream) && open_lane(links, link, bulk) &&
+           raft_stream_has_queue(&bulk->stream); /* open_lane() may have replaced the connection. */
 }
 
 struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raft_id to)
 {
     const struct raft_tcp_link *link = find_link(links, to);
-    bool has_queue = link != NULL && raft_stream_is_full(&link->lanes[RAFT_TCP_BULK].stream);
+    bool has_queue = link != NULL && raft_stream_has_queue(&link->lanes[RAFT_TCP_BULK].stream);
     return has_queue ? link->waiting : (struct raft_bulk_append){.term = 0};
 }
 
@@ -227,7 +231,7 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
         links->counts->lost++;
         return;
     }
-    if (which == RAFT_TCP_BULK && !raft_stream_is_full(&lane->stream)) {
+    if (which == RAFT_TCP_BULK && !raft_stream_has_queue(&lane->stream)) {
         link->waiting = (struct raft_bulk_append){.term = 0};
     }
     uint64_t lost = links->counts->lost;

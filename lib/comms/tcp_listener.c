@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Accepts TCP connections and limits their number. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Accepts TCP connections and limits their number. A connection is "proven" once it has brought a
+ * valid datagram.
+ */
 #include "comms/tcp_listener.h"
 
 #include <errno.h>

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Distinguishes a damaged journal from a journal whose last write was interrupted. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Distinguishes a damaged journal from a journal whose last write was interrupted. A frame (one
+ * write) that cannot be read was lost if a later one is valid, or if the file last_write names it.
+ */
 #include "log/damage.h"
 
 #include "log/frame.h"

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Stores a snapshot image as records of a table, and reads it back. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Stores the bytes of a snapshot (its image) in a table and reads them back. Each piece is a record
+ * whose name has the index of the snapshot and the number of the piece.
+ */
 #include "log/image.h"
 
 #include <inttypes.h>

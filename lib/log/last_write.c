@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Reads and writes the file that describes the newest durable write of a log. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads and writes the file last_write, which describes the newest durable write of a log. The next
+ * start compares it with the log, to notice lost writes and restored backups.
+ */
 #include "log/last_write.h"
 
 #include <fcntl.h>

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Indexes the entries that are in the journal but not yet in LMDB. */
+/* SPDX-License-Identifier: MIT
+ *
+ * An index in memory of the newest entries, which are in the journal but not yet in LMDB (the
+ * "store"). It has their positions in the journal; the payloads are read from there.
+ */
 #include "log/recent.h"
 
 #include <stdlib.h>

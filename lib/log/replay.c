@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Copies the frames of the journal to LMDB. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Copies the frames (writes) of the journal to LMDB, the "store". Each transaction also stores the
+ * "mark": the first frame that is not copied yet. Salt 0 removes the mark, and so ends the use of
+ * the journal.
+ */
 #include "log/replay.h"
 
 #include <inttypes.h>

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Checks each write against the rules of a Raft log, before it is stored. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks each write against the rules of a Raft log, before it is stored. The "summary" is the part
+ * of the state of a log that these rules need; a valid write updates it.
+ */
 #include "log/rules.h"
 
 #include <string.h>

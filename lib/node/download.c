@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Tracks the requested and received parts of a snapshot in two bitmaps. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Tracks which parts of a snapshot are requested and received. The image is divided into units of
+ * RAFT_DOWNLOAD_UNIT bytes, each with a bit in `wanted` (requested or received) and in `received`.
+ * The open requests are in a ring, oldest first.
+ */
 #include "node/download.h"
 
 #include <stdlib.h>

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Executes the effects of the core: writes to the log, sends messages, applies entries. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Executes the effects of the core: writes to the log, sends messages, applies entries. A "persist"
+ * is one write; the "tail" is the newest entries in memory. NOTIFY calls the observers of the node.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -253,8 +253,8 @@ void raft_node_founding_run(struct raft_native *node)
     }
     struct raft_status status;
     raft_status(node->core, &status);
-    if (status.leader != 0 && status.election_deadline == UINT64_MAX) { /* This node is no voter. */
-        raft_node_campaign(&node->base); /* It only forgets the silent leader. */
+    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
+        raft_node_campaign(&node->base); /* A non-voter only forgets its silent leader. */
     }
 }
 

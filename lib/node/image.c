@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Writes and parses snapshot images, and manages the memory of their buffers. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes and parses images, the bytes of snapshots: a head with the configuration, the client
+ * sessions, and the state of the app. Also manages the memory of their buffers.
+ */
 #include "node/image.h"
 
 #include <stdlib.h>

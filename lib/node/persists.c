@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Keeps entries in memory while a write to the log still needs them. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps entries in memory while a write to the log (a "persist") still needs them. Each open write
+ * holds a reference to its entries in the tail (tail.h).
+ */
 #include "node/persists.h"
 
 #include <stdlib.h>

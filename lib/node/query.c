@@ -82,7 +82,7 @@ void raft_node_read_got_index(struct raft_native *node, const struct raft_effect
         if (leader == 0 || effect->read.refusal != RAFT_REFUSAL_NO_LEADER) {
             return; /* raft_node_read_again() repeats the request. */
         }
-        /* The leader has stayed, so the request or its reply may be lost. */
+        /* The same node still leads, so the request or its reply may be lost: asks again. */
     } else {
         node->forwards.reads_end = 0;
         struct raft_reply reply = {

@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* A ring buffer of the reads that wait. */
+/* SPDX-License-Identifier: MIT
+ *
+ * A ring buffer of the reads that wait, oldest first. The first `known` reads have their read
+ * index. The next `asked` reads wait for the answer to the open request. The others wait for the
+ * next request.
+ */
 #include "node/reads.h"
 
 #include <stdlib.h>

@@ -151,7 +151,7 @@ static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch
     return false;
 }
 
-/* Returns false if the source lacks an entry. */
+/* Sends one append, and reports it to the core. Returns false if the source lacks an entry. */
 static bool send_batch(struct raft_native *node, const struct raft_effect *batch,
                        const struct source *source)
 {

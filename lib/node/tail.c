@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Keeps the newest entries of the log in memory. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the newest entries of the log in memory, in a ring of blocks. A block has one entry and a
+ * reference count, because an open write may still use an entry that was removed here.
+ */
 #include "node/tail.h"
 
 #include <stdlib.h>

@@ -94,7 +94,7 @@ static void datagrams_arrive_whole_and_in_order(void **state)
     for (uint64_t i = 0; i < DATAGRAMS; i++) {
         struct raft_span datagram = {.data = data, .bytes = make_datagram(i, data, sizeof data)};
         assert_true(raft_stream_send(&ends->stream, datagram, RAFT_STREAM_DROP_NEW));
-        while (raft_stream_is_full(&ends->stream)) {
+        while (raft_stream_has_queue(&ends->stream)) {
             received = take_all(&reader, received);
             assert_true(raft_stream_flush(&ends->stream));
         }
@@ -209,7 +209,7 @@ static void read_numbers(struct ends *ends, uint32_t *after_gap, uint32_t *last)
             *after_gap = *last != expected ? *last : *after_gap;
             expected = *last + 1;
         }
-    } while (raft_stream_is_full(&ends->stream) || reader.in.end > reader.in.first);
+    } while (raft_stream_has_queue(&ends->stream) || reader.in.end > reader.in.first);
     raft_stream_close(&reader);
 }
 
@@ -252,15 +252,48 @@ static void the_end_of_the_other_side_is_noticed(void **state)
     assert_int_equal(ends->stream.fd, -1);
 }
 
+static void sent_and_lost_datagrams_are_counted_exactly(void **state)
+{
+    struct ends *ends = *state;
+    uint32_t sent = overfill(ends, RAFT_STREAM_DROP_NEW);
+    uint8_t bytes[4096];
+    while (read(ends->other, bytes, sizeof bytes) > 0) {
+    }
+    assert_true(raft_stream_flush(&ends->stream));
+    raft_stream_close(&ends->stream);
+    assert_true(ends->counts.sent > 0 && ends->counts.lost > 1);
+    assert_int_equal(ends->counts.sent + ends->counts.lost, sent);
+    assert_int_equal(ends->counts.bytes_sent, ends->counts.sent * 100 * 1000);
+}
+
+static void only_the_beginning_of_an_incomplete_datagram_is_shown(void **state)
+{
+    static const char frame[] = "\0\0\0\5hello";
+    struct ends *ends = *state;
+    struct raft_span datagram;
+    for (size_t i = 1; i < sizeof frame; i++) {
+        assert_int_equal(write(ends->other, &frame[i - 1], 1), 1);
+        assert_int_equal(raft_stream_fill(&ends->stream), RAFT_STREAM_EMPTY);
+        assert_int_equal(raft_stream_peek(&ends->stream, 3, &datagram), i == 7 || i == 8);
+    }
+    assert_int_equal(datagram.bytes, 5);
+    assert_memory_equal(datagram.data, "hel", 3);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, enter_ends, leave_ends)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(datagrams_arrive_whole_and_in_order),     CASE(any_parts_make_the_same_datagrams),
-        CASE(a_length_above_the_limit_is_refused),     CASE(a_full_queue_drops_the_newest),
-        CASE(a_long_datagram_leaves_no_memory_behind), CASE(a_full_queue_can_drop_all_older_ones),
+        CASE(datagrams_arrive_whole_and_in_order),
+        CASE(any_parts_make_the_same_datagrams),
+        CASE(a_length_above_the_limit_is_refused),
+        CASE(a_full_queue_drops_the_newest),
+        CASE(a_long_datagram_leaves_no_memory_behind),
+        CASE(a_full_queue_can_drop_all_older_ones),
         CASE(the_end_of_the_other_side_is_noticed),
+        CASE(sent_and_lost_datagrams_are_counted_exactly),
+        CASE(only_the_beginning_of_an_incomplete_datagram_is_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
