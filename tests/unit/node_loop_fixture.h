@@ -120,7 +120,7 @@ static inline void complete_all(struct fixture *f)
 static inline void answer_read(struct fixture *f)
 {
     static struct raft_entry entries[512];
-    static uint8_t buffer[1 << 20];
+    static uint8_t buffer[RAFT_SESSION_NAME_BYTES + RAFT_COMMAND_BYTES_MAX];
     uint32_t count = 512;
     uint64_t token = f->read_token;
     assert_true(token != 0);

@@ -20,7 +20,7 @@ enum {
 static struct fixture *f;
 static struct raft_node_options wanted; /* the fields that adjust() copies */
 static raft_time now;
-static unsigned reports[RAFT_WAIT_RESTORES + 1];
+static unsigned reports[RAFT_WAIT_UNUSABLE + 1];
 
 static inline void adjust(struct raft_node_options *options)
 {
@@ -30,6 +30,7 @@ static inline void adjust(struct raft_node_options *options)
     options->founding = wanted.founding;
     options->founder = wanted.founder;
     options->others = wanted.others;
+    options->copies = wanted.copies;
     if (wanted.core.election_timeout != 0) {
         options->core.election_timeout = wanted.core.election_timeout;
     }

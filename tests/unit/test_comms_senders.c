@@ -3,6 +3,8 @@
  * Packets from a node that was not introduced, or that has moved, over UDP and TCP, with and
  * without a key. Node 1 has the address of node 2 only; all others know node 1.
  */
+#include <string.h>
+
 #include "comms/network.h"
 #include "unit/nodes_fixture.h"
 
@@ -158,6 +160,28 @@ static void an_unknown_node_with_another_key_gets_no_answer(void **state)
     assert_int_equal(counters.sent + counters.received, 0);
 }
 
+static void nodes_reach_each_other_through_a_change_of_keys(void **state)
+{
+    struct network *network = *state;
+    struct raft_keys keys = {.count = 2, .list = {{9}}};
+    memcpy(keys.list[1], network->key, RAFT_KEY_BYTES);
+    open_member_and_added(network);
+    deliver(network, MEMBER, 1, 0);
+    for (; keys.count > 0; keys.count--) {
+        for (raft_id id = 1; id <= MEMBER; id++) {
+            assert_int_equal(raft_comms_change_keys(network->nodes[id].comms, &keys), RAFT_OK);
+            deliver(network, 1, MEMBER, 0);
+            deliver(network, MEMBER, 1, 0);
+        }
+    }
+    assert_int_equal(raft_comms_change_keys(network->nodes[1].comms, &keys), RAFT_INVALID);
+    uint64_t before = count_drops(network, 1, RAFT_DROP_FORGED);
+    while (count_drops(network, 1, RAFT_DROP_FORGED) == before) { /* It has the former key. */
+        send_packet(network, ADDED, 1, 0);
+        run_network(network);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +198,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_second_process_is_ignored_while_the_first_is_heard,
                                         udp_key, tear_down),
         WITH_KEY(an_unknown_node_with_another_key_gets_no_answer),
+        WITH_KEY(nodes_reach_each_other_through_a_change_of_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,8 @@
  *
  * TCP comms: listening, and what they receive.
  */
+#include <sys/epoll.h>
+
 #include "unit/tcp_fixture.h"
 
 static void a_client_gets_its_reply_on_its_connection(void **state)
@@ -186,6 +188,119 @@ static void open_reports_errors(void **state)
     assert_int_equal(open_comms(fixture, 7, &second, message, sizeof message), RAFT_INVALID);
 }
 
+static void what_came_before_the_end_of_a_connection_is_delivered_and_counted(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_comms_counters counters;
+    uint8_t frames[40 * 256];
+    size_t bytes = 0;
+    int fd = connect_there(fixture);
+    for (raft_term term = 1; term <= 40; term++) {
+        bytes += make_frame(false, term, frames + bytes, 256);
+    }
+    assert_int_equal(send(fd, frames, bytes, 0), bytes);
+    close(fd);
+    while (fixture->received < 40) {
+        (void)read_more(fixture, 3);
+    }
+    raft_comms_counters(fixture->comms, &counters);
+    assert_int_equal(counters.received, 40);
+    assert_int_equal(counters.bytes_received, bytes - 40 * RAFT_STREAM_LENGTH_BYTES);
+}
+
+static void a_reply_that_exceeds_the_socket_buffer_arrives_whole(void **state)
+{
+    static uint8_t bytes[1000 * 1000];
+    struct fixture *fixture = *state;
+    const struct raft_packet reply = {.kind = RAFT_PACKET_REPLY,
+                                      .reply = {.seq = 1, .result = {bytes, sizeof bytes}}};
+    struct raft_comms_counters counters;
+    int fd = connect_there(fixture);
+    struct pollfd watched[] = {{.fd = fd, .events = POLLIN},
+                               {.fd = raft_comms_fd(fixture->comms), .events = POLLIN}};
+    const uint64_t began = raft_clock_ms();
+    size_t got = 0;
+    send_frame(fd, true, 1);
+    read_until(fixture, 1);
+    raft_comms_send(fixture->comms, &reply, &fixture->from);
+    do {
+        assert_true(poll(watched, 2, -1) > 0);
+        (void)raft_comms_read(fixture->comms, 64);
+        ssize_t part = recv(fd, bytes, sizeof bytes, MSG_DONTWAIT);
+        got += part > 0 ? (size_t)part : 0;
+        raft_comms_counters(fixture->comms, &counters);
+    } while ((counters.sent == 0 || got < RAFT_STREAM_LENGTH_BYTES + counters.bytes_sent) &&
+             counters.dropped[RAFT_DROP_SEND] == 0);
+    /* The kernel ends a connection whose reader stalls for 1.5 s. */
+    assert_true(got > sizeof bytes || raft_clock_ms() - began >= 1500);
+    close(fd);
+}
+
+/* Sends a frame for another node or cluster, and returns whether the connection is then closed. */
+static bool is_closed_after(struct fixture *fixture, int fd, enum raft_drop drop, bool is_intact)
+{
+    uint8_t frame[256];
+    uint8_t *datagram = frame + RAFT_STREAM_LENGTH_BYTES;
+    size_t bytes = make_frame(false, 1, frame, sizeof frame);
+    uint64_t before = count_drops(fixture, drop);
+    datagram[drop == RAFT_DROP_RECEIVER ? 23 : 15] = 9;
+    if (is_intact) {
+        raft_datagram_set_checksum(datagram, bytes - RAFT_STREAM_LENGTH_BYTES);
+    }
+    assert_int_equal(send(fd, frame, bytes, MSG_NOSIGNAL), bytes);
+    while (count_drops(fixture, drop) == before) {
+        (void)read_more(fixture, 64);
+    }
+    return recv(fd, frame, 1, MSG_DONTWAIT) == 0;
+}
+
+static void a_new_connection_that_is_meant_for_another_node_is_closed(void **state)
+{
+    struct fixture *fixture = *state;
+    uint8_t byte;
+    for (int i = 0; i < 3; i++) {
+        enum raft_drop drop = i == 0 ? RAFT_DROP_CLUSTER : RAFT_DROP_RECEIVER;
+        int fd = connect_there(fixture);
+        assert_false(is_closed_after(fixture, fd, drop, false));
+        if (i < 2) {
+            assert_true(is_closed_after(fixture, fd, drop, true) || recv(fd, &byte, 1, 0) == 0);
+        } else {
+            send_frame(fd, false, 1);
+            assert_false(is_closed_after(fixture, fd, drop, true));
+        }
+        close(fd);
+    }
+}
+
+static void a_full_listener_replaces_the_connection_that_was_silent_longest(void **state)
+{
+    static struct raft_tcp_listener listener;
+    struct fixture *fixture = *state;
+    struct raft_stream_counts counts = {0};
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct raft_tcp_inbound *inbound = NULL;
+    raft_tcp_listener_init(&listener, &counts);
+    listener.fd = dup(fixture->peer);
+    assert_true(raft_tcp_listener_watch(&listener, epoll, 0));
+    for (uint32_t i = 0; i < RAFT_TCP_INBOUND_MAX; i++) {
+        listener.list[i].stream.fd = dup(epoll);
+        assert_true(raft_tcp_listener_prove(&listener, &listener.list[i]));
+    }
+    assert_false(raft_tcp_listener_prove(&listener, &listener.list[0]));
+    raft_tcp_listener_set_buffered(&listener, &listener.list[1], true);
+    fixture->endpoints[0] = fixture->endpoints[1];
+    for (int i = 0; i < 2; i++) { /* The second one replaces the first, which is unproven. */
+        int fd = connect_there(fixture);
+        assert_int_equal(poll(&(struct pollfd){.fd = listener.fd, .events = POLLIN}, 1, -1), 1);
+        inbound = raft_tcp_listener_accept(&listener);
+        assert_ptr_equal(inbound, &listener.list[1]);
+        assert_true(!inbound->is_proven && listener.buffered_count == 0);
+        close(fd);
+    }
+    raft_tcp_listener_finish(&listener);
+    close(epoll);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +312,10 @@ int main(void)
         CASE(connections_that_prove_nothing_are_limited),
         CASE(accepting_pauses_without_descriptors),
         CASE(open_reports_errors),
+        CASE(what_came_before_the_end_of_a_connection_is_delivered_and_counted),
+        CASE(a_reply_that_exceeds_the_socket_buffer_arrives_whole),
+        CASE(a_new_connection_that_is_meant_for_another_node_is_closed),
+        CASE(a_full_listener_replaces_the_connection_that_was_silent_longest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,9 @@
  *
  * TCP comms: what they send to a peer, and how they reach it again.
  */
+#include <sys/epoll.h>
+
+#include "comms/tcp_links.h"
 #include "unit/tcp_fixture.h"
 
 /* The peer reads nothing of the entries, so they fill the queue. A vote passes them, and so do
@@ -138,6 +141,99 @@ static void a_peer_that_moved_is_reached_at_its_new_port(void **state)
     close(fd);
 }
 
+/* The connections of a node without its comms. */
+struct links {
+    struct raft_tcp_links links;
+    struct raft_peers peers;
+    struct raft_stream_counts counts;
+    struct raft_node_address node;
+};
+
+static struct links *open_links(const struct fixture *fixture)
+{
+    struct links *all = calloc(1, sizeof *all);
+    raft_tcp_links_init(&all->links, &all->peers, &all->counts);
+    all->links.epoll = epoll_create1(EPOLL_CLOEXEC);
+    all->node.id = PEER;
+    assert_int_equal(raft_endpoint_parse(&fixture->endpoints[1], &all->node.address), RAFT_OK);
+    return all;
+}
+
+static void close_links(struct links *all)
+{
+    raft_tcp_links_finish(&all->links);
+    close(all->links.epoll);
+    free(all);
+}
+
+static void send_entries(struct links *all, struct raft_bulk_append entries, size_t bytes)
+{
+    static uint8_t datagram[5 << 20];
+    struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .to = PEER};
+    packet.message = (struct raft_message){.type = RAFT_MESSAGE_APPEND, .term = entries.term};
+    packet.message.append =
+        (struct raft_append){.prev_index = entries.prev_index,
+                             .prev_term = entries.prev_term,
+                             .count = (uint32_t)(entries.last - entries.prev_index)};
+    raft_tcp_links_send(&all->links, &all->node, &packet, (struct raft_span){datagram, bytes});
+}
+
+static void the_range_of_waiting_entries_has_only_queued_ones(void **state)
+{
+    static const struct {
+        struct raft_bulk_append sent, waiting;
+        size_t bytes;
+    } rows[] = {
+        {{4, 10, 3, 12}, {4, 10, 3, 12}, 1 << 20}, {{4, 12, 4, 14}, {4, 10, 3, 14}, 100},
+        {{4, 15, 4, 16}, {4, 10, 3, 14}, 100},     /* after a gap */
+        {{4, 14, 4, 15}, {4, 10, 3, 14}, 5 << 20}, /* finds no room */
+        {{4, 8, 2, 10}, {4, 8, 2, 14}, 100},       {{4, 5, 1, 7}, {4, 5, 1, 7}, 100},
+        {{5, 7, 2, 9}, {5, 7, 2, 9}, 100},
+    };
+    struct fixture *fixture = *state;
+    struct links *all = open_links(fixture);
+    send_entries(all, (struct raft_bulk_append){4, 9, 3, 10}, 100); /* This one does not wait. */
+    int fd = accept_one(fixture);
+    const struct raft_tcp_lane_state *lane = &all->links.list[0].lanes[RAFT_TCP_BULK];
+    raft_tcp_links_run(&all->links, RAFT_TCP_BULK, EPOLLOUT);
+    assert_true(lane->is_connected && raft_tcp_links_waiting(&all->links, PEER).term == 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        all->links.list[0].lanes[RAFT_TCP_BULK].check_ms = UINT64_MAX;
+        send_entries(all, rows[i].sent, rows[i].bytes);
+        const struct raft_bulk_append waiting = raft_tcp_links_waiting(&all->links, PEER);
+        assert_memory_equal(&waiting, &rows[i].waiting, sizeof waiting);
+    }
+    assert_true(raft_tcp_links_is_bulk(&(struct raft_packet){.kind = RAFT_PACKET_CHUNK}));
+    close(fd);
+    close_links(all);
+}
+
+static void the_pause_after_short_connections_doubles_up_to_its_limit(void **state)
+{
+    static const uint32_t pauses_ms[] = {5, 10, 20, 40, 80, 100, 100, 0, 5};
+    struct fixture *fixture = *state;
+    struct links *all = open_links(fixture);
+    const struct raft_bulk_append entries = {4, 9, 3, 10};
+    struct raft_tcp_lane_state *lane = &all->links.list[0].lanes[RAFT_TCP_BULK];
+    for (size_t i = 0; i < sizeof pauses_ms / sizeof pauses_ms[0]; i++) {
+        raft_tcp_links_reset_backoff(&all->links, PEER);
+        send_entries(all, entries, 100);
+        assert_true(lane->stream.fd >= 0);
+        close(accept_one(fixture));
+        lane->is_connected = pauses_ms[i] == 0; /* This one has lasted. */
+        lane->began_ms = raft_clock_ms() - 1000;
+        int ended = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        assert_true(dup2(ended, lane->stream.fd) >= 0 && close(ended) == 0);
+        raft_tcp_links_run(&all->links, RAFT_TCP_BULK, EPOLLIN);
+        assert_int_equal(lane->pause_ms, pauses_ms[i]);
+        lane->retry_ms = UINT64_MAX;
+        uint64_t lost = all->counts.lost;
+        send_entries(all, entries, 100);
+        assert_true(lane->stream.fd < 0 && all->counts.lost == lost + 1);
+    }
+    close_links(all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +243,8 @@ int main(void)
         CASE(heartbeats_follow_entries_on_a_quick_network),
         CASE(a_peer_is_reached_again_after_its_restart),
         CASE(a_peer_that_moved_is_reached_at_its_new_port),
+        CASE(the_range_of_waiting_entries_has_only_queued_ones),
+        CASE(the_pause_after_short_connections_doubles_up_to_its_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
  */
 #include <fcntl.h>
 
+#include "comms/bulk.h"
 #include "unit/udp_fixture.h"
 
 static struct raft_packet make_request(void)
@@ -279,6 +280,81 @@ static void the_manual_has_all_reasons(void **state)
     }
 }
 
+/* Returns the next packet at a socket. Of a fragment it has only `to`, which is 0. */
+static struct raft_packet take_packet(int fd)
+{
+    static uint8_t buffer[RAFT_DATAGRAM_BYTES_MAX];
+    static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
+    struct raft_datagram_header header;
+    struct raft_packet packet = {.to = 0};
+    ssize_t bytes = recv(fd, buffer, sizeof buffer, MSG_DONTWAIT);
+    assert_true(bytes > 0);
+    const struct raft_span datagram = {buffer, (size_t)bytes};
+    assert_int_equal(raft_datagram_open(datagram, &header), RAFT_DROP_NONE);
+    assert_int_equal(
+        raft_datagram_decode(raft_serializer_msgpack(), datagram, &header, &packet, entries),
+        header.fragments == 1 ? RAFT_DROP_NONE : RAFT_DROP_TYPE);
+    return packet;
+}
+
+static void only_a_hello_is_answered_with_the_addresses(void **state)
+{
+    struct fixture *fixture = *state;
+    uint8_t buffer[RAFT_DATAGRAM_BYTES_MAX];
+    struct raft_node_address list[RAFT_NODES_MAX];
+    struct raft_packet request = make_request();
+    send_raw(fixture, fixture->outsider, buffer, encode(&request, buffer));
+    assert_false(raft_comms_udp_read(fixture->comms, 64));
+    for (unsigned i = 0; i < 3; i++) {
+        const struct raft_packet reply = {.kind = RAFT_PACKET_REPLY,
+                                          .reply = {.seq = i == 1, .result = {"x", i == 2}}};
+        raft_comms_send(fixture->comms, &reply, &fixture->from);
+        struct raft_span result = take_packet(fixture->outsider).reply.result;
+        assert_int_equal(i == 0 ? raft_address_list_read(result, list) : result.bytes + 1,
+                         i == 1 ? 1 : 2);
+    }
+}
+
+static void small_entries_wait_behind_large_ones_and_heartbeats_pass(void **state)
+{
+    static uint8_t payload[RAFT_DATAGRAM_BYTES_MAX];
+    struct fixture *fixture = *state;
+    struct raft_entry entry = {8, 5, RAFT_ENTRY_COMMAND, sizeof payload, payload};
+    struct raft_packet packet = make_vote();
+    packet.to = PEER;
+    packet.message.type = RAFT_MESSAGE_APPEND;
+    for (int i = 0; i <= RAFT_BULK_QUEUE_MAX; i++, entry.index++, entry.bytes = 1) {
+        assert_int_equal(count_drops(fixture, RAFT_DROP_FULL), 0);
+        packet.message.append = (struct raft_append){entry.index - 1, 5, 0, 1, &entry};
+        raft_comms_send(fixture->comms, &packet, NULL);
+        const struct raft_append heartbeat = take_packet(fixture->peer).message.append;
+        assert_true(heartbeat.prev_index == 7 && heartbeat.count == 0);
+        for (int fragment = 0; i == 0 && fragment < 2; fragment++) {
+            assert_int_equal(take_packet(fixture->peer).to, 0);
+        }
+    }
+    packet.message.append.count = 0;
+    raft_comms_send(fixture->comms, &packet, NULL);
+    assert_int_equal(count_drops(fixture, RAFT_DROP_FULL), 1);
+    assert_int_equal(count_sent(fixture), RAFT_BULK_QUEUE_MAX + 4);
+    raft_comms_forget(fixture->comms, PEER);
+    assert_int_equal(raft_comms_due(fixture->comms), UINT64_MAX);
+}
+
+static void sent_bytes_are_counted_and_a_key_cannot_be_added(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_comms_counters counters;
+    uint8_t buffer[256];
+    struct raft_packet vote = make_vote();
+    assert_int_equal(raft_comms_change_keys(fixture->comms, &(struct raft_keys){.count = 1}),
+                     RAFT_INVALID);
+    vote.to = PEER;
+    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_counters(fixture->comms, &counters);
+    assert_int_equal(recv(fixture->peer, buffer, sizeof buffer, MSG_DONTWAIT), counters.bytes_sent);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +371,9 @@ int main(void)
         CASE(open_reports_errors),
         CASE(a_client_accepts_only_replies_of_nodes),
         cmocka_unit_test(the_manual_has_all_reasons),
+        CASE(only_a_hello_is_answered_with_the_addresses),
+        CASE(small_entries_wait_behind_large_ones_and_heartbeats_pass),
+        CASE(sent_bytes_are_counted_and_a_key_cannot_be_added),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "comms/family.h"
 #include "comms/peers.h"
 
 static struct raft_peers peers;
@@ -172,6 +173,156 @@ static void only_errors_of_the_network_setup_count_as_refusals(void **state)
     }
 }
 
+static void only_wildcards_are_any_address(void **state)
+{
+    static const struct {
+        const char *text;
+        bool is_any, is_both;
+    } rows[] = {{"0.0.0.0:1", true, false},
+                {"[::]:1", true, true},
+                {"127.0.0.1:1", false, false},
+                {"[::1]:1", false, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_int_equal(raft_family_is_any(make_address(rows[i].text)), rows[i].is_any);
+        assert_int_equal(raft_family_is_both(make_address(rows[i].text)), rows[i].is_both);
+    }
+}
+
+static void only_a_mapped_address_becomes_ipv4(void **state)
+{
+    static const char *const rows[][2] = {{"[::ffff:192.0.2.7]:258", "192.0.2.7:258"},
+                                          {"[2001:db8::c000:207]:258", "[2001:db8::c000:207]:258"},
+                                          {"192.0.2.7:258", "192.0.2.7:258"}};
+    struct raft_endpoint endpoint;
+    char text[96];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        union raft_socket_address address = *make_address(rows[i][0]);
+        raft_family_unmap(&address);
+        raft_endpoint_write(&address, &endpoint);
+        raft_endpoint_text(&endpoint, text, sizeof text);
+        assert_string_equal(text, rows[i][1]);
+    }
+}
+
+/* Clients of other versions read it. */
+static void an_address_list_keeps_its_form(void **state)
+{
+    static const uint8_t expected[] = "\0\0\1\2\4\xc0\0\2\7\3\4"
+                                      "\0\0\0\7\x10\x20\1\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0\5\0\x50";
+    struct raft_node_address list[RAFT_NODES_MAX] = {{.id = 258}, {.id = 7}};
+    uint8_t bytes[RAFT_ADDRESS_LIST_BYTES_MAX];
+    const struct raft_span span = {expected, sizeof expected - 1};
+    (void)state;
+    list[0].address = *make_address("192.0.2.7:772");
+    list[1].address = *make_address("[2001:db8::5]:80");
+    assert_int_equal(raft_address_list_write(list, 2, bytes), span.bytes);
+    assert_memory_equal(bytes, expected, span.bytes);
+    memset(list, 0, sizeof list);
+    assert_int_equal(raft_address_list_read(span, list), 2);
+    assert_true(list[0].id == 258 && list[1].id == 7);
+    assert_true(raft_endpoint_equals(&list[0].address, make_address("192.0.2.7:772")));
+    assert_true(raft_endpoint_equals(&list[1].address, make_address("[2001:db8::5]:80")));
+    assert_int_equal(raft_address_list_read((struct raft_span){"\0\0\0\1\5host.\0\1", 12}, list),
+                     0);
+}
+
+static raft_id follow(raft_id from, uint64_t incarnation, const char *source)
+{
+    const struct raft_datagram_header header = {.from = from, .incarnation = incarnation};
+    return raft_peers_follow(&peers, &header, make_address(source));
+}
+
+static void the_sender_that_was_silent_longest_is_evicted(void **state)
+{
+    (void)state;
+    init_peers();
+    for (raft_id id = 100; id < 100 + RAFT_PEERS_SENDERS_MAX; id++) {
+        assert_int_equal(follow(id, 1, "192.0.2.9:1"), 0);
+    }
+    assert_int_equal(follow(100, 1, "192.0.2.8:2"), 0);
+    assert_int_equal(follow(0, 1, "127.0.0.1:2"), 0);
+    assert_int_equal(follow(200, 1, "192.0.2.9:1"), 101);
+    assert_null(raft_peers_route(&peers, 101));
+    assert_true(
+        raft_endpoint_equals(&raft_peers_route(&peers, 100)->address, make_address("192.0.2.8:2")));
+    raft_peers_forget(&peers, 105);
+    assert_null(raft_peers_route(&peers, 105));
+    assert_int_equal(follow(201, 1, "192.0.2.9:1"), 0);
+    assert_int_equal(follow(202, 1, "192.0.2.9:1"), 102);
+}
+
+static enum raft_drop check_header(raft_id from, uint64_t incarnation, uint8_t type,
+                                   const char *source)
+{
+    struct raft_datagram_header header = {
+        .type = type, .from = from, .to = peers.self, .incarnation = incarnation, .fragments = 1};
+    uint8_t bytes[RAFT_HEADER_BYTES] = {0};
+    struct raft_span datagram = {bytes, sizeof bytes};
+    raft_datagram_head(&header, 0, bytes);
+    return raft_peers_check(&peers, &datagram, make_address(source), &header);
+}
+
+static void a_header_is_checked_by_its_sender_and_type(void **state)
+{
+    (void)state;
+    init_peers();
+    assert_int_equal(check_header(3, 1, RAFT_MESSAGE_VOTE, "192.0.2.3:2"), RAFT_DROP_SENDER);
+    assert_int_equal(peers.counters.moved, 0); /* only another port */
+    assert_int_equal(check_header(3, 1, RAFT_MESSAGE_VOTE, "192.0.2.7:1"), RAFT_DROP_SENDER);
+    assert_int_equal(peers.counters.moved, 3);
+    assert_int_equal(check_header(2, 1, RAFT_DATAGRAM_GREETING, "192.0.2.2:1"), RAFT_DROP_TYPE);
+    assert_int_equal(check_header(0, 1, RAFT_DATAGRAM_REPORT, "127.0.0.1:1"), RAFT_DROP_NONE);
+    assert_int_equal(check_header(0, 1, RAFT_PACKET_REPLY, "127.0.0.1:1"), RAFT_DROP_TYPE);
+    peers.self = 0;
+    assert_int_equal(check_header(2, 1, RAFT_PACKET_REPLY, "192.0.2.2:1"), RAFT_DROP_NONE);
+    assert_int_equal(check_header(9, 1, RAFT_PACKET_REPLY, "192.0.2.9:1"), RAFT_DROP_SENDER);
+    assert_int_equal(check_header(0, 1, RAFT_PACKET_REPLY, "127.0.0.1:1"), RAFT_DROP_SENDER);
+}
+
+static void a_node_keeps_its_home_until_it_gets_another_one(void **state)
+{
+    (void)state;
+    init_peers();
+    (void)follow(3, 5, "192.0.2.3:1");
+    peers.homes[2].until_ms = UINT64_MAX;
+    raft_peers_seek(&peers, 3);
+    assert_int_equal(introduce(3, "192.0.2.3:1"), RAFT_OK);
+    assert_int_equal(check_header(3, 6, RAFT_MESSAGE_VOTE, "192.0.2.7:1"), RAFT_DROP_SENDER);
+    assert_int_equal(check_header(3, 5, RAFT_MESSAGE_VOTE, "192.0.2.7:1"), RAFT_DROP_NONE);
+    assert_int_equal(check_header(3, 6, RAFT_MESSAGE_VOTE, "192.0.2.3:1"), RAFT_DROP_NONE);
+    assert_int_equal(introduce(3, "192.0.2.4:1"), RAFT_OK); /* It is still sought. */
+    assert_int_equal(check_header(3, 6, RAFT_MESSAGE_VOTE, "192.0.2.7:1"), RAFT_DROP_NONE);
+}
+
+static void a_node_on_both_families_may_know_both(void **state)
+{
+    const struct raft_endpoint self = make_endpoint(1, "[::]:1");
+    const struct raft_endpoint portless = {.id = 4, .host = "192.0.2.4"};
+    struct raft_comms_udp_options options = {.self = 1, .endpoints = &self, .endpoints_count = 1};
+    char message[128];
+    (void)state;
+    assert_int_equal(raft_peers_init(&peers, &options, message, sizeof message), RAFT_OK);
+    assert_int_equal(introduce(2, "192.0.2.2:1"), RAFT_OK);
+    assert_int_equal(introduce(3, "[2001:db8::3]:1"), RAFT_OK);
+    assert_int_equal(raft_peers_introduce(&peers, &portless), RAFT_INVALID);
+    options = (struct raft_comms_udp_options){.endpoints = &self};
+    assert_int_equal(raft_peers_init(&peers, &options, message, sizeof message), RAFT_INVALID);
+    options.endpoints_count = RAFT_NODES_MAX + 1;
+    assert_int_equal(raft_peers_init(&peers, &options, message, sizeof message), RAFT_INVALID);
+}
+
+static void a_removal_counts_when_it_is_committed(void **state)
+{
+    const struct raft_config config = {.count = 1,
+                                       .members = {{.id = 5, .flags = RAFT_MEMBER_VOTER}}};
+    (void)state;
+    assert_true(raft_peers_is_removed(&config, true, 1));
+    assert_false(raft_peers_is_removed(&config, false, 1));
+    assert_false(raft_peers_is_removed(&config, true, 5));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +332,14 @@ int main(void)
         cmocka_unit_test(a_full_table_can_still_move_a_node),
         cmocka_unit_test(a_loopback_source_is_for_loopback_targets),
         cmocka_unit_test(only_errors_of_the_network_setup_count_as_refusals),
+        cmocka_unit_test(only_wildcards_are_any_address),
+        cmocka_unit_test(only_a_mapped_address_becomes_ipv4),
+        cmocka_unit_test(an_address_list_keeps_its_form),
+        cmocka_unit_test(the_sender_that_was_silent_longest_is_evicted),
+        cmocka_unit_test(a_header_is_checked_by_its_sender_and_type),
+        cmocka_unit_test(a_node_keeps_its_home_until_it_gets_another_one),
+        cmocka_unit_test(a_node_on_both_families_may_know_both),
+        cmocka_unit_test(a_removal_counts_when_it_is_committed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -157,6 +157,61 @@ static void the_wait_follows_the_round_trip(void **state)
     assert_true(pace.wait_us >= RAFT_RTO_MIN_US);
 }
 
+static void silence_halves_the_proven_sizes_down_to_the_first_ones(void **state)
+{
+    static const uint32_t rows[][2] = {{256, 8}, {128, 4}, {64, 2}, {32, 1}, {32, 1}}; /* KiB */
+    struct raft_flow flow = {
+        .size = {1 << 20, 32 * 1024}, .proven = {512 * 1024, 16 * 1024}, .is_trying = true};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        raft_flow_halve(&flow, 7);
+        assert_int_equal(flow.size.window, rows[i][0] * 1024);
+        assert_int_equal(raft_flow_piece(&flow), rows[i][1] * 1024);
+        assert_false(flow.is_trying);
+    }
+}
+
+/* Four round trips of 10 ms, in which so many bytes arrive. */
+static void take_sample(struct raft_flow *flow, raft_time *now, uint32_t bytes)
+{
+    raft_flow_note(flow, 1 << 20, flow->changed - 1, *now); /* requested with the former sizes */
+    for (int i = 0; i <= 4; i++, *now += 10 * MS) {
+        raft_flow_note(flow, bytes / 4, *now, *now + 10 * MS);
+    }
+}
+
+static void a_trial_stays_only_if_it_reaches_its_rate(void **state)
+{
+    static const struct {
+        uint32_t bytes;
+        uint32_t window;
+        uint32_t piece; /* KiB */
+    } rows[] = {
+        {4000, 64 * 1024, 2},
+        {5004, 128 * 1024, 4}, /* Both grow, and the rate gains more than 25 %. */
+        {6252, 64 * 1024, 2},  /* It gains less. */
+        {5000, 64 * 1024, 2},  /* a rest */
+        {5000, 128 * 1024, 2},
+        {5000, 64 * 1024, 2}, /* Only the window grows, in vain. */
+        {5000, 64 * 1024, 2},
+        {5000, 64 * 1024, 2}, /* a longer rest */
+        {5000, 45875, 2},
+        {4600, 32112, 1}, /* A smaller window may cost 8 %. */
+        {4228, 45875, 2},
+    };
+    struct raft_flow flow;
+    raft_time now = SECOND;
+    (void)state;
+    raft_flow_init(&flow, now);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        take_sample(&flow, &now, rows[i].bytes);
+        assert_int_equal(flow.size.window, rows[i].window);
+        assert_int_equal(raft_flow_piece(&flow), rows[i].piece * 1024);
+    }
+    take_sample(&flow, &now, 1148); /* The link has a quarter of its rate. */
+    assert_int_equal(flow.proven.window, 45875 * 1148 / 4600);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +219,8 @@ int main(void)
         cmocka_unit_test(random_loss_does_not_close_the_window),
         cmocka_unit_test(pieces_are_small_where_large_ones_are_lost),
         cmocka_unit_test(the_wait_follows_the_round_trip),
+        cmocka_unit_test(silence_halves_the_proven_sizes_down_to_the_first_ones),
+        cmocka_unit_test(a_trial_stays_only_if_it_reaches_its_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

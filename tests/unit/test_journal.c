@@ -230,6 +230,19 @@ static void a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal(void **
     assert_int_equal(compact_and_look(fixture, 4), 4);
 }
 
+/* The journal has 16 blocks, and each write takes one. */
+static void the_journal_is_copied_before_it_is_full(void **state)
+{
+    struct fixture *fixture = *state;
+    open_and_load(fixture);
+    const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
+    for (raft_index index = 1; index <= 40; index++) {
+        assert_int_equal(append_one(fixture->log, index), RAFT_OK);
+        raft_worker_wait(log->worker);
+        assert_int_equal(log->store->summary.last, (index - 1) / 13 * 13);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +254,7 @@ int main(void)
         CASE(a_larger_image_survives_a_crash),
         CASE(a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal),
         cmocka_unit_test_setup_teardown(a_new_journal_has_whole_blocks, setup, teardown),
+        CASE(the_journal_is_copied_before_it_is_full),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -386,6 +386,59 @@ static void a_missing_journal_is_an_error(void **state)
     assert_int_equal(accept_unknown_loss(fixture), 0);
 }
 
+static void the_last_write_of_an_earlier_journal_shows_no_loss(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_last_write_record record;
+    append_and_die(fixture, ENTRIES);
+    int fd = open_file(fixture, "last_write");
+    assert_int_equal(pread(fd, &record, sizeof record, 0), sizeof record);
+    record.salt += 2;
+    record.seq += 5;
+    record.end.last += 5;
+    raft_record_set_hash(&record, sizeof record);
+    assert_int_equal(pwrite(fd, &record, sizeof record, 0), sizeof record);
+    close(fd);
+    open_and_load(fixture);
+    check_entries(fixture, ENTRIES);
+    assert_int_equal(fixture->state.lost.index, 0);
+}
+
+static void two_gaps_are_one_loss_and_a_reader_knows_what_it_cannot_check(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_log_identity owner;
+    bool is_checked = true;
+    append_and_die(fixture, ENTRIES);
+    resize_file(fixture, "last_write", 0);
+    damage_frames(fixture, 2, 2);
+    damage_frames(fixture, 5, 6);
+    assert_int_equal(raft_log_open_fixed(fixture->directory, &fixture->log, &owner, &is_checked,
+                                         fixture->message, sizeof fixture->message),
+                     RAFT_OK);
+    assert_int_equal(raft_log_load(fixture->log, &fixture->state), RAFT_OK);
+    assert_true(!is_checked && fixture->state.last == 2 && fixture->state.lost.index == ENTRIES);
+    raft_log_close(&fixture->log);
+    fixture->options.repairable = true;
+    open_and_load(fixture);
+    close(open_file(fixture, "journal.damaged"));
+}
+
+static void a_frame_that_is_damaged_after_its_write_is_not_read(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_entry entry;
+    char buffer[32];
+    uint32_t count = 1;
+    open_and_load(fixture);
+    assert_int_equal(append_one(fixture->log, 1), RAFT_OK);
+    damage_frames(fixture, 0, 0);
+    assert_int_equal(raft_log_read(fixture->log, 1, 1, sizeof buffer, &entry, &count, buffer),
+                     RAFT_IO);
+    assert_int_equal(count, 0);
+    damage_frames(fixture, 0, 0); /* Restores the byte. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -406,6 +459,9 @@ int main(void)
         CASE(a_gap_of_any_size_is_noticed_without_last_write),
         CASE(a_journal_of_zeros_is_noticed_without_last_write),
         CASE(a_journal_that_ends_within_a_block_is_damaged),
+        CASE(the_last_write_of_an_earlier_journal_shows_no_loss),
+        CASE(two_gaps_are_one_loss_and_a_reader_knows_what_it_cannot_check),
+        CASE(a_frame_that_is_damaged_after_its_write_is_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

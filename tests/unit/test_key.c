@@ -91,6 +91,10 @@ static void a_key_that_others_may_know_is_refused(void **state)
     check(place, RAFT_PERMISSION, "has mode 0644, so other users may know it: chmod 600");
     write_bytes(place, RAFT_KEY_BYTES, 0660);
     check(place, RAFT_PERMISSION, "mode 0660");
+    for (mode_t bit = 1; bit <= 040; bit *= 2) {
+        write_bytes(place, RAFT_KEY_BYTES, 0600 | bit);
+        check(place, RAFT_PERMISSION, "has mode");
+    }
     write_bytes(place, RAFT_KEY_BYTES, 0400);
     assert_int_equal(
         raft_key_read(place->path, &place->keys, place->message, sizeof place->message), RAFT_OK);
@@ -119,6 +123,16 @@ static void root_may_give_a_key_to_a_group(void **state)
     error = raft_key_read(place->path, &place->keys, place->message, sizeof place->message);
     assert_int_equal(seteuid(0), 0);
     assert_int_equal(error, RAFT_PERMISSION);
+
+    assert_int_equal(chown(place->path, SOMEONE, 0), 0);
+    assert_int_equal(seteuid(SOMEONE + 1), 0);
+    error = raft_key_read(place->path, &place->keys, place->message, sizeof place->message);
+    assert_int_equal(seteuid(0), 0);
+    assert_int_equal(error, RAFT_PERMISSION);
+    assert_non_null(strstr(place->message, "belongs to user 12345"));
+    assert_int_equal(chmod(place->path, 0600), 0); /* Root may use the key of a user. */
+    assert_int_equal(
+        raft_key_read(place->path, &place->keys, place->message, sizeof place->message), RAFT_OK);
 }
 
 /* Editors and `echo` add one. */
@@ -133,6 +147,10 @@ static void a_line_end_after_the_key_is_ignored(void **state)
             RAFT_OK);
         assert_int_equal(place->keys.list[0][0], 7);
     }
+    write_file(place, RAFT_KEY_BYTES, "x", 0600);
+    check(place, RAFT_INVALID, "has 33 bytes, not 32");
+    write_file(place, 2 * RAFT_KEY_BYTES, "\r\nx", 0600);
+    check(place, RAFT_INVALID, "has 67 bytes, not 32");
     write_file(place, RAFT_KEY_BYTES, "\n\n", 0600);
     check(place, RAFT_INVALID, "has 34 bytes, not 32");
     write_file(place, RAFT_KEY_BYTES, "\r\n\n", 0600);

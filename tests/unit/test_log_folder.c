@@ -152,6 +152,22 @@ static void a_relative_path_stays_valid_after_chdir(void **state)
     assert_int_not_equal(access("n1/journal", F_OK), 0);
 }
 
+static void a_compaction_in_a_deleted_store_fails(void **state)
+{
+    const struct raft_entry entry = {.index = 1, .term = 1, .type = RAFT_ENTRY_NOOP};
+    const struct raft_log_write write = {.term = 1, .entries = &entry, .count = 1};
+    (void)state;
+    assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
+    assert_string_equal(raft_folder_explain(raft_log_folder(opened), RAFT_FULL),
+                        raft_error_text(RAFT_FULL));
+    assert_int_equal(rename("home", "moved"), 0);
+    assert_int_equal(raft_log_compact(opened, &(struct raft_snapshot){1, 1, 1, 0}, "x", 2),
+                     RAFT_IO);
+    assert_int_equal(unlink("moved/n1/data.mdb"), 0);
+    assert_non_null(
+        strstr(raft_folder_check(raft_log_folder(opened)), "moved away")); /* the first */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_log, close_log)
 
 int main(void)
@@ -164,6 +180,7 @@ int main(void)
         TEST(a_write_to_a_folder_that_was_moved_away_fails),
         TEST(a_host_that_follows_the_parent_needs_only_the_name),
         TEST(a_relative_path_stays_valid_after_chdir),
+        TEST(a_compaction_in_a_deleted_store_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 
+#include "log/directory.h"
 #include "log/log_journal.h"
 #include "unit/log_steps.h"
 
@@ -17,10 +18,15 @@ enum { MEGABYTE = 1 << 20, IMAGE_BYTES = 8 * MEGABYTE, ENTRIES = 5 };
 static uint8_t image[IMAGE_BYTES];
 static off_t disk_bytes;   /* the most that a file can have; 0 = no limit */
 static off_t largest_call; /* of fallocate() */
+static bool is_unsupported;
 
 /* After ENOSPC the file keeps the blocks that were left. */
 int fallocate(int fd, int mode, off_t offset, off_t bytes)
 {
+    if (is_unsupported) {
+        errno = EOPNOTSUPP;
+        return -1;
+    }
     largest_call = bytes > largest_call ? bytes : largest_call;
     if (disk_bytes == 0 || offset + bytes <= disk_bytes) {
         return (int)syscall(SYS_fallocate, fd, (long)mode, (long)offset, (long)bytes);
@@ -153,6 +159,55 @@ static void an_image_that_the_journal_needs_is_kept(void **state)
     assert_image(fixture, 3);
 }
 
+/* A leader may send another image for the same index. */
+static void an_image_counts_as_stored_only_if_it_is_whole_and_the_same(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_snapshot other = name_image(2);
+    begin(fixture);
+    assert_int_equal(prepare(fixture, 1, MEGABYTE), RAFT_OK);
+    assert_int_equal(compact(fixture, 1), RAFT_OK);
+    assert_image(fixture, 1);
+    assert_int_equal(prepare(fixture, 2, IMAGE_BYTES), RAFT_OK);
+    other.checksum++;
+    image[IMAGE_BYTES - 1]++;
+    assert_int_equal(raft_log_compact(fixture->log, &other, image, 3), RAFT_OK);
+    assert_image(fixture, 2);
+}
+
+static void space_is_reserved_in_advance_as_far_as_it_is_there(void **state)
+{
+    static const struct {
+        off_t disk, wanted, reserved;
+        enum raft_error error;
+    } rows[] = {{0, 4096, MEGABYTE + 4096, RAFT_OK},
+                {1, MEGABYTE + 4096, MEGABYTE + 4096, RAFT_OK},
+                {2 * MEGABYTE, 2 * MEGABYTE + 4096, MEGABYTE + 4096, RAFT_FULL},
+                {2 * MEGABYTE, 2 * MEGABYTE, 2 * MEGABYTE, RAFT_OK},
+                {0, 9 * MEGABYTE, 3 * MEGABYTE, RAFT_OK}};
+    struct fixture *fixture = *state;
+    struct raft_directory_space space = {.bytes_max = 3 * MEGABYTE};
+    char path[128];
+    uint64_t bytes = 0;
+    snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        disk_bytes = rows[i].disk;
+        assert_int_equal(raft_directory_reserve(&space, fd, (uint64_t)rows[i].wanted),
+                         rows[i].error);
+        assert_int_equal(space.bytes, rows[i].reserved);
+        assert_int_equal(measure_store(fixture), rows[i].reserved);
+    }
+    space.bytes = 0;
+    assert_true(raft_directory_fill_holes(&space, fd, &bytes) && bytes == 3 * MEGABYTE);
+    space.bytes = 0;
+    is_unsupported = true;
+    enum raft_error error = raft_directory_reserve(&space, fd, 4096);
+    is_unsupported = false;
+    assert_true(error == RAFT_OK && !raft_directory_fill_holes(&space, fd, &bytes));
+    close(fd);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup_journal, teardown)
 
 int main(void)
@@ -162,6 +217,8 @@ int main(void)
         TEST(a_refused_snapshot_is_stored_when_there_is_space),
         TEST(the_space_of_an_unfinished_image_is_used),
         TEST(an_image_that_the_journal_needs_is_kept),
+        TEST(an_image_counts_as_stored_only_if_it_is_whole_and_the_same),
+        TEST(space_is_reserved_in_advance_as_far_as_it_is_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,15 +10,19 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "log/folder.h"
 #include "log/frame.h"
 #include "log/origin.h"
 #include "log/recent.h"
+#include "log/record.h"
 #include "log/rules.h"
+#include "serializer/serializer.h"
 
 /* A node with lost entries must not vote for a shorter log. Its own log ends at 5, in term 2. */
 static void a_loss_lasts_until_the_log_is_as_new_as_before(void **state)
@@ -206,6 +210,239 @@ static void a_copy_gets_a_related_id_for_any_random_number(void **state)
     assert_false(raft_folder_is_related(0, 0) || raft_folder_is_related(1, 3));
 }
 
+static void a_frame_keeps_every_field_and_refuses_unknown_flags(void **state)
+{
+    const struct raft_snapshot installed = {.index = 9, .term = 5, .bytes = 4, .checksum = 77};
+    const struct raft_log_write put = {.term = 6,
+                                       .vote = 3,
+                                       .commit = 8,
+                                       .truncate = 2,
+                                       .edited = true,
+                                       .install = &installed,
+                                       .image = "WXYZ",
+                                       .keep_suffix = true,
+                                       .entries = &later,
+                                       .count = 1};
+    const struct raft_log_summary summary = {.term = 7, .vote = 4, .last = 11, .last_term = 6};
+    const size_t bytes = raft_frame_bytes(&put, 1) + sizeof(struct raft_frame_end);
+    uint8_t frame[256];
+    struct raft_frame_reader reader;
+    struct raft_log_write got;
+    (void)state;
+    raft_frame_put(frame, &put, 1);
+    raft_frame_put_end(frame, bytes, &summary);
+    raft_frame_reader_init(&reader, (struct raft_span){frame, bytes});
+    assert_int_equal(raft_frame_next(&reader, &got), RAFT_OK);
+    assert_true(got.term == 6 && got.vote == 3 && got.commit == 8 && got.truncate == 2);
+    assert_true(got.edited && got.keep_suffix && got.count == 1 && reader.first == 0);
+    assert_memory_equal(got.install, &installed, sizeof installed);
+    assert_int_equal(raft_frame_next(&reader, &got), RAFT_NOT_FOUND);
+    assert_memory_equal(&reader.end, (&(struct raft_frame_end){7, 11, 6, 4, 0}), sizeof reader.end);
+    raft_frame_reader_finish(&reader);
+
+    for (uint32_t flags = 0; flags <= 16; flags += 4) {
+        const struct raft_frame_write head = {.flags = flags};
+        raft_frame_reader_init(&reader, (struct raft_span){&head, sizeof head});
+        assert_int_equal(raft_frame_next(&reader, &got), flags == 0 ? RAFT_OK : RAFT_CORRUPT);
+        raft_frame_reader_finish(&reader);
+    }
+    raft_frame_reader_init(&reader, (struct raft_span){frame, raft_frame_bytes(&put, 1) - 1});
+    assert_int_equal(raft_frame_next(&reader, &got), RAFT_CORRUPT);
+    raft_frame_reader_finish(&reader);
+}
+
+static void each_changed_byte_of_a_record_is_noticed(void **state)
+{
+    uint8_t entry[sizeof(struct raft_record_head) + 3] = {0};
+    const struct raft_span stored = {entry, sizeof entry - 1};
+    struct raft_record_lost lost = {.index = 5, .term = 2};
+    struct raft_record_lost copy;
+    struct raft_entry got;
+    (void)state;
+    raft_record_put_entry(entry, &later);
+    assert_int_equal(raft_record_get_entry(stored, later.index, &got), RAFT_OK);
+    assert_int_equal(raft_record_get_entry(stored, later.index + 1, &got), RAFT_CORRUPT);
+    assert_int_equal(
+        raft_record_get_entry((struct raft_span){entry, sizeof entry}, later.index, &got),
+        RAFT_CORRUPT);
+    for (size_t bit = 0; bit < 8 * stored.bytes; bit++) {
+        entry[bit / 8] ^= (uint8_t)(1U << bit % 8);
+        assert_int_equal(raft_record_get_entry(stored, later.index, &got), RAFT_CORRUPT);
+        entry[bit / 8] ^= (uint8_t)(1U << bit % 8);
+    }
+    raft_record_set_hash(&lost, sizeof lost);
+    for (size_t i = 0; i < sizeof lost; i++) {
+        ((uint8_t *)&lost)[i]++;
+        assert_int_equal(
+            raft_record_open((struct raft_span){&lost, sizeof lost}, &copy, sizeof copy),
+            RAFT_CORRUPT);
+        ((uint8_t *)&lost)[i]--;
+    }
+    assert_int_equal(
+        raft_record_open((struct raft_span){&lost, sizeof lost - 1}, &copy, sizeof copy),
+        RAFT_CORRUPT);
+}
+
+static void only_a_reader_without_a_name_opens_records_of_another_serializer(void **state)
+{
+    struct raft_log_identity identity = {.cluster = 1, .node = 3, .records = 5};
+    struct raft_record_identity record;
+    const struct raft_span bytes = {&record, sizeof record};
+    char message[256];
+    (void)state;
+    raft_record_make_identity(&record, &identity);
+    assert_int_equal(raft_record_check_identity(bytes, &identity, message, sizeof message),
+                     RAFT_OK);
+    identity.records = 0;
+    assert_int_equal(raft_record_check_identity(bytes, &identity, message, sizeof message),
+                     RAFT_VERSION);
+    identity.node = 0;
+    assert_int_equal(raft_record_check_identity(bytes, &identity, message, sizeof message),
+                     RAFT_OK);
+}
+
+/* The log has the entries 4 to 9 of term 2, and a snapshot at 5. All adapters share these rules. */
+static void snapshots_are_refused_just_beyond_each_limit(void **state)
+{
+    static const struct raft_log_summary log = {
+        .term = 3, .commit = 6, .base = 3, .last = 9, .last_term = 2, .snapshot = {5, 2, 1, 0}};
+    static const struct {
+        struct raft_snapshot snapshot;
+        raft_index first;
+        bool compacts, installs;
+    } rows[] = {{{6, 2, 1, 0}, 4, true, false},   {{5, 2, 1, 0}, 4, false, false},
+                {{6, 2, 1, 0}, 3, false, false},  {{7, 2, 1, 0}, 8, true, true},
+                {{7, 2, 1, 0}, 9, false, true},   {{9, 2, 1, 0}, 10, true, true},
+                {{10, 2, 1, 0}, 10, false, true}, {{7, 3, 1, 0}, 8, false, true},
+                {{7, 4, 1, 0}, 8, false, false},  {{7, 2, 0, 0}, 8, false, false},
+                {{7, 0, 1, 0}, 8, false, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_log_write write = {.term = 3, .install = &rows[i].snapshot, .image = "x"};
+        struct raft_log_summary summary = log;
+        assert_int_equal(raft_log_summary_compact(&summary, write.install, rows[i].first, 2) ==
+                             RAFT_OK,
+                         rows[i].compacts);
+        summary = log;
+        assert_int_equal(raft_log_summary_advance(&summary, &write, 0) == RAFT_OK,
+                         rows[i].installs);
+        assert_int_equal(summary.last_term, rows[i].installs ? write.install->term : 2);
+        summary = log;
+        write.truncate = 9;
+        assert_int_equal(raft_log_summary_advance(&summary, &write, 0), RAFT_INVALID);
+    }
+    for (int field = 0; field <= 4; field++) {
+        const struct raft_snapshot other = {5 + (field == 0), 2 + (field == 1), 1 + (field == 2),
+                                            field == 3};
+        assert_int_equal(raft_log_is_same_snapshot(&log.snapshot, &other), field == 4);
+    }
+}
+
+/* Has the entries 5 to 7, of which 6 is committed, after a snapshot at 4. */
+static struct raft_log *open_memory(void)
+{
+    const struct raft_snapshot first = {.index = 4, .term = 1, .bytes = 1};
+    const struct raft_log_write write = {
+        .term = 3, .commit = 6, .install = &first, .image = "x", .entries = entries, .count = 3};
+    struct raft_log *log = raft_log_memory_open(NULL);
+    assert_int_equal(raft_log_write(log, &write, 1), RAFT_OK);
+    return log;
+}
+
+static void a_log_in_memory_loses_entries_but_not_its_snapshot_or_its_copies(void **state)
+{
+    static const raft_index rows[][4] = {{7, 7, 6, 0}, {6, 6, 6, 7}, {5, 5, 5, 7}, {1, 4, 4, 7}};
+    struct raft_log *log = open_memory();
+    struct raft_log_label label = {.folder = UINT64_C(5) << 32 | 1};
+    struct raft_log_state found;
+    (void)state;
+    raft_log_memory_fail(log, RAFT_FULL);
+    assert_int_equal(raft_log_label(log, &label), RAFT_OK);
+    assert_int_equal(raft_log_label(log, &(struct raft_log_label){.founding = 2}), RAFT_FULL);
+    for (uint64_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_log *copy = raft_log_memory_copy(log, i);
+        struct raft_log_label copied = {0};
+        raft_log_memory_lose(copy, rows[i][0]);
+        assert_int_equal(raft_log_load(copy, &found), RAFT_OK);
+        assert_true(found.last == rows[i][1] && found.commit == rows[i][2] &&
+                    found.lost.index == rows[i][3]);
+        assert_int_equal(raft_log_label(copy, &copied), RAFT_OK);
+        assert_true(copied.founding == 0 && (copied.folder == label.folder) == (i == 0));
+        raft_log_close(&copy);
+    }
+    raft_log_close(&log);
+}
+
+static enum raft_error prepare_one_byte(struct raft_log *log, const struct raft_snapshot *prepared,
+                                        const void *image, uint64_t *done)
+{
+    (void)log, (void)prepared, (void)image;
+    ++*done;
+    return RAFT_OK;
+}
+
+static void an_older_adapter_is_not_asked_what_its_version_lacks(void **state)
+{
+    struct raft_log *inner = open_memory();
+    struct raft_log *codec = raft_log_codec_create(inner, raft_serializer_msgpack());
+    const struct raft_log_ops *own = inner->ops;
+    struct raft_log_ops ops = *own;
+    char message[256];
+    (void)state;
+    ops.prepare = prepare_one_byte;
+    inner->ops = &ops;
+    for (ops.version = 1; ops.version <= RAFT_LOG_VERSION + 1; ops.version++) {
+        struct raft_log_label label = {.folder = 9};
+        uint64_t done = 0;
+        assert_int_equal(raft_log_check(inner, message, sizeof message) == RAFT_OK,
+                         ops.version >= 2 && ops.version <= RAFT_LOG_VERSION);
+        assert_int_equal(raft_log_prepare(codec, &snapshot, "WXYZ", &done), RAFT_OK);
+        assert_int_equal(done, ops.version >= 3 ? 1 : 4);
+        assert_int_equal(raft_log_label(codec, &label), RAFT_OK);
+        assert_int_equal(label.folder, ops.version >= 4 ? 9 : 0);
+    }
+#define X(op) offsetof(struct raft_log_ops, op),
+    const size_t needed[] = {
+        X(load) X(write) X(read) X(runs) X(configs) X(compact) X(read_image) X(close)
+    };
+#undef X
+    for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++) {
+        ops = *own;
+        memset((char *)&ops + needed[i], 0, sizeof ops.load);
+        assert_int_not_equal(raft_log_check(inner, message, sizeof message), RAFT_OK);
+    }
+    inner->ops = own;
+    assert_true(raft_log_codec_inner(codec) == inner && raft_log_codec_inner(inner) == inner);
+    raft_log_close(&codec);
+}
+
+static void an_encoded_entry_must_match_the_entry_that_holds_it(void **state)
+{
+    const struct raft_serializer *serializer = raft_serializer_msgpack();
+    uint8_t record[128];
+    char buffer[8];
+    (void)state;
+    for (int field = 0; field <= 4; field++) {
+        const struct raft_entry encoded = {1 + (field == 0), 1 + (field == 1),
+                                           field == 2 ? RAFT_ENTRY_CONFIG : RAFT_ENTRY_COMMAND, 1,
+                                           "x"};
+        size_t bytes = serializer->ops->encode_record(serializer, &encoded, record, sizeof record);
+        struct raft_entry entry = {1, 1, RAFT_ENTRY_COMMAND, (uint32_t)bytes - (field == 3),
+                                   record};
+        struct raft_log *inner = raft_log_memory_open(NULL);
+        struct raft_log *codec = raft_log_codec_create(inner, serializer);
+        uint32_t count = 1;
+        assert_int_equal(
+            raft_log_write(inner,
+                           &(struct raft_log_write){.term = 2, .entries = &entry, .count = 1}, 1),
+            RAFT_OK);
+        assert_int_equal(raft_log_read(codec, 1, 1, sizeof buffer, &entry, &count, buffer),
+                         field == 4 ? RAFT_OK : RAFT_CORRUPT);
+        assert_int_equal(count, field == 4);
+        raft_log_close(&codec);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +452,13 @@ int main(void)
         cmocka_unit_test(positions_point_into_the_frame_until_the_store_has_it),
         cmocka_unit_test(each_sign_of_a_copy_counts_and_chown_is_none),
         cmocka_unit_test(a_copy_gets_a_related_id_for_any_random_number),
+        cmocka_unit_test(a_frame_keeps_every_field_and_refuses_unknown_flags),
+        cmocka_unit_test(each_changed_byte_of_a_record_is_noticed),
+        cmocka_unit_test(only_a_reader_without_a_name_opens_records_of_another_serializer),
+        cmocka_unit_test(snapshots_are_refused_just_beyond_each_limit),
+        cmocka_unit_test(a_log_in_memory_loses_entries_but_not_its_snapshot_or_its_copies),
+        cmocka_unit_test(an_older_adapter_is_not_asked_what_its_version_lacks),
+        cmocka_unit_test(an_encoded_entry_must_match_the_entry_that_holds_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,7 +37,11 @@ static void without_a_thread_the_caller_runs_the_task(void **state)
     raft_worker_run(worker, note_thread, &thread); /* It tries again. */
     raft_worker_wait(worker);
     assert_false(pthread_equal(thread, pthread_self()));
-    raft_worker_free(&worker);
+
+    thread = pthread_self();
+    raft_worker_run(worker, note_thread, &thread);
+    raft_worker_free(&worker); /* A task that has not begun still runs. */
+    assert_false(pthread_equal(thread, pthread_self()));
     assert_int_equal(pthread_attr_destroy(&usual) | pthread_attr_destroy(&huge), 0);
 }
 

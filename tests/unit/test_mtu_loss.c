@@ -93,6 +93,37 @@ static void new_nodes_take_the_places_of_removed_ones(void **state)
     }
 }
 
+static void other_clients_and_other_numbers_are_no_repetition(void **state)
+{
+    struct raft_mtu_loss repeats = {0};
+    (void)state;
+    for (uint8_t i = 0; i < 4; i++) {
+        const struct raft_packet request = {.kind = RAFT_PACKET_REQUEST,
+                                            .to = 2,
+                                            .request = {.client = {[15] = i / 2}, .seq = i % 2}};
+        const struct raft_packet reply = {
+            .kind = RAFT_PACKET_REPLY, .to = 2, .reply = {.client = {[15] = i / 2}, .seq = i % 2}};
+        assert_false(raft_mtu_loss_note(&repeats, &request));
+        assert_false(raft_mtu_loss_note(&repeats, &reply));
+    }
+}
+
+static void repetitions_within_a_series_do_not_lengthen_it(void **state)
+{
+    struct raft_mtu_loss repeats = {0};
+    raft_index index = 1;
+    (void)state;
+    for (raft_index i = 1; i <= RAFT_MTU_LOSS_HISTORY; i++) {
+        assert_false(note(&repeats, 2, 1, 1000 + i));
+    }
+    assert_true(note(&repeats, 2, 1, 1001) && note(&repeats, 2, 1, index));
+    for (raft_id id = 3; id < 3 * RAFT_NODES_MAX; id++) { /* The busy node keeps its slot. */
+        assert_false(note(&repeats, id, 1, 1));
+        assert_true(note(&repeats, 2, 1, index));
+    }
+    assert_int_equal(count_fragmented(&repeats, &index), RAFT_MTU_LOSS_FRAGMENTED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -100,6 +131,8 @@ int main(void)
         cmocka_unit_test(a_path_that_always_loses_them_is_tried_ever_less),
         cmocka_unit_test(requests_and_replies_are_noticed_too),
         cmocka_unit_test(new_nodes_take_the_places_of_removed_ones),
+        cmocka_unit_test(other_clients_and_other_numbers_are_no_repetition),
+        cmocka_unit_test(repetitions_within_a_series_do_not_lengthen_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

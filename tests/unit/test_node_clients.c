@@ -85,12 +85,28 @@ static void every_name_is_found_after_the_ring_wraps(void **state)
     raft_clients_finish(&clients);
 }
 
+static void clients_with_equal_numbers_are_kept_apart(void **state)
+{
+    struct raft_clients clients;
+    struct raft_pending command = make(7, 10);
+    uint8_t other[16] = "alice";
+    (void)state;
+    raft_clients_init(&clients, 1); /* Half of all names share a bucket. */
+    raft_clients_add(&clients, &command);
+    for (other[15] = 1; other[15] < 64; other[15]++) {
+        assert_null(raft_clients_find(&clients, other, 7));
+        assert_null(raft_clients_find(&clients, alice, 7U + other[15]));
+    }
+    raft_clients_finish(&clients);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pending_until_taken),
         cmocka_unit_test(the_nodes_own_commands_have_no_name),
         cmocka_unit_test(every_name_is_found_after_the_ring_wraps),
+        cmocka_unit_test(clients_with_equal_numbers_are_kept_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

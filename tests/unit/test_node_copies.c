@@ -103,12 +103,123 @@ static void a_founding_is_stored_again_after_a_full_disk_only(void **state)
     }
 }
 
+/* Starts the node again, on a copy of its log unless `random` is 0. */
+static void restart_on(uint64_t random, uint32_t founders, struct raft_node_options options)
+{
+    struct raft_log *log = raft_log_memory_copy(f->log, random);
+    raft_node_destroy(&f->node);
+    raft_comms_destroy(&f->comms);
+    raft_log_close(&f->log);
+    f->log = log;
+    wanted = options;
+    build(f, founders, 0);
+    complete_all(f);
+}
+
+static void the_option_says_which_folder_counts_as_a_copy(void **state)
+{
+    static const struct {
+        enum raft_copies copies;
+        bool is_copied, counts_as_copy;
+    } rows[] = {{RAFT_COPIES_DETECT, false, false},
+                {RAFT_COPIES_DETECT, true, true},
+                {RAFT_COPIES_ASSUME, false, true},
+                {RAFT_COPIES_TRUST, true, false}};
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = OURS, .copies = RAFT_COPIES_ASSUME});
+    assert_false(raft_node_is_unregistered(f->node)); /* the first start */
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        begin_member();
+        restart_on(rows[i].is_copied ? 8 : 0, 3,
+                   (struct raft_node_options){.copies = rows[i].copies});
+        assert_int_equal(raft_node_is_unregistered(f->node), rows[i].counts_as_copy);
+        assert_waits(rows[i].counts_as_copy ? RAFT_WAIT_COPY : RAFT_WAIT_NOTHING,
+                     rows[i].counts_as_copy);
+        deliver(3, stamp_of(3, OURS), make_vote(2, 1));
+        assert_int_equal(read_status().vote, rows[i].counts_as_copy ? 0 : 3);
+    }
+}
+
+static void a_copy_names_what_it_waits_for_and_campaigns_after_8_timeouts(void **state)
+{
+    enum { LISTENS = 2 * T + T / 10 };
+    struct raft_node_options options = {.founded = 0};
+    (void)state;
+    assert_true(raft_config_set(&options.others, 4, RAFT_MEMBER_LEARNER));
+    assert_true(raft_config_set(&options.others, 5, RAFT_MEMBER_VOTER)); /* a removed founder */
+    begin_member();
+    restart_on(8, 3, options);
+    hear(2, 'r', (struct raft_state){.commit = 9});
+    raft_node_advance(f->node, LISTENS - 1);
+    assert_waits(RAFT_WAIT_COPY, 1);
+    raft_node_advance(f->node, LISTENS);
+    assert_waits(RAFT_WAIT_SILENT, 4);
+    hear(4, 'r', (struct raft_state){.commit = 2});
+    assert_waits(RAFT_WAIT_AHEAD, 4);
+    hear(4, 'r', (struct raft_state){.commit = 1});
+    assert_waits(RAFT_WAIT_ABSENT, 3);
+    raft_node_advance(f->node, 8 * T - 1);
+    hear(3, 'r', (struct raft_state){.commit = 1});
+    hear(4, 'r', (struct raft_state){.commit = 1});
+    raft_node_step(raft_native_of(f->node), &(struct raft_event){.type = RAFT_EVENT_TIME});
+    assert_false(needs_all());
+    raft_node_advance(f->node, 8 * T);
+    assert_true(needs_all());
+    deliver(2, stamp_of(2, OURS), make_append(1, 1));
+    assert_false(needs_all());
+    assert_waits(RAFT_WAIT_VOTE, 2);
+}
+
+static void a_restarted_only_voter_leads_unless_the_cluster_may_have_grown(void **state)
+{
+    static const struct {
+        enum raft_copies copies;
+        bool knows_other;
+        raft_index commit; /* of that node */
+        bool leads_at_once, leads_later;
+    } rows[] = {{RAFT_COPIES_DETECT, false, 0, true, true},
+                {RAFT_COPIES_DETECT, true, 0, false, true},
+                {RAFT_COPIES_DETECT, true, 2, false, false},
+                {RAFT_COPIES_ASSUME, false, 0, false, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_node_options options = {.copies = rows[i].copies};
+        (void)raft_config_set(&options.others, 2, rows[i].knows_other ? RAFT_MEMBER_LEARNER : 0);
+        begin(1, (struct raft_node_options){.founded = OURS});
+        run_until(SECOND);
+        assert_int_equal(read_status().last, 1);
+        restart_on(0, 1, options);
+        assert_int_equal(read_status().role == RAFT_ROLE_LEADER, rows[i].leads_at_once);
+        if (rows[i].commit != 0) {
+            hear(2, 'r', (struct raft_state){.commit = rows[i].commit});
+        }
+        run_until(SECOND);
+        assert_int_equal(read_status().role == RAFT_ROLE_LEADER, rows[i].leads_later);
+    }
+    assert_waits(RAFT_WAIT_ALONE, 1);
+}
+
+static void a_winner_registers_copies_but_no_emptied_folder(void **state)
+{
+    (void)state;
+    begin_with("rce", (struct raft_node_options){.founded = OURS});
+    const struct raft_voter_folders *named = &raft_native_of(f->node)->folders.voter_folders;
+    raft_node_copies_register(raft_native_of(f->node));
+    assert_int_equal(named->voters[1].folder, raft_folder_of_copy(raft_folder_derive(OURS, 2), 7));
+    assert_int_equal(named->voters[2].folder, raft_folder_derive(OURS, 3));
+    assert_int_equal(reports[RAFT_WAIT_ELECTED], 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copies_vote_if_all_nodes_answer_and_a_majority_has_data),
         cmocka_unit_test(copies_do_not_vote_while_a_later_node_may_have_more),
         cmocka_unit_test(a_founding_is_stored_again_after_a_full_disk_only),
+        cmocka_unit_test(the_option_says_which_folder_counts_as_a_copy),
+        cmocka_unit_test(a_copy_names_what_it_waits_for_and_campaigns_after_8_timeouts),
+        cmocka_unit_test(a_restarted_only_voter_leads_unless_the_cluster_may_have_grown),
+        cmocka_unit_test(a_winner_registers_copies_but_no_emptied_folder),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

@@ -155,17 +155,36 @@ static void an_entry_is_applied_after_it_is_on_the_own_disk(void **state)
     assert_int_equal(disk.applies, 1);
 }
 
+/* The disk has lost the last entry, which the app contains. */
+static void an_app_ahead_of_a_damaged_log_takes_no_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    raft_index index = 0;
+    disk.every = 1;
+    start(f, 1);
+    for (unsigned key = 1; key <= 2; key++) {
+        put(f, key, 10);
+        complete(f);
+    }
+    destroy(f);
+    raft_log_memory_lose(f->log, 2);
+    start(f, 3);
+    assert_int_equal(status_of(f).applied, 2);
+    assert_int_equal(status_of(f).core.commit, 2);
+    assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_BUSY);
+    assert_int_equal(disk.applies, 2);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, clean_up)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_start_runs_nothing_that_the_state_contains, set_up,
-                                        clean_up),
-        cmocka_unit_test_setup_teardown(a_state_older_than_the_snapshot_is_replaced, set_up,
-                                        clean_up),
-        cmocka_unit_test_setup_teardown(no_app_starts_from_a_snapshot_with_a_changed_byte, set_up,
-                                        clean_up),
-        cmocka_unit_test_setup_teardown(an_entry_is_applied_after_it_is_on_the_own_disk, set_up,
-                                        clean_up),
+        TEST(a_start_runs_nothing_that_the_state_contains),
+        TEST(a_state_older_than_the_snapshot_is_replaced),
+        TEST(no_app_starts_from_a_snapshot_with_a_changed_byte),
+        TEST(an_entry_is_applied_after_it_is_on_the_own_disk),
+        TEST(an_app_ahead_of_a_damaged_log_takes_no_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

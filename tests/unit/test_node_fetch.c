@@ -3,6 +3,7 @@
  * A node fetches a snapshot in spite of lost and damaged chunks, and installs it once.
  */
 #include "fetch_fixture.h"
+#include "node/internal.h"
 
 /* Damaged, impossible and repeated chunks, and those from a node that was not asked. */
 static void send_useless(struct fixture *f, const struct raft_packet *request,
@@ -401,6 +402,63 @@ static void a_snapshot_that_is_no_longer_needed_is_freed(void **state)
     }
 }
 
+/* Lets the open requests time out. Returns how many are sent then. */
+static unsigned lose_requests(struct fixture *f, struct raft_packet *last)
+{
+    unsigned count = 0;
+    f->sent_count = 0;
+    f->now = raft_node_chunks_due(raft_native_of(f->node));
+    raft_node_advance(f->node, f->now);
+    raft_node_chunks_run(raft_native_of(f->node));
+    for (struct raft_packet request; take_request(f, &request); count++) {
+        *last = request;
+    }
+    return count;
+}
+
+static void after_many_losses_few_chunks_are_requested_until_one_comes(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_image_buffer buffer;
+    struct raft_packet request;
+    f->now = 1;
+    build(f, 3, 0);
+    offer(f, 2, make_image(&buffer));
+    assert_int_equal(lose_requests(f, &request), 4);
+    const raft_time first = f->now;
+    assert_int_equal(lose_requests(f, &request), 4);
+    assert_int_equal(f->now - first, 2 * (first - 1));
+    f->now++;
+    answer(f, &request, &buffer);
+    assert_true(f->sent_count >= 32 - 4);
+    raft_image_buffer_finish(&buffer);
+}
+
+static void only_a_newer_snapshot_of_the_same_leader_ends_a_fetch_that_moves(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_image_buffer buffer;
+    struct raft_snapshot newer = make_image(&buffer);
+    struct raft_packet request;
+    build(f, 3, 0);
+    offer(f, 2, newer);
+    newer.index++;
+    offer(f, 2, newer);
+    assert_int_equal(take_sent(f, RAFT_PACKET_FETCH)->fetch.index, 31);
+    (void)lose_requests(f, &request);
+    f->now = 4 * T;
+    answer(f, &request, &buffer);
+    newer.index++;
+    f->now = 8 * T - 1;
+    f->sent_count = 0;
+    offer(f, 3, newer);
+    assert_null(take_sent(f, RAFT_PACKET_FETCH));
+    f->now++;
+    offer(f, 3, newer);
+    assert_int_equal(take_sent(f, RAFT_PACKET_FETCH)->fetch.index, 32);
+    raft_image_buffer_finish(&buffer);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -415,6 +473,8 @@ int main(void)
         TEST(large_sessions_are_loaded_in_slices),
         TEST(a_large_state_is_loaded_after_the_start),
         TEST(a_snapshot_that_is_no_longer_needed_is_freed),
+        TEST(after_many_losses_few_chunks_are_requested_until_one_comes),
+        TEST(only_a_newer_snapshot_of_the_same_leader_ends_a_fetch_that_moves),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);

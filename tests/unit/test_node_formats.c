@@ -271,6 +271,60 @@ static void a_client_learns_the_reason_of_a_refusal(void **state)
     }
 }
 
+/* A buffer moves from the heap to its own pages, and then grows in place. */
+static void bytes_that_came_early_survive_the_growth_of_an_image(void **state)
+{
+    static const size_t offsets[] = {10, 5000, 900 * 1000, 1500 * 1000, 5000 * 1000};
+    struct raft_image_buffer buffer;
+    (void)state;
+    raft_image_buffer_init(&buffer);
+    for (size_t i = 0; i < sizeof offsets / sizeof offsets[0]; i++) {
+        raft_image_buffer_write_at(&buffer, offsets[i],
+                                   (struct raft_span){&offsets[i], sizeof offsets[i]});
+    }
+    for (size_t i = 0; i < sizeof offsets / sizeof offsets[0]; i++) {
+        assert_memory_equal(buffer.data + offsets[i], &offsets[i], sizeof offsets[i]);
+    }
+    assert_true(buffer.bytes == 0 && raft_image_buffer_shrink(&buffer));
+    assert_false(raft_image_buffer_shrink(&buffer));
+}
+
+static void the_digest_of_the_sessions_depends_on_each_field(void **state)
+{
+    uint64_t digests[6];
+    (void)state;
+    for (unsigned i = 0; i < 6; i++) {
+        struct raft_sessions *sessions = raft_sessions_create(1, 100);
+        const struct raft_session_name name = {.client[15] = i == 1, .seq = 1U + (i == 2)};
+        const struct raft_session_answer answer = {
+            5U + (i == 3), 1U + (i == 4), {i == 5 ? "ab" : "aa", 2}};
+        raft_sessions_note(sessions, &name, &answer);
+        digests[i] = raft_sessions_digest(sessions);
+        assert_true(i == 0 || digests[i] != digests[0]);
+        raft_sessions_destroy(&sessions);
+    }
+}
+
+static void frozen_sessions_keep_results_that_are_replaced_meanwhile(void **state)
+{
+    struct raft_sessions *sessions = raft_sessions_create(1, 100);
+    struct raft_image_buffer buffer;
+    (void)state;
+    raft_sessions_note(sessions, &(struct raft_session_name){.seq = 1},
+                       &(struct raft_session_answer){1, 1, {"old", 3}});
+    const uint64_t digest = raft_sessions_digest(sessions);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
+    raft_sessions_note(sessions, &(struct raft_session_name){.seq = 2},
+                       &(struct raft_session_answer){2, 1, {"new", 3}});
+    raft_image_buffer_init(&buffer);
+    assert_false(raft_sessions_write(frozen, SIZE_MAX, &buffer.sink));
+    raft_sessions_thaw(&frozen);
+    assert_true(raft_sessions_decode(sessions, (struct raft_span){buffer.data, buffer.bytes}, 1));
+    assert_int_equal(raft_sessions_digest(sessions), digest);
+    raft_image_buffer_finish(&buffer);
+    raft_sessions_destroy(&sessions);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +336,9 @@ int main(void)
         cmocka_unit_test(only_a_sure_difference_names_the_node_to_replace),
         cmocka_unit_test(each_wait_names_its_peer_and_fits),
         cmocka_unit_test(a_client_learns_the_reason_of_a_refusal),
+        cmocka_unit_test(bytes_that_came_early_survive_the_growth_of_an_image),
+        cmocka_unit_test(the_digest_of_the_sessions_depends_on_each_field),
+        cmocka_unit_test(frozen_sessions_keep_results_that_are_replaced_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

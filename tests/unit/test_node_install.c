@@ -227,6 +227,38 @@ static void a_snapshot_is_due_after_each_16_mib_of_entries(void **state)
     }
 }
 
+static void a_snapshot_brings_its_addresses_and_a_restart_finds_them(void **state)
+{
+    static uint8_t notes[RAFT_CONFIG_NOTES_MAX];
+    struct fixture *f = *state;
+    struct raft_member_place places[RAFT_NODES_MAX] = {{.id = 3, .endpoint = {3, "db", 33}}};
+    struct raft_image_buffer plain;
+    struct raft_image_buffer buffer;
+    struct raft_image image;
+    (void)make_image(&plain);
+    assert_true(raft_image_read((struct raft_span){plain.data, plain.bytes}, &image));
+    image.config.index = 20;
+    image.metadata =
+        (struct raft_span){notes, raft_metadata_write(&image.config.config, image.metadata,
+                                                      &(struct raft_member_places){places, 1},
+                                                      &(struct raft_voter_folders){0}, notes)};
+    raft_image_buffer_init(&buffer);
+    raft_image_put_head(&buffer, &image);
+    raft_image_buffer_write(&buffer, image.sessions);
+    raft_image_buffer_write(&buffer, image.app);
+    build(f, 3, 0);
+    fetch(f, raft_image_name(&buffer, 30, 2), &buffer);
+    complete(f);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(raft_node_places(f->node, places), 1);
+        assert_true(status_of(f).core.config_index == 20 && status_of(f).applied_term == 2);
+        destroy(f);
+        build(f, 3, 0);
+    }
+    raft_image_buffer_finish(&plain);
+    raft_image_buffer_finish(&buffer);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, clean_up)
@@ -240,6 +272,7 @@ int main(void)
         TEST(a_leaders_snapshot_that_the_app_refuses_is_reported_once),
         TEST(a_snapshot_keeps_as_many_entries_as_requested),
         TEST(a_snapshot_is_due_after_each_16_mib_of_entries),
+        TEST(a_snapshot_brings_its_addresses_and_a_restart_finds_them),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,6 +209,13 @@ static void test_missing_reads_and_facts_have_defaults(void **state)
     assert_int_equal(raft_node_peers(node, peers), 0);
     assert_int_equal(raft_node_wait(node).kind, RAFT_WAIT_NOTHING);
     assert_int_equal(raft_node_fd(node), -1);
+    assert_int_equal(raft_node_tail(node, 1, 1, NULL, 1) + raft_node_places(node, NULL) +
+                         raft_node_differences(node, NULL),
+                     0);
+    assert_int_equal(
+        raft_node_features(node, 1) + raft_node_founding(node) + raft_node_find_old(node, NULL), 0);
+    assert_string_equal(raft_node_timer_name(node, 0), "timer");
+    assert_false(raft_node_pass(node));
     assert_false(raft_node_is_busy(node) || raft_node_is_behind(node) ||
                  raft_node_is_removed(node) || raft_node_is_unregistered(node));
     raft_sim_destroy(&sim);

@@ -116,6 +116,25 @@ static void its_own_log_says_it_after_a_restart_too(void **state)
     assert_true(raft_node_is_removed(restart(state)->node));
 }
 
+static void a_report_counts_once_and_only_if_it_is_as_new_as_the_own_log(void **state)
+{
+    struct fixture *f = start(state, 3);
+    struct removal *removal = *state;
+    uint8_t bytes[RAFT_CONFIG_BYTES_MAX];
+    struct raft_config config;
+    raft_config_voters(&config, 3);
+    const struct raft_entry entries[] = {
+        {1, 1, RAFT_ENTRY_NOOP, 0, NULL},
+        {2, 1, RAFT_ENTRY_CONFIG, (uint32_t)raft_config_encode(&config, bytes), bytes}};
+    const struct raft_log_write write = {.term = 1, .entries = entries, .count = 2};
+    assert_int_equal(raft_log_write(f->log, &write, 1), RAFT_OK);
+    f = restart(state);
+    for (raft_index index = 1; index <= 3; index++) {
+        hear_removal(f, index);
+        assert_int_equal(removal->reported, index < 2 ? 0 : 2);
+    }
+}
+
 static void a_later_change_does_not_hide_it(void **state)
 {
     struct fixture *f = start(state, 3);
@@ -175,6 +194,9 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_later_change_does_not_hide_it, set_up_removal, tear_down),
         cmocka_unit_test_setup_teardown(nor_after_a_restart, set_up_removal, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_report_counts_once_and_only_if_it_is_as_new_as_the_own_log, set_up_removal,
+            tear_down),
         cmocka_unit_test_setup_teardown(only_a_removed_node_is_told_so, set_up_removal, tear_down),
     };
     return cmocka_run_group_tests_name("node_removal", tests, NULL, NULL);

@@ -67,11 +67,33 @@ static void a_lost_request_does_not_block_the_measurement(void **state)
     assert_int_equal(raft_node_rtt_of(&node, 2), 50);
 }
 
+static void each_peer_has_its_time_until_newer_peers_need_the_slot(void **state)
+{
+    (void)state;
+    memset(&node, 0, sizeof node);
+    for (raft_id id = 10; id <= 10 + RAFT_NODES_MAX; id++) {
+        struct raft_message message = {
+            .type = RAFT_MESSAGE_APPEND_REPLY, .from = id, .to = id, .id = 4};
+        node.now += 1000;
+        raft_node_rtt_sent(&node, &message); /* A reply is not timed. */
+        message.type = RAFT_MESSAGE_SNAPSHOT;
+        message.id = 5;
+        raft_node_rtt_sent(&node, &message);
+        message.type = RAFT_MESSAGE_APPEND_REPLY;
+        node.now += id;
+        raft_node_rtt_received(&node, &message);
+    }
+    for (raft_id id = 10; id <= 10 + RAFT_NODES_MAX; id++) {
+        assert_int_equal(raft_node_rtt_of(&node, id), id == 10 ? 0 : id);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_newest_reply_counts),
         cmocka_unit_test(a_lost_request_does_not_block_the_measurement),
+        cmocka_unit_test(each_peer_has_its_time_until_newer_peers_need_the_slot),
     };
     return cmocka_run_group_tests_name("node_rtt", tests, NULL, NULL);
 }

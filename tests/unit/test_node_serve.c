@@ -66,6 +66,21 @@ static void a_damaged_snapshot_of_the_last_entry_is_replaced_after_the_next(void
     assert_int_equal(f->stored.index, snapshot.index + 1);
 }
 
+static void a_chunk_that_cannot_be_read_is_empty_and_frees_its_slot(void **state)
+{
+    struct fixture *f = *state;
+    const struct raft_snapshot snapshot = store_snapshot(f);
+    for (unsigned reads = 1; reads <= 2; reads++) {
+        ask(f, snapshot.index, snapshot.checksum, 7);
+        assert_int_equal(f->image_reads, reads);
+        raft_node_image(f->node, f->image_token + 1, RAFT_OK, (struct raft_span){"x", 1});
+        assert_null(take_sent(f, RAFT_PACKET_CHUNK));
+        raft_node_image(f->node, f->image_token, RAFT_NOT_FOUND, (struct raft_span){"x", 1});
+        const struct raft_packet *sent = take_sent(f, RAFT_PACKET_CHUNK);
+        assert_true(sent->id == 1007 && sent->chunk.offset == 7 && sent->chunk.data.bytes == 0);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -74,6 +89,7 @@ int main(void)
         TEST(a_sound_snapshot_stays),
         TEST(a_damaged_snapshot_is_replaced_once),
         TEST(a_damaged_snapshot_of_the_last_entry_is_replaced_after_the_next),
+        TEST(a_chunk_that_cannot_be_read_is_empty_and_frees_its_slot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -259,6 +259,32 @@ static void an_empty_node_changes_its_founding_for_a_leader_only(void **state)
     assert_true(read_founding() == THEIRS && read_status().last == 1);
 }
 
+static void a_loss_is_shown_by_a_present_leader_and_ends_after_the_catch_up(void **state)
+{
+    static uint8_t payload[RAFT_CONFIG_PAYLOAD_MAX];
+    struct raft_node_difference losses[RAFT_NODES_MAX];
+    struct raft_config config;
+    struct raft_packet append = make_append(2, 2);
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = 0});
+    append.message.append = (struct raft_append){.commit = 2};
+    deliver(2, (struct raft_stamp){2, OURS, true, 0}, append);
+    deliver(3, stamp_of(3, OURS), make_append(1, 1)); /* of an earlier term */
+    assert_int_equal(raft_node_differences(f->node, losses), 0);
+
+    raft_config_voters(&config, 3);
+    assert_true(raft_config_set(&config, 1, RAFT_MEMBER_LEARNER));
+    const struct raft_entry entries[] = {
+        {1, 1, RAFT_ENTRY_CONFIG, (uint32_t)raft_config_encode(&config, payload), payload},
+        {2, 2, RAFT_ENTRY_NOOP, 0, NULL}};
+    for (uint32_t count = 0; count <= 2; count++) {
+        append.message.append =
+            (struct raft_append){.commit = 2, .count = count, .entries = entries};
+        deliver(2, stamp_of(2, OURS), append);
+        assert_int_equal(raft_node_differences(f->node, losses), count < 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +300,7 @@ int main(void)
         cmocka_unit_test(an_only_voter_ends_if_a_later_node_leads_its_term),
         cmocka_unit_test(a_read_index_below_the_own_commit_ends_the_node),
         cmocka_unit_test(an_empty_node_changes_its_founding_for_a_leader_only),
+        cmocka_unit_test(a_loss_is_shown_by_a_present_leader_and_ends_after_the_catch_up),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

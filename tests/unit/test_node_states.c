@@ -193,20 +193,92 @@ static void a_member_that_cannot_read_endpoints_is_found(void **state)
     assert_int_equal(find_old(f, 3, 0), 0);
 }
 
+static void a_restarted_leader_learns_what_its_former_process_had_committed(void **state)
+{
+    static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, NULL},
+                                                {2, 1, RAFT_ENTRY_NOOP, 0, NULL},
+                                                {3, 1, RAFT_ENTRY_NOOP, 0, NULL}};
+    struct fixture *f = *state;
+    struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 2, .to = 1};
+    start(f);
+    for (uint32_t i = 0; i < 2; i++) {
+        packet.incarnation = THEIRS + i;
+        packet.message = (struct raft_message){
+            .type = RAFT_MESSAGE_APPEND,
+            .from = 2,
+            .to = 1,
+            .term = 1,
+            .append = {.commit = i == 0 ? 2 : 9, .count = 3, .entries = entries}};
+        raft_comms_memory_deliver(f->comms, &packet, &(struct raft_address){.bytes = 0});
+        complete_all(f);
+        hear_state(f, THEIRS + i, MINE);
+        assert_int_equal(find_state(f)->former, i == 0 ? 0 : 2);
+    }
+    hear_state(f, THEIRS + 2, MINE);
+    assert_int_equal(find_state(f)->former, 3); /* no more than is committed here */
+}
+
+static void a_new_state_is_reported_three_times(void **state)
+{
+    static const struct raft_entry entry = {1, 1, RAFT_ENTRY_NOOP, 0, NULL};
+    struct fixture *f = *state;
+    start(f);
+    receive(f, &(struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                                      .from = 2,
+                                      .to = 1,
+                                      .term = 1,
+                                      .append = {.commit = 1, .count = 1, .entries = &entry}});
+    complete_all(f);
+    assert_int_equal(find_state(f)->digests[0].index, 1);
+    hear_state(f, THEIRS, MINE);
+    for (raft_time beat = 1; beat <= 20; beat++) {
+        hear_leader(f, THEIRS, beat * HEARTBEAT);
+        assert_int_equal(find_state(f) != NULL, beat == 4 || beat == 8);
+    }
+}
+
+static void a_new_peer_replaces_the_one_that_was_silent_longest(void **state)
+{
+    struct fixture *f = *state;
+    start(f);
+    for (raft_id id = 2; id <= RAFT_NODES_MAX + 2; id++) {
+        raft_node_advance(f->node, id);
+        hear_words(f, id, &(struct raft_state){.features = 1});
+        hear_state(f, THEIRS, MINE);
+    }
+    for (raft_id id = 2; id <= RAFT_NODES_MAX + 2; id++) {
+        assert_int_equal(raft_node_features(f->node, id) != 0, id != 3);
+    }
+}
+
+static void half_of_the_voters_cannot_remove_an_older_member(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_config target;
+    build(f, 2, 0);
+    raft_config_voters(&target, 1);
+    assert_int_equal(raft_node_find_old(f->node, &target), 0); /* It does not ask for versions. */
+    raft_native_of(f->node)->options.compares = true;
+    assert_int_equal(raft_node_find_old(f->node, &target), 2);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(both_nodes_know_each_other, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_new_process_is_not_the_old_one, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_silent_leader_is_told_less_and_less, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_its_data_it_elects_no_one_who_has_less, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(with_an_empty_log_it_asks_before_it_votes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(with_an_empty_log_it_does_not_wait_long, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(in_a_new_cluster_it_votes_at_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_member_that_cannot_read_endpoints_is_found, set_up,
-                                        tear_down),
+        TEST(both_nodes_know_each_other),
+        TEST(a_new_process_is_not_the_old_one),
+        TEST(a_silent_leader_is_told_less_and_less),
+        TEST(without_its_data_it_elects_no_one_who_has_less),
+        TEST(with_an_empty_log_it_asks_before_it_votes),
+        TEST(with_an_empty_log_it_does_not_wait_long),
+        TEST(in_a_new_cluster_it_votes_at_once),
+        TEST(a_member_that_cannot_read_endpoints_is_found),
+        TEST(a_restarted_leader_learns_what_its_former_process_had_committed),
+        TEST(a_new_state_is_reported_three_times),
+        TEST(a_new_peer_replaces_the_one_that_was_silent_longest),
+        TEST(half_of_the_voters_cannot_remove_an_older_member),
     };
     return cmocka_run_group_tests_name("node_states", tests, NULL, NULL);
 }

@@ -2,6 +2,9 @@
  *
  * A cluster gets a new key while it runs.
  */
+#include "base/hash.h"
+#include "comms/cipher.h"
+#include "comms/sealed.h"
 #include "seal_fixture.h"
 
 enum { ROUNDS = 3000 };
@@ -149,6 +152,100 @@ static void a_key_is_exchanged_under_load(void **state)
     }
 }
 
+/* Returns a hash of zeros that were encrypted, and of their tag. */
+static uint64_t hash_encrypted(struct raft_cipher *cipher, uint8_t ours, uint8_t theirs,
+                               size_t bytes)
+{
+    const uint8_t nonce[RAFT_CIPHER_NONCE_BYTES] = {ours, [15] = theirs, [23] = 1};
+    uint8_t body[1000 + RAFT_CIPHER_TAG_BYTES] = {0};
+    struct raft_cipher_stream stream;
+    raft_cipher_begin(cipher, nonce, &stream);
+    raft_cipher_apply(&stream, body, bytes);
+    raft_cipher_sign(&stream, (struct raft_span){body, bytes}, body + bytes);
+    return raft_hash_bytes(RAFT_HASH_SEED, body, bytes + RAFT_CIPHER_TAG_BYTES);
+}
+
+/* Both sides of one version would agree on a wrong key stream. */
+static void bodies_of_all_sizes_keep_their_encrypted_form(void **state)
+{
+    struct raft_cipher cipher;
+    uint64_t hash = 0;
+    (void)state;
+    raft_cipher_init(&cipher, 7, stages[0].list[0]);
+    for (size_t bytes = 0; bytes <= 1000; bytes++) {
+        hash = raft_hash_u64(hash, hash_encrypted(&cipher, 1, 2, bytes));
+    }
+    assert_int_equal(hash, 0xcdf8ab415220d944);
+}
+
+static void pairings_that_share_a_slot_of_the_cache_have_their_own_keys(void **state)
+{
+    struct raft_cipher used;
+    struct raft_cipher fresh;
+    (void)state;
+    raft_cipher_init(&used, 7, stages[0].list[0]);
+    for (unsigned i = 0; i < 512; i++) {
+        uint8_t ours = (uint8_t)(i < 256 ? 0 : i);
+        uint8_t theirs = (uint8_t)(i < 256 ? i : 0);
+        raft_cipher_init(&fresh, 7, stages[0].list[0]);
+        assert_int_equal(hash_encrypted(&used, ours, theirs, 8),
+                         hash_encrypted(&fresh, ours, theirs, 8));
+    }
+}
+
+static void a_process_gets_one_greeting_in_each_interval(void **state)
+{
+    struct world *world = *state;
+    uint32_t first = send_data(world, 1, 2);
+    assert_int_equal(deliver(world, first).answer, RAFT_SEAL_GREETING);
+    world->now_ms += RAFT_SEAL_GREETING_MS - 1;
+    assert_int_equal(deliver(world, send_data(world, 1, 2)).answer, RAFT_SEAL_SILENCE);
+    world->now_ms++;
+    assert_int_equal(deliver(world, first).answer, RAFT_SEAL_SILENCE); /* a replay */
+    assert_int_equal(deliver(world, send_data(world, 1, 2)).answer, RAFT_SEAL_GREETING);
+}
+
+static void only_a_small_datagram_is_kept_and_only_for_one_repetition(void **state)
+{
+    static uint8_t data[RAFT_SEAL_KEPT_MAX + 1];
+    struct world *world = *state;
+    const struct raft_seal_party party = {.node = 2};
+    for (size_t bytes = RAFT_SEAL_KEPT_MAX; bytes <= sizeof data; bytes++) {
+        assert_false(raft_seal_keep(world->seals[1], &party, (struct raft_span){data, bytes}));
+        assert_int_equal(raft_seal_again(world->seals[1], 3, data), 0);
+        assert_int_equal(raft_seal_again(world->seals[1], 2, data),
+                         bytes < sizeof data ? bytes : 0);
+        assert_int_equal(raft_seal_again(world->seals[1], 2, data), 0);
+    }
+}
+
+static void a_pairing_in_use_survives_many_other_nodes(void **state)
+{
+    struct world *world = *state;
+    assert_true(does_arrive(world, 1, 2, 1));
+    for (raft_id id = 10; id < 10 + 3 * RAFT_NODES_MAX; id++) {
+        const struct raft_seal_party other = {.node = id};
+        assert_false(raft_seal_keep(world->seals[2], &other, (struct raft_span){"", 0}));
+        assert_int_equal(deliver(world, send_data(world, 1, 2)).result, RAFT_SEAL_VALID);
+    }
+}
+
+static void a_body_is_not_sent_before_the_pairing(void **state)
+{
+    struct world *world = *state;
+    struct raft_datagram_header header = {
+        .type = RAFT_MESSAGE_APPEND, .id = 9, .fragment = 1, .fragments = 2};
+    const struct raft_seal_party party = {.node = 2};
+    uint8_t data[BYTES + RAFT_SEAL_BYTES] = {0};
+    raft_datagram_head(&header, BYTES - RAFT_HEADER_BYTES, data);
+    struct raft_span datagram = {data, raft_sealed_finish(world->seals[1], &party, data, BYTES)};
+    assert_int_equal(datagram.bytes, RAFT_HEADER_BYTES + RAFT_SEAL_BYTES);
+    struct raft_span cut = {data, datagram.bytes - 1};
+    assert_int_equal(raft_sealed_open(world->seals[2], &cut, &header), RAFT_DROP_SHORT);
+    assert_int_equal(raft_sealed_open(world->seals[2], &datagram, &header), RAFT_DROP_NONE);
+    assert_true(header.type == RAFT_DATAGRAM_GREETING && header.id == 0 && header.fragments == 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +254,12 @@ int main(void)
         CASE(a_pairing_outlives_another_key),
         CASE(a_key_that_is_gone_proves_nothing),
         cmocka_unit_test(a_key_is_exchanged_under_load),
+        cmocka_unit_test(bodies_of_all_sizes_keep_their_encrypted_form),
+        cmocka_unit_test(pairings_that_share_a_slot_of_the_cache_have_their_own_keys),
+        CASE(a_process_gets_one_greeting_in_each_interval),
+        CASE(only_a_small_datagram_is_kept_and_only_for_one_repetition),
+        CASE(a_pairing_in_use_survives_many_other_nodes),
+        CASE(a_body_is_not_sent_before_the_pairing),
 #undef CASE
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

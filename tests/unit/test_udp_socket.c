@@ -108,12 +108,33 @@ static void only_the_nodes_own_socket_is_taken(void **state)
     close(another);
 }
 
+static void a_datagram_is_sent_from_the_chosen_address(void **state)
+{
+    int sender = hold_any();
+    int receiver = hold_any();
+    const union raft_socket_address target = address_of(receiver);
+    union raft_socket_address source = address_of(sender);
+    union raft_socket_address seen;
+    socklen_t bytes = sizeof seen;
+    char text[4];
+    (void)state;
+    assert_false(raft_comms_socket_is_bound(receiver, SOCK_STREAM, &target));
+    source.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK + 4);
+    assert_int_equal(raft_comms_socket_send(sender, (struct raft_span){"abc", 3}, &target, &source),
+                     3);
+    assert_int_equal(recvfrom(receiver, text, sizeof text, 0, &seen.any, &bytes), 3);
+    assert_true(raft_endpoint_equals(&seen, &source));
+    close(sender);
+    close(receiver);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_other_program_gets_a_reserved_port),
         cmocka_unit_test(earlier_datagrams_are_dropped_at_the_takeover),
         cmocka_unit_test(only_the_nodes_own_socket_is_taken),
+        cmocka_unit_test(a_datagram_is_sent_from_the_chosen_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
