@@ -41,7 +41,13 @@ teardown() { cluster_down; }
   run -0 raftctl faults
   assert_output --partial "n1-n2"
   refute_output --partial "n3-n4"
+  raftctl partition cut n3-n4 --add
+  raftctl heal f1
+  raftctl partition cut n1-n5 --add # It gets the first place in the list.
   run -2 raftctl heal --newest f1
+  run -0 raftctl heal --newest
+  assert_output --partial "healed f4 "
+  run -0 raftctl heal 3 # n3 has a fault, so the number means the node.
   run -2 raftctl heal --newest --all
 }
 

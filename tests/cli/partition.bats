@@ -75,6 +75,8 @@ for row in map(json.loads, sys.stdin):
 @test "partition takes groups without a kind, and * on either side of a link" {
   run -0 raftctl partition n1,n2 n3,n4,n5
   assert_output --partial " groups: n1 n2 | n3 n4 n5  seq "
+  run -0 raftctl partition bridge n1 -v
+  assert_line '  from n1: \ . . . .'
   run -0 raftctl partition 1-2 3
   assert_output --partial " groups: n1 n2 | n3 | n4 n5  seq "
   run -0 raftctl partition one-way '*>n1'
@@ -154,6 +156,9 @@ for row in map(json.loads, sys.stdin):
   run -2 raftctl partition cut n1-n1
   assert_output "raftctl: partition: cut: a node stands on both sides"
   run -2 raftctl partition cut n1-n2-n3
+  run -2 raftctl partition cut n1:n2
+  run -2 raftctl partition cut all 1,2,3,4,5
+  assert_output --partial "name some nodes on one side"
   run -2 raftctl partition one-way n1-n2
   run -2 raftctl partition star n1,n2
   assert_output "raftctl: partition: star: name the one node that is the hub"

@@ -408,6 +408,25 @@ static void each_point_takes_only_the_parts_that_it_has(void **state)
     }
 }
 
+static void the_point_must_be_the_same_and_a_role_must_be_equal(void **state)
+{
+    static const struct raft_breaks breaks;
+    struct raft_break one = {.id = 1, .point = RAFT_POINT_ROLE};
+    struct raft_moment moment = {.point = RAFT_POINT_TERM, .node = 1, .value = RAFT_ROLE_LEADER};
+    (void)state;
+    assert_false(raft_break_matches(&breaks, &one, &moment));
+    moment.point = RAFT_POINT_ROLE;
+    assert_true(raft_break_matches(&breaks, &one, &moment));
+    read_text(&one, raft_break_read_point, "role=candidate");
+    assert_false(raft_break_matches(&breaks, &one, &moment));
+    read_text(&one, raft_break_read_point, "commit=9999999999999999999");
+    read_text(&one, raft_break_read_point, "commit=1");
+    moment.point = RAFT_POINT_COMMIT; /* It goes from 0 to 2. */
+    assert_true(raft_break_matches(&breaks, &one, &moment));
+    read_text(&one, raft_break_read_terms, "term>0");
+    assert_false(raft_break_matches(&breaks, &one, &moment));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +440,7 @@ int main(void)
         cmocka_unit_test(the_manual_has_all_words),
         cmocka_unit_test(the_examples_of_the_manual_are_valid),
         cmocka_unit_test(each_point_takes_only_the_parts_that_it_has),
+        cmocka_unit_test(the_point_must_be_the_same_and_a_role_must_be_equal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -197,6 +197,29 @@ static void a_disk_is_judged_by_the_clock_of_the_cluster(void **state)
     assert_int_equal(disk.last, 0);
 }
 
+static void a_hanging_disk_is_the_first_cause_unless_time_stands_still(void **state)
+{
+    struct raft_shm_cause cause;
+    struct raft_shm_node record = {.disk_full = 1, .election_timeout = 1};
+    (void)state;
+    fixture.shm->table->disks[1].began = 1;
+    raft_shm_cause(fixture.shm, 1, &record, &cause);
+    assert_true(cause.kind == RAFT_SHM_CAUSE_DISK_HANGS && cause.more[0] == '\0');
+    record.election_timeout = 0; /* It is not known. */
+    expect_cause(&record, RAFT_SHM_CAUSE_DISK_FULL, "the disk is full");
+    record.election_timeout = 1;
+    (void)raft_shm_freeze(fixture.shm);
+    expect_cause(&record, RAFT_SHM_CAUSE_DISK_FULL, "the disk is full");
+    raft_shm_forward(fixture.shm, 9000000000);
+    record = (struct raft_shm_node){.waiting = 9000000000 - 7000000};
+    expect_cause(&record, RAFT_SHM_CAUSE_WAITS, "as a leader it has committed nothing for 7 s");
+    record.unknown = RAFT_KNOWN_COMMIT;
+    expect_cause(&record, RAFT_SHM_CAUSE_NONE, "");
+    record = (struct raft_shm_node){.send_error = EPERM, .send_failed = 9000000000};
+    raft_shm_cause(fixture.shm, 1, &record, &cause);
+    assert_string_equal(cause.more, "A firewall refuses it.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +233,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_cause_has_its_limit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_disk_is_judged_by_the_clock_of_the_cluster, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_hanging_disk_is_the_first_cause_unless_time_stands_still,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -341,6 +341,72 @@ static void a_seed_gives_the_same_faults_within_their_limits(void **state)
     assert_false(chaos_plan_begin_program(&plans[0], CHAOS_ALL, 20000, &fault));
 }
 
+static void larger_clusters_get_more_shapes(void **state)
+{
+    static const char *const shapes[] = {"isolate", "one-way", "random",        "halves",
+                                         "bridge",  "ring",    "majority-ring", "chain"};
+    static const uint32_t wanted[] = {[2] = 0x01, [3] = 0x0f, [4] = 0x0f, [5] = 0xff};
+    (void)state;
+    for (uint32_t count = 2; count <= 5; count++) {
+        struct chaos_plan plan = {.count = count, .ids = {1, 2, 3, 4, 5}};
+        struct chaos_fault fault;
+        uint32_t seen = 0;
+        chaos_plan_begin(&plan, 1, 100);
+        for (uint32_t i = 0; i < 8 * 200; i++) {
+            chaos_plan_next(&plan, CHAOS_BIT(PARTITION), &fault);
+            seen |= (uint32_t)(strstr(fault.words, shapes[i % 8]) == fault.words) << i % 8;
+        }
+        assert_int_equal(seen, wanted[count]);
+    }
+}
+
+static void each_fifth_fault_of_a_program_isolates_its_leader(void **state)
+{
+    struct chaos_plan plan = {.count = 3, .ids = {1, 2, 3}};
+    struct chaos_fault fault;
+    (void)state;
+    chaos_plan_begin(&plan, 1, 300);
+    assert_true(chaos_plan_begin_program(&plan, CHAOS_ALL, 60000, &fault));
+    assert_true(plan.timeout_ms == 300 && fault.at_ms == 0 && fault.for_ms == 30001);
+    assert_string_equal(fault.words, "all dup=20% reorder=20%");
+    for (int i = 0; i < 40; i++) {
+        chaos_plan_next(&plan, i < 20 ? CHAOS_ALL : CHAOS_BIT(PAUSE), &fault);
+        assert_int_equal(fault.kind == CHAOS_PARTITION && fault.is_leader, i < 20 && i % 5 == 0);
+    }
+    chaos_plan_begin(&plan, 1, 4000);
+    plan.count = 1;
+    assert_false(chaos_plan_begin_program(&plan, CHAOS_ALL, 60000, &fault));
+    assert_int_equal(plan.timeout_ms, 1500);
+}
+
+static void wrong_answers_are_listed_with_their_times(void **state)
+{
+    static const struct raft_history_operation facts[] = {
+        {.action = RAFT_HISTORY_PUT, .argument = 1, .call = 1},
+        {.action = RAFT_HISTORY_CAS, .expected = 9, .argument = 3, .call = 3}};
+    const struct raft_client_answer ok = {.result = {"\0", 1}};
+    (void)state;
+    store.answers.keys[FIRST_KEY % CHAOS_KEYS].number = FIRST_KEY;
+    for (uint32_t i = 0; i < 2; i++) {
+        store.answers.open[1] =
+            (struct chaos_request){facts[i], .node = 4 + i, .begin_ms = 1000 * i};
+        store.answers.open[1].facts.object = FIRST_KEY;
+        store.answers.moment = facts[i].call;
+        assert_true(chaos_answers_end(&store.answers, 1, &ok, 1000 * i + 250));
+    }
+    struct raft_json *wrong = chaos_answers_judge(&store.answers, store.text, sizeof store.text);
+    const struct raft_json *list = raft_json_get(wrong, "requests");
+    const struct raft_json *last = raft_json_at(list, raft_json_count(list) - 1);
+    assert_int_equal(raft_json_integer(last, "begin_ms", 0), 1000);
+    assert_int_equal(raft_json_integer(last, "end_ms", 0), 1250);
+    assert_int_equal(raft_json_integer(last, "expected", 0), 9);
+    assert_int_equal(raft_json_integer(last, "value", 0), 3);
+    assert_string_equal(raft_json_string(last, "node", ""), "n5");
+    assert_non_null(strstr(store.text, "\n1.000 s to 1.250 s  cas 9 3 at n5: ok"));
+    assert_int_equal(store.answers.wrong_ms, 1250);
+    raft_json_free(&wrong);
+}
+
 #define STORE_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -359,6 +425,9 @@ int main(void)
         STORE_TEST(a_demand_is_not_met_by_earlier_requests),
         STORE_TEST(a_write_that_is_still_open_explains_a_value),
         STORE_TEST(a_seed_gives_the_same_faults_within_their_limits),
+        cmocka_unit_test(larger_clusters_get_more_shapes),
+        cmocka_unit_test(each_fifth_fault_of_a_program_isolates_its_leader),
+        STORE_TEST(wrong_answers_are_listed_with_their_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -214,6 +214,39 @@ static void a_short_run_is_called_short(void **state)
     expect_output("(10 at random, 1 in the last tests), 2 changes");
 }
 
+static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
+{
+    (void)state;
+    give_option("--cluster=lab");
+    chaos.broken_ms = 2500;
+    raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_STATE_MACHINE, "wrong",
+                            &chaos_wrong_answers);
+    report(10, false);
+    expect_output("UNSAFE after 2.5 s: ");
+    expect_output("again: raftctl -c lab chaos --seed 99 --for 60\n");
+    chaos.failed_before = 1;
+    report(10, false);
+    expect_output("UNSAFE (found before this run): ");
+    expect_part("again: ", false);
+    raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_VOTES, "wrong",
+                            &chaos_wrong_answers);
+    report(10, false);
+    expect_output("UNSAFE (some of this was found before this run): ");
+}
+
+static void few_answers_prove_no_linearizability(void **state)
+{
+    (void)state;
+    chaos.has_few_answers = true;
+    expect_unchecked("answers", true);
+    expect_output("PASSED: no check failed, ");
+    expect_output("; too few requests were answered");
+    chaos.is_unjudged = true;
+    report(11, false);
+    expect_output("INCONCLUSIVE: safety was not judged.");
+    expect_part("PASSED", false);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -225,6 +258,8 @@ int main(void)
         TEST(a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key),
         TEST(a_pass_claims_only_what_was_checked),
         TEST(a_short_run_is_called_short),
+        TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
+        TEST(few_answers_prove_no_linearizability),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,6 +117,42 @@ static void test_a_change_of_rate_does_not_jump(void **state)
     raft_shm_close(&shm);
 }
 
+static void test_real_until_is_not_too_long(void **state)
+{
+    (void)state;
+    uint64_t base = raft_shm_boottime() / 2;
+    struct raft_shm *shm = make_clock(RATE_ONE * 2, base, 5000);
+    uint64_t end = 2 * base + 3600 * SECOND_NS;
+    uint64_t before = raft_shm_boottime();
+    uint64_t left = raft_shm_real_until(shm, 5000 + (end - base) * 2 / 1000);
+    assert_in_range(end - left, before, raft_shm_boottime() + 1000);
+    raft_shm_close(&shm);
+}
+
+static void test_the_time_of_a_mapping_never_goes_back(void **state)
+{
+    (void)state;
+    struct raft_shm *shm = make_clock(0, 1, 777);
+    assert_int_equal(raft_shm_now(shm), 777);
+    raft_shm_clock_write(shm, &(struct raft_shm_clock){.epoch = 3, .base_virtual = 700});
+    assert_int_equal(raft_shm_now(shm), 777);
+    raft_shm_close(&shm);
+}
+
+/* A table from a container with another boot time has a clock whose base is in the future. */
+static void test_the_wall_clock_is_set_anew_only_for_another_boot_time(void **state)
+{
+    (void)state;
+    for (uint64_t hours = 0; hours <= 1; hours++) {
+        struct raft_shm *shm =
+            make_clock(RATE_ONE, raft_shm_boottime() + hours * 3600 * SECOND_NS, 0);
+        shm->table->header.wall = 5;
+        raft_shm_wall_begin(shm);
+        assert_int_equal(shm->table->header.wall == 5, hours == 0);
+        raft_shm_close(&shm);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +162,9 @@ int main(void)
         cmocka_unit_test(test_an_infinite_deadline_stays_infinite),
         cmocka_unit_test(test_real_until_is_never_too_short),
         cmocka_unit_test(test_a_change_of_rate_does_not_jump),
+        cmocka_unit_test(test_real_until_is_not_too_long),
+        cmocka_unit_test(test_the_time_of_a_mapping_never_goes_back),
+        cmocka_unit_test(test_the_wall_clock_is_set_anew_only_for_another_boot_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

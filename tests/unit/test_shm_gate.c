@@ -264,6 +264,36 @@ static void a_new_breakpoint_begins_without_hits(void **state)
     raft_shm_close(&shm);
 }
 
+static void a_node_stays_parked_while_the_cluster_is_frozen(void **state)
+{
+    (void)state;
+    struct raft_shm *shm = raft_shm_private(1);
+    raft_shm_freeze_slots(shm, UINT64_C(1) << SLOT);
+    (void)raft_shm_freeze(shm);
+    struct raft_shm_node parked = park(shm);
+    raft_shm_freeze_slots(shm, 0);
+    assert_true(raft_shm_is_parked(shm, SLOT, &parked));
+    raft_shm_note_stop(shm, SLOT, 77);
+    assert_true(raft_shm_stopped(shm, SLOT) == 77 && raft_shm_stopped(shm, 0) == 0);
+    raft_shm_close(&shm);
+}
+
+static void a_damaged_breakpoint_is_limited(void **state)
+{
+    static struct raft_breaks list;
+    struct raft_shm *shm = raft_shm_private(1);
+    uint64_t epoch = 0;
+    (void)state;
+    list.list[0].terms_count = RAFT_BREAK_TERMS_MAX;
+    list.list[1].terms_count = RAFT_BREAK_TERMS_MAX + 1;
+    memset(list.list[1].text, 'x', RAFT_BREAK_TEXT);
+    raft_shm_breaks_write(shm, &list);
+    assert_true(raft_shm_breaks_read(shm, &epoch, &list));
+    assert_true(list.list[0].terms_count == RAFT_BREAK_TERMS_MAX && list.list[1].terms_count == 0);
+    assert_int_equal(strlen(list.list[1].text), RAFT_BREAK_TEXT - 1);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +306,8 @@ int main(void)
         cmocka_unit_test(a_node_can_be_frozen_alone),
         cmocka_unit_test(the_bell_rings_when_a_node_parks),
         cmocka_unit_test(a_new_breakpoint_begins_without_hits),
+        cmocka_unit_test(a_node_stays_parked_while_the_cluster_is_frozen),
+        cmocka_unit_test(a_damaged_breakpoint_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rings of messages and marks at their limits, and what events say about roles.
+ * The rings of messages and marks at their limits, and what events say.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,10 +11,11 @@
 
 #include <cmocka.h>
 
+#include "raft/config.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
-#include "shm/marks.h"
-#include "shm/messages.h"
+#include "shm/layout.h"
+#include "shm/timers.h"
 #include "view_fixture.h"
 
 static struct fixture fixture;
@@ -109,6 +110,144 @@ static void a_sentence_names_only_a_known_term(void **state)
     }
 }
 
+static void the_sentence_of_a_change_follows_from_its_data(void **state)
+{
+    enum { V = RAFT_MEMBER_VOTER, L = RAFT_MEMBER_LEARNER, J = L | RAFT_MEMBER_JOINING };
+    static const struct {
+        uint32_t type, change, was, now;
+        const char *text;
+    } rows[] = {
+        {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_MEMBER, 0, J,
+         "n2 is a joining learner now (it was new)"},
+        {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_MEMBER, L, V,
+         "n2 is a voter now (it was learner)"},
+        {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_MEMBER, V, 0,
+         "n2 is no member now (it was voter)"},
+        {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_EXTENDED, 0, 0, "f6 holds for n2 too: cut it"},
+        {RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_EXPIRED, 0, 0, "f6 ended by itself: cut it"},
+        {RAFT_SHM_EVENT_BREAK, RAFT_SHM_CHANGE_REMOVED, 0, 0, "b6 removed: it"},
+        {RAFT_SHM_EVENT_BREAK, RAFT_SHM_CHANGE_HIT, 0, 0, "b6 drop: it"},
+        {RAFT_SHM_EVENT_FREEZE, RAFT_SHM_CHANGE_THAWED, 0, 0, "thawed: n4, n9"},
+        {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_STALE, 0, 0, "it"},
+    };
+    static const char *const later_names[] = {"watcher", "anew",   "dropped", "stale",  "followed",
+                                              "voters",  "unsure", "probed",  "unknown"};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char text[RAFT_SHM_SENTENCE];
+        const struct raft_shm_event event = {.type = rows[i].type,
+                                             .node = 2,
+                                             .a = 6,
+                                             .data = {rows[i].change, RAFT_BREAK_DROP, rows[i].was,
+                                                      rows[i].now, .kind = "cut", .detail = "it",
+                                                      .nodes = {.nodes_count = 2, .ids = {4, 9}}}};
+        raft_shm_event_text(&event, text, sizeof text);
+        assert_string_equal(text, rows[i].text);
+    }
+    for (uint32_t i = 0; i < sizeof later_names / sizeof later_names[0]; i++) {
+        assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_WATCHER + i), later_names[i]);
+    }
+    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_VERDICT), "verdict");
+    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_COUNT), "unknown");
+    const struct raft_shm_event hit = raft_shm_event_of_hit(&(struct raft_hit){
+        9, RAFT_BREAK_HOLD, {RAFT_POINT_AFTER_SEND, .node = 5, .peer = 7, .type = 3}, "it"});
+    assert_true(hit.node == 5 && hit.a == 9 && hit.b == RAFT_POINT_AFTER_SEND && hit.c == 7);
+    assert_true(hit.d == 3 && hit.data.action == RAFT_BREAK_HOLD);
+}
+
+static void messages_are_wanted_for_a_second(void **state)
+{
+    (void)state;
+    assert_false(raft_shm_messages_wanted(fixture.shm));
+    uint64_t before = raft_shm_boottime();
+    raft_shm_messages_want(fixture.shm);
+    assert_in_range(fixture.shm->table->messages_until - 1000000000, before, raft_shm_boottime());
+    fixture.shm->table->messages_until += UINT64_C(3600000000000);
+    assert_true(raft_shm_messages_wanted(fixture.shm));
+    fixture.shm->table->messages_until = before;
+    assert_false(raft_shm_messages_wanted(fixture.shm));
+}
+
+static void a_record_of_a_ring_is_whole_or_lost(void **state)
+{
+    struct raft_shm_message list[3];
+    struct raft_shm_messages_cursor cursor = {.lost = 0};
+    const struct raft_entry entry = {.index = 1};
+    const struct raft_message append = {.type = RAFT_MESSAGE_APPEND, .append.entries = &entry};
+    (void)state;
+    (void)raft_shm_freeze(fixture.shm);
+    raft_shm_message_write(fixture.shm, 2, true, &append);
+    raft_shm_message_write(fixture.shm, 2, true, &append);
+    raft_shm_log_change_write(fixture.shm, 2, 8, RAFT_SHM_KEPT,
+                              &(struct raft_shm_log_change){.last = 5});
+    fixture.shm->table->messages[2].records[0][0] = 0; /* It is being overwritten. */
+    assert_int_equal(raft_shm_messages_read(fixture.shm, 2, &cursor, list, 3), 2);
+    assert_true(cursor.lost == 1 && list[0].number == 2 && list[0].message.append.entries == NULL);
+    assert_true(list[1].kind == RAFT_SHM_KEPT && list[1].node == 8 && list[1].change.last == 5);
+    assert_int_equal(list[1].time, raft_shm_now(fixture.shm));
+}
+
+static void a_torn_mark_and_the_votes_of_a_former_node_are_not_read(void **state)
+{
+    struct raft_shm_mark marks[RAFT_SHM_MARKS];
+    struct raft_shm_mark_cell *cell = &fixture.shm->table->marks[1].marks[RAFT_SHM_MARK_VOTE][1];
+    raft_shm_word *words[] = {&cell->index, &cell->term, &cell->value, &cell->present};
+    (void)state;
+    raft_shm_mark_write(fixture.shm, 1, RAFT_SHM_MARK_VOTE, &(struct raft_shm_mark){1, 2, 3, 4});
+    for (size_t i = 0; i < 4; i++) {
+        *words[i] += 1;
+        assert_int_equal(raft_shm_marks_read(fixture.shm, 1, RAFT_SHM_MARK_VOTE, marks), 0);
+        *words[i] -= 1;
+        assert_int_equal(raft_shm_marks_read(fixture.shm, 1, RAFT_SHM_MARK_VOTE, marks), 1);
+    }
+    raft_shm_slot_clear(fixture.shm, 1);
+    assert_int_equal(raft_shm_marks_read(fixture.shm, 1, RAFT_SHM_MARK_VOTE, marks), 0);
+}
+
+/* The timeout of n2 has ended, and that of n3 would end in 7 ms. */
+static void only_a_running_voter_has_the_next_timeout(void **state)
+{
+    static const struct {
+        uint32_t flags, role;
+        uint64_t incarnation;
+        raft_id next;
+    } rows[] = {{RAFT_MEMBER_VOTER, RAFT_ROLE_FOLLOWER, 103, 3},
+                {RAFT_MEMBER_OLD_VOTER, RAFT_ROLE_FOLLOWER, 103, 3},
+                {RAFT_MEMBER_LEARNER, RAFT_ROLE_FOLLOWER, 103, 0},
+                {RAFT_MEMBER_VOTER, RAFT_ROLE_LEADER, 103, 0},
+                {RAFT_MEMBER_VOTER, RAFT_ROLE_FOLLOWER, 55, 0}};
+    (void)state;
+    (void)raft_shm_freeze(fixture.shm);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_shm_event event = {.seq = 0};
+        struct raft_shm_node own = fixture_record(&fixture, 2);
+        struct raft_shm_node other = fixture_record(&fixture, 3);
+        raft_config_voters(&own.config, 3);
+        own.config.members[2].flags = rows[i].flags;
+        other.role = rows[i].role;
+        other.incarnation = rows[i].incarnation;
+        other.election_deadline = raft_shm_now(fixture.shm) + 7999;
+        raft_shm_node_write(fixture.shm, 1, &own);
+        raft_shm_node_write(fixture.shm, 2, &other);
+        raft_shm_add_next_timer(fixture.shm, 1, &event);
+        assert_true(event.b == rows[i].next && event.d == (rows[i].next != 0 ? 7 : 0));
+    }
+}
+
+static void damaged_data_of_an_event_is_limited(void **state)
+{
+    struct raft_shm_event event = {
+        .data = {.nodes = {.count = RAFT_NODES_MAX + 1},
+                 .network = {.count = 1, .nodes_count = RAFT_NODES_MAX + 1}}};
+    struct raft_shm_cursor cursor = {.next = 1};
+    (void)state;
+    memset(event.data.kind, 'x', sizeof event.data.kind);
+    (void)raft_shm_event_write(fixture.shm, 0, &event);
+    assert_true(raft_shm_event_next(fixture.shm, &cursor, &event));
+    assert_true(event.data.nodes.count == 0 && event.data.network.nodes_count == 0);
+    assert_int_equal(strlen(event.data.kind), RAFT_FAULT_KIND - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +256,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(marks_stay_at_three_distances_until_they_are_cleared,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_sentence_names_only_a_known_term, set_up, tear_down),
+        cmocka_unit_test(the_sentence_of_a_change_follows_from_its_data),
+        cmocka_unit_test_setup_teardown(messages_are_wanted_for_a_second, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_record_of_a_ring_is_whole_or_lost, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_torn_mark_and_the_votes_of_a_former_node_are_not_read,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_a_running_voter_has_the_next_timeout, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(damaged_data_of_an_event_is_limited, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
