@@ -21,35 +21,6 @@ uint64_t raft_fault_slots(const struct raft_fault *fault)
     return slots;
 }
 
-void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX], char *text,
-                      size_t bytes)
-{
-    uint32_t slots[RAFT_NODES_MAX];
-    struct raft_sides sides = {.nodes_count = raft_sides_order(ids, slots)};
-    uint64_t unassigned = 0;
-    for (uint32_t i = 0; i < sides.nodes_count; i++) {
-        sides.ids[i] = ids[slots[i]];
-        unassigned |= BIT(slots[i]);
-    }
-    for (uint32_t i = 0; i < sides.nodes_count; i++) {
-        /* Begins with node i, unless it has a side, and adds all nodes that the side reaches. */
-        uint64_t side = unassigned & BIT(slots[i]);
-        uint64_t before = 0;
-        while (side != before) {
-            before = side;
-            for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-                side |= (side & BIT(slot)) != 0 ? unassigned & ~fault->row[slot] : 0;
-            }
-        }
-        for (uint32_t k = i; k < sides.nodes_count; k++) {
-            sides.sides[k] = (side & BIT(slots[k])) != 0 ? (uint8_t)sides.count : sides.sides[k];
-        }
-        sides.count += side != 0;
-        unassigned &= ~side;
-    }
-    raft_sides_text(&sides, false, text, bytes);
-}
-
 /* Do a node's links depend on its position among the others? */
 static bool depends_on_order(const struct raft_fault *fault, enum raft_partition *kind)
 {

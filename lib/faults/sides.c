@@ -41,7 +41,7 @@ static uint64_t find_others(uint64_t all, uint64_t side)
     return (others & ~RAFT_FAULT_LATER_BIT) != 0 ? others : all;
 }
 
-/* A node has no link to itself, but two nodes that are added later have one to each other. */
+/* A node has no link to itself. But RAFT_FAULT_LATER stands for many nodes, so it has one. */
 bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
 {
     bool has_link = false;
@@ -50,7 +50,7 @@ bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
         uint64_t self = slot == RAFT_FAULT_LATER ? 0 : bit;
         uint64_t receivers = (from & bit) != 0 ? to & ~self : 0;
         fault->row[slot] |= receivers;
-        has_link = has_link || (self != 0 && (receivers & ~RAFT_FAULT_LATER_BIT) != 0);
+        has_link |= slot != RAFT_FAULT_LATER && (receivers & ~RAFT_FAULT_LATER_BIT) != 0;
     }
     return has_link;
 }

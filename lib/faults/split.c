@@ -22,7 +22,8 @@ uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT
     return count;
 }
 
-static bool has_link(const uint64_t *rows, uint32_t from, uint32_t to)
+/* Does the fault with these rows affect the link between two slots? */
+static bool is_affected(const uint64_t *rows, uint32_t from, uint32_t to)
 {
     return from != to && (rows[from] >> to & 1) != 0;
 }
@@ -39,12 +40,12 @@ static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_side
     for (uint32_t i = 0; i < sides->nodes_count; i++) {
         sides->ids[i] = ids[slots[i]];
         uint32_t first = 0;
-        while (has_link(cut, slots[first], slots[i])) {
+        while (is_affected(cut, slots[first], slots[i])) {
             first++;
         }
         sides->sides[i] = first < i ? sides->sides[first] : (uint8_t)sides->count++;
         for (uint32_t k = 0; k < i; k++) {
-            int cuts = has_link(cut, slots[i], slots[k]) + has_link(cut, slots[k], slots[i]);
+            int cuts = is_affected(cut, slots[i], slots[k]) + is_affected(cut, slots[k], slots[i]);
             has_cuts |= cuts > 0;
             is_clean_split &= cuts == (sides->sides[i] == sides->sides[k] ? 0 : 2);
         }
@@ -90,7 +91,7 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
         }
         /* All nodes of the merged side get the same set. */
         for (uint32_t k = 0; k < i; k++) {
-            cut[k] = has_link(cut, i, k) ? cut[k] : cut[i];
+            cut[k] = is_affected(cut, i, k) ? cut[k] : cut[i];
         }
     }
     (void)find_sides(cut, ids, sides);
@@ -142,12 +143,42 @@ void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text
     }
 }
 
+void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX], char *text,
+                      size_t bytes)
+{
+    uint32_t slots[RAFT_NODES_MAX];
+    struct raft_sides sides = {.nodes_count = raft_sides_order(ids, slots)};
+    uint64_t unassigned = 0;
+    for (uint32_t i = 0; i < sides.nodes_count; i++) {
+        sides.ids[i] = ids[slots[i]];
+        unassigned |= UINT64_C(1) << slots[i];
+    }
+    for (uint32_t i = 0; i < sides.nodes_count; i++) {
+        /* Begins with node i, unless it has a side, and adds all nodes that the side reaches. */
+        uint64_t side = unassigned & (UINT64_C(1) << slots[i]);
+        uint64_t before = 0;
+        while (side != before) {
+            before = side;
+            for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+                side |= (side >> slot & 1) != 0 ? unassigned & ~fault->row[slot] : 0;
+            }
+        }
+        for (uint32_t k = i; k < sides.nodes_count; k++) {
+            sides.sides[k] = (side >> slots[k] & 1) != 0 ? (uint8_t)sides.count : sides.sides[k];
+        }
+        sides.count += side != 0;
+        unassigned &= ~side;
+    }
+    raft_sides_text(&sides, false, text, bytes);
+}
+
+/* Appends each sender with its receivers: "n1>n2,n3 n2>n1". */
 static void add_links(const struct raft_fault *fault, const raft_id *ids, char *text, size_t bytes)
 {
     for (uint32_t from = 0; from < RAFT_NODES_MAX; from++) {
         uint32_t count = 0;
         for (uint32_t to = 0; to < RAFT_NODES_MAX && ids[from] != 0; to++) {
-            if (ids[to] == 0 || !has_link(fault->row, from, to)) {
+            if (ids[to] == 0 || !is_affected(fault->row, from, to)) {
                 continue;
             }
             if (count++ == 0) {
@@ -163,7 +194,8 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
 {
     struct raft_sides sides = {.count = 0};
     size_t length = strnlen(fault->target, RAFT_FAULT_TEXT - 1);
-    if (length == 0 || length == RAFT_FAULT_TEXT - 1) {
+    bool is_truncated = length == RAFT_FAULT_TEXT - 1;
+    if (length == 0 || is_truncated) {
         raft_sides_of_fault(fault, ids, &sides);
     }
     raft_sides_text(&sides, false, text, bytes);
@@ -171,7 +203,7 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
         add_links(fault, ids, text, bytes);
     } else if (sides.count == 0) {
         raft_text_append(text, bytes, "%.*s%s", (int)length, fault->target,
-                         length == RAFT_FAULT_TEXT - 1 ? ".." : "");
+                         is_truncated ? ".." : "");
     }
     if (strlen(text) == bytes - 1) {
         memcpy(text + bytes - sizeof "..", "..", sizeof "..");

@@ -17,8 +17,8 @@ enum {
     PPM = 1000000, /* the unit of the clock's rate */
     US_PER_S = 1000000,
     RECENT_US = 10000000,    /* older writes are ignored */
-    WAITS_US = 2000000,      /* a commit may take so long on a busy machine */
-    SEND_RECENT_US = 1000000 /* so long after the last refused datagram the network is fine */
+    WAITS_US = 2000000,      /* a commit may take this long on a busy machine */
+    SEND_RECENT_US = 1000000 /* a refused datagram counts as a cause for this long */
 };
 
 /* -- the writes ---------------------------------------------------------------------------------*/
@@ -122,13 +122,14 @@ static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
     if (timeout == 0 || raft_shm_is_frozen(shm)) {
         return;
     }
+    /* An election needs two writes in a row within one timeout: of candidate and voter. */
+    uint64_t slow = record->leader != 0 ? timeout : timeout / 2;
     if (disk.present >= RAFT_DISK_HANGS * timeout) {
         cause->kind = RAFT_SHM_CAUSE_DISK_HANGS;
         write_text(cause->text, "the disk hangs: a write takes %.1f s already",
                    (double)disk.present / 1e6);
         write_text(cause->more, "%s", "");
-    } else if (cause->kind == RAFT_SHM_CAUSE_NONE && disk.age < RECENT_US &&
-               disk.least >= (record->leader != 0 ? timeout : timeout / 2)) {
+    } else if (cause->kind == RAFT_SHM_CAUSE_NONE && disk.age < RECENT_US && disk.least >= slow) {
         cause->kind = RAFT_SHM_CAUSE_DISK_SLOW;
         write_text(cause->text, "the disk is slow: a write takes %" PRIu64 " ms",
                    disk.least / 1000);

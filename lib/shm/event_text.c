@@ -24,16 +24,13 @@ static const struct {
 
 const char *raft_shm_change_name(uint32_t change)
 {
-    return change < RAFT_SHM_CHANGE_COUNT       ? changes[change].name
-           : change == RAFT_SHM_CHANGE_WATCHER  ? "watcher"
-           : change == RAFT_SHM_CHANGE_ANEW     ? "anew"
-           : change == RAFT_SHM_CHANGE_DROPPED  ? "dropped"
-           : change == RAFT_SHM_CHANGE_STALE    ? "stale"
-           : change == RAFT_SHM_CHANGE_FOLLOWED ? "followed"
-           : change == RAFT_SHM_CHANGE_VOTERS   ? "voters"
-           : change == RAFT_SHM_CHANGE_UNSURE   ? "unsure"
-           : change == RAFT_SHM_CHANGE_PROBED   ? "probed"
-                                                : "unknown";
+    /* The changes outside RAFT_SHM_CHANGES, in their order from RAFT_SHM_CHANGE_WATCHER on. */
+    static const char *const more[] = {"watcher",  "anew",   "dropped", "stale",
+                                       "followed", "voters", "unsure",  "probed"};
+    if (change >= RAFT_SHM_CHANGE_WATCHER && change <= RAFT_SHM_CHANGE_PROBED) {
+        return more[change - RAFT_SHM_CHANGE_WATCHER];
+    }
+    return change < RAFT_SHM_CHANGE_COUNT ? changes[change].name : "unknown";
 }
 
 const char *raft_shm_member_name(uint32_t flags)
@@ -134,34 +131,38 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
 
 static void describe_role(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    /* The term of a new candidate may still be the one before its election. */
-    bool begins = event->b == RAFT_ROLE_CANDIDATE && event->a != event->b;
-    bool lacks_term = event->d != 0 || event->c == 0;
-    if (event->a == event->b && lacks_term) {
-        SAY("%s", name_role(event->b));
-    } else if (event->d != 0 || begins) {
-        SAY("%s -> %s", name_role(event->a), name_role(event->b));
-    } else if (event->a == event->b) { /* from a probe */
-        SAY("%s in term %" PRIu64, name_role(event->b), event->c);
+    uint64_t from = event->a;
+    uint64_t to = event->b;
+    bool has_term = event->d == 0;
+    if (from == to) { /* A probe has read the same role again. */
+        SAY("%s", name_role(to));
+        has_term = has_term && event->c != 0;
     } else {
-        SAY("%s -> %s in term %" PRIu64, name_role(event->a), name_role(event->b), event->c);
+        SAY("%s -> %s", name_role(from), name_role(to));
+        /* The term of a new candidate may still be the one before its election. */
+        has_term = has_term && to != RAFT_ROLE_CANDIDATE;
+    }
+    if (has_term) {
+        SAY(" in term %" PRIu64, event->c);
     }
 }
 
 static void describe_leader(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    bool follows = event->a != 0 && event->a != event->node;
+    uint64_t leader = event->a;
+    bool leads = leader != 0 && leader == event->node;
     if (event->b != 0) {
-        SAY("its role is %s", event->b == RAFT_SHM_ROLE_UNKNOWN
-                                  ? "not known"
-                                  : name_role(event->b - RAFT_SHM_ROLE_BASE));
-    } else if (event->d != 0) { /* The term is unknown. The precision 0 prints nothing for 0. */
-        const char *own = event->a != 0 ? "leads" : "no leader";
-        SAY("%s%.0" PRIu64, follows ? "follows n" : own, follows ? event->a : 0);
-    } else if (follows) {
-        SAY("follows n%" PRIu64 " in term %" PRIu64, event->a, event->c);
+        bool is_known = event->b != RAFT_SHM_ROLE_UNKNOWN;
+        SAY("its role is %s", is_known ? name_role(event->b - RAFT_SHM_ROLE_BASE) : "not known");
+        return;
+    }
+    if (leader == 0 || leads) {
+        SAY("%s", leads ? "leads" : "no leader");
     } else {
-        SAY("%s term %" PRIu64, event->a != 0 ? "leads" : "no leader in", event->c);
+        SAY("follows n%" PRIu64, leader);
+    }
+    if (event->d == 0) { /* The term is known. */
+        SAY(" %s %" PRIu64, leads ? "term" : "in term", event->c);
     }
 }
 

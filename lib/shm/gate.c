@@ -42,7 +42,7 @@ static uint64_t set_clock(struct raft_shm *shm, raft_time now, uint64_t rate)
 }
 
 /* Notes a thaw of these nodes: they count as parked only after they have parked again. */
-static void open_slots(struct raft_shm *shm, uint64_t slots)
+static void note_thaw(struct raft_shm *shm, uint64_t slots)
 {
     change_epoch(shm);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -64,7 +64,7 @@ void raft_shm_thaw(struct raft_shm *shm)
     if (frozen == 0) {
         return;
     }
-    open_slots(shm, ~atomic_load(&gate->slots));
+    note_thaw(shm, ~atomic_load(&gate->slots));
     for (uint32_t try = 0; frozen != 0; try++) {
         uint64_t real = set_clock(shm, frozen, clock.rate);
         bool is_late = raft_shm_boottime() - real > LATE_NS && try < TRIES_MAX;
@@ -108,8 +108,9 @@ uint64_t raft_shm_rate(const struct raft_shm *shm)
 {
     struct raft_shm_clock clock;
     raft_shm_clock_read(shm, &clock);
-    uint64_t part = clock.rate & UINT32_MAX;
-    return (clock.rate >> RATE_SHIFT) * PPM + ((part * PPM + (UINT64_C(1) << 31)) >> RATE_SHIFT);
+    uint64_t fraction = clock.rate & UINT32_MAX;
+    uint64_t half = UINT64_C(1) << (RATE_SHIFT - 1); /* rounds to the nearest */
+    return (clock.rate >> RATE_SHIFT) * PPM + ((fraction * PPM + half) >> RATE_SHIFT);
 }
 
 /* -- nodes --------------------------------------------------------------------------------------*/
@@ -118,7 +119,7 @@ void raft_shm_freeze_slots(struct raft_shm *shm, uint64_t slots)
 {
     ASSERT(shm->writable);
     uint64_t former = atomic_exchange(&shm->table->gate.slots, slots);
-    open_slots(shm, raft_shm_is_frozen(shm) ? 0 : former & ~slots);
+    note_thaw(shm, raft_shm_is_frozen(shm) ? 0 : former & ~slots);
 }
 
 uint64_t raft_shm_frozen_slots(const struct raft_shm *shm)

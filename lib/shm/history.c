@@ -6,6 +6,7 @@
 
 enum { COLUMN, COMMIT }; /* the two words of a cell */
 
+/* Returns the number of the present half second. A chart shows it as one column. */
 static uint64_t read_column(const struct raft_shm *shm)
 {
     return raft_shm_wall_stored(shm) / 1000000 / RAFT_SHM_HISTORY_MS;

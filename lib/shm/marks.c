@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "shm/layout.h"
 
+/* Each level keeps the marks whose index is a multiple of its stride. */
 static const raft_index strides[RAFT_SHM_MARK_LEVELS] = {1, 64, 4096};
 
 /* Differs after any change of one of the words, also if two are exchanged. */

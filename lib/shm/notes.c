@@ -11,9 +11,9 @@
 #include "base/hash.h"
 #include "shm/layout.h"
 
-/* A stored note is an 8-byte checksum, the text and a NUL. */
-enum { SLOTS = 64 }; /* notes of each kind, except the small kinds */
+enum { SLOTS = 64 }; /* notes of each kind; the small kinds have RAFT_SHM_NOTE_SMALL_SLOTS */
 
+/* Returns the room for one note, which is an 8-byte checksum, the text and a NUL. */
 static size_t find_size(enum raft_shm_note_kind kind)
 {
     bool is_small = kind == RAFT_SHM_NOTE_APPLIED || kind == RAFT_SHM_NOTE_ENTRY;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Reads and writes which node has opened which port, in the file of the status table. */
 #include "shm/owners.h"
 
 #include <unistd.h>

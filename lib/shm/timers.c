@@ -34,7 +34,7 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
             continue;
         }
         if (other.role == RAFT_ROLE_CANDIDATE || other.election_deadline <= now) {
-            return;
+            return; /* This node's timeout is not the first. */
         }
         id = other.election_deadline < first ? other.id : id;
         first = other.election_deadline < first ? other.election_deadline : first;
@@ -46,5 +46,6 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
 void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time heard)
 {
     uint64_t ago = heard != 0 && now >= heard ? (now - heard) / US_PER_MS + 1 : 0;
+    /* The lower half of c keeps the reason of the refusal. */
     event->c |= (ago < UINT32_MAX ? ago : UINT32_MAX) << 32;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Chooses the requests of chaos's clients, records the answers, and checks them key by key. */
 #include "chaos/chaos_answers.h"
 
 #include <inttypes.h>
@@ -229,6 +230,7 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     raft_json_add_string(json, "answer", request->result);
     append(lines, LINES_BYTES, "\n%.3f s to %.3f s  %s", (double)request->begin_ms / 1000,
            (double)request->end_ms / 1000, verb);
+    /* The precision 0 prints nothing for an argument that is 0. */
     append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->expected != 0 ? " " : "", facts->expected);
     append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->argument != 0 ? " " : "", facts->argument);
     append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Leaves out the faults of `chaos` that cannot be made, or that correct nodes need not survive. */
 #include "chaos/chaos_choose.h"
 
 #include <fts.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Runs the client threads of `chaos`: each sends one request, records its outcome, and pauses. */
 #include "chaos/chaos_clients.h"
 
 #include <inttypes.h>
@@ -13,7 +14,7 @@
 enum {
     ANSWER_MS = 2000,
     PAUSE_MS = 30,
-    COSTLY_PAUSE_MS = 2000,
+    COSTLY_PAUSE_MS = 2000, /* if each request starts a program */
     NUMBER_BYTES = 24,
     FIRST_KEY_MIN = 1000001,
     FIRST_KEYS = 1000000000 /* Keys fit into 31 bits. */
@@ -25,12 +26,9 @@ static uint32_t choose_node(const struct chaos_worker *worker)
 {
     struct chaos_clients *clients = worker->clients;
     struct raft_random *random = &clients->answers.random;
-    bool is_any = raft_random_below(random, 2) == 0 && !(clients->is_healed && worker->node != 0);
-    raft_id wanted = worker->node != 0 ? worker->node : clients->leader;
-    if (clients->asks_leader) {
-        is_any = false;
-        wanted = clients->leader;
-    }
+    bool must_stay = clients->asks_leader || (clients->is_healed && worker->node != 0);
+    bool is_any = !must_stay && raft_random_below(random, 2) == 0;
+    raft_id wanted = clients->asks_leader || worker->node == 0 ? clients->leader : worker->node;
     for (uint32_t i = 0; !is_any && i < clients->nodes.count; i++) {
         if (clients->nodes.ids[i] == wanted) {
             return i;
@@ -64,6 +62,7 @@ void chaos_clients_describe(char *text, bool is_done, const struct raft_client_a
     if (is_done) {
         (void)snprintf(text, CHAOS_SAID_BYTES, "ok");
     } else if (answer->outcome == RAFT_CLIENT_OK && answer->result.bytes > 0) {
+        /* The result is a status byte and a text. */
         (void)snprintf(text, CHAOS_SAID_BYTES, "refused: %.*s", (int)answer->result.bytes - 1,
                        (const char *)answer->result.data + 1);
     } else if (answer->said[0] == 0 && answer->status == RAFT_REPLY_NOT_LEADER) {
@@ -74,6 +73,20 @@ void chaos_clients_describe(char *text, bool is_done, const struct raft_client_a
     }
 }
 
+/* Updates clients->unclear. was_healed: the request was sent after the faults had ended. */
+static void note_unclear(struct chaos_clients *clients, enum raft_history_action action,
+                         bool is_done, bool was_healed, const struct raft_client_answer *answer)
+{
+    bool is_first_cas = action == RAFT_HISTORY_CAS && clients->answers.succeeded[action] == 0;
+    bool is_unclear = answer->status == RAFT_REPLY_UNKNOWN && answer->said[0] != 0;
+    if (is_done) {
+        clients->unclear[action][0] = '\0';
+    } else if (is_unclear && (was_healed || is_first_cas)) {
+        (void)snprintf(clients->unclear[action], CHAOS_SAID_BYTES, "%s", answer->said);
+    }
+}
+
+/* Sends one request and records its outcome. The lock is released while the request is open. */
 static void run_request(struct chaos_worker *worker)
 {
     struct chaos_clients *clients = worker->clients;
@@ -89,32 +102,27 @@ static void run_request(struct chaos_worker *worker)
                                               .timeout_ms = clients->answer_ms};
     const struct raft_history_operation request = chaos_answers_begin(
         &clients->answers, number, target.only, raft_clock_ms() - clients->begin_ms);
-    bool is_healed = clients->is_healed;
+    bool was_healed = clients->is_healed;
     pthread_mutex_unlock(&clients->lock);
+
     chaos_clients_send(worker->client, &request, &target, &answer);
+
     pthread_mutex_lock(&clients->lock);
+    bool is_get = request.action == RAFT_HISTORY_GET;
     bool is_done =
         chaos_answers_end(&clients->answers, number, &answer, raft_clock_ms() - clients->begin_ms);
-    if (is_healed && request.action != RAFT_HISTORY_CAS) {
-        chaos_clients_describe(
-            clients->last_outcome[node_index][request.action == RAFT_HISTORY_GET], is_done,
-            &answer);
+    if (was_healed && request.action != RAFT_HISTORY_CAS) {
+        chaos_clients_describe(clients->last_outcome[node_index][is_get], is_done, &answer);
         atomic_store(&clients->has_healed_outcome, true);
     }
-    bool is_first_cas =
-        request.action == RAFT_HISTORY_CAS && clients->answers.succeeded[RAFT_HISTORY_CAS] == 0;
-    bool is_unclear = answer.status == RAFT_REPLY_UNKNOWN && answer.said[0] != 0;
-    if (is_done || (is_unclear && (is_healed || is_first_cas))) {
-        (void)snprintf(clients->unclear[request.action], CHAOS_SAID_BYTES, "%s",
-                       is_done ? "" : answer.said);
-    }
+    note_unclear(clients, request.action, is_done, was_healed, &answer);
     /* The refusal of a follower says nothing about the key. */
+    raft_id likely_leader = clients->leader != 0 ? clients->leader : worker->node;
     struct chaos_key *key = &clients->answers.keys[request.object % CHAOS_KEYS];
-    if (!is_done && request.action == RAFT_HISTORY_GET && key->number == request.object &&
-        target.only == (clients->leader != 0 ? clients->leader : worker->node)) {
+    if (is_get && !is_done && key->number == request.object && target.only == likely_leader) {
         chaos_clients_describe(key->read_error, false, &answer);
     }
-    if (is_done && request.argument != 0) {
+    if (is_done && !is_get) {
         worker->node = target.only;
     } else if (!is_done && target.only == worker->node) {
         worker->node = 0;

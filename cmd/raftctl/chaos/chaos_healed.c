@@ -98,23 +98,24 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     uint32_t fewest = chaos_answers_missing(&chaos->clients->answers);
     pthread_mutex_unlock(&chaos->clients->lock);
     uint64_t progress_ms = chaos_now_ms(chaos);
-    uint64_t reader = UINT64_MAX; /* the node that has led at each step forward */
+    uint64_t sole_leader = UINT64_MAX; /* the node that has led at each answer; 0 = none */
     int code = EXIT_DONE;
     while (can_continue(chaos, code) && fewest > 0) {
         code = chaos_watch(chaos);
         if (chaos->missing < fewest) {
             fewest = chaos->missing;
             progress_ms = chaos_now_ms(chaos);
-            reader &= leader_bit(chaos);
+            sole_leader &= leader_bit(chaos);
         } else if (code == EXIT_DONE && atomic_load(&chaos->clients->has_healed_outcome) &&
                    chaos_now_ms(chaos) - progress_ms > stall_ms) {
             code = EXIT_NOT_LIVE;
         }
     }
-    chaos->readers |= fewest == 0 ? reader : 0;
+    chaos->readers |= fewest == 0 ? sole_leader : 0;
     return code;
 }
 
+/* Only for servers, whose roles come from probes and may be old. */
 static bool has_several_leaders(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Draws the faults of `chaos`. A change in the order of the draws gives each seed other faults. */
 #include "chaos/chaos_plan.h"
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ enum { UNITS = 40, UNIT_MS_MIN = 500 };
 /* One of so many faults of a program cuts its leader off, for so many election timeouts. */
 enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
-/* All shapes of a partition but "halves" are drawn only with at least so many nodes. */
+/* Bridges, rings and chains are drawn only with at least so many nodes. */
 enum { SHAPES_NODES = 5 };
 
 /* The qualities of a bad link, as bits. */
@@ -26,6 +27,7 @@ static uint32_t draw_below(struct chaos_plan *plan, uint32_t bound)
     return (uint32_t)raft_random_below(&plan->random, bound);
 }
 
+/* least and most count election timeouts. */
 static uint64_t draw_ms(struct chaos_plan *plan, uint64_t least, uint64_t most)
 {
     uint64_t span = (most - least) * plan->timeout_ms;
@@ -37,7 +39,7 @@ static raft_id draw_node(struct chaos_plan *plan)
     return plan->ids[draw_below(plan, plan->count)];
 }
 
-/* Mostly one node, sometimes several, seldom all. */
+/* Returns a mask of positions in plan->ids. Of 16 draws, 1 has all, 3 several and 12 one node. */
 static uint64_t draw_nodes(struct chaos_plan *plan)
 {
     uint64_t all = plan->count < 64 ? (UINT64_C(1) << plan->count) - 1 : UINT64_MAX;
@@ -49,29 +51,33 @@ static uint64_t draw_nodes(struct chaos_plan *plan)
 
 static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
 {
-    static const char *const shapes[] = {"halves", "bridge", "ring", "majority-ring", "chain"};
-    uint32_t kinds = plan->count >= SHAPES_NODES ? 8 : 4; /* From 3 on a kind is a shape. */
-    uint32_t kind = plan->count > 2 ? draw_below(plan, kinds) : 0;
+    enum { ISOLATE, ONE_WAY, RANDOM, HALVES, BRIDGE, RING, MAJORITY_RING, CHAIN };
+    static const char *const shapes[] = {[ONE_WAY] = "halves", /* if both ends are the same node */
+                                         [HALVES] = "halves",  [BRIDGE] = "bridge",
+                                         [RING] = "ring",      [MAJORITY_RING] = "majority-ring",
+                                         [CHAIN] = "chain"};
+    uint32_t last = plan->count >= SHAPES_NODES ? CHAIN : HALVES;
+    uint32_t kind = plan->count > 2 ? draw_below(plan, last + 1) : ISOLATE;
     raft_id node = draw_node(plan);
-    raft_id other = plan->ids[draw_below(plan, plan->count)];
+    raft_id other = draw_node(plan);
     uint64_t seed = raft_random_next(&plan->random) >> 48;
-    if (kind == 0) {
+    if (kind == ISOLATE) {
         append(words, bytes, "isolate n%u", node);
-    } else if (kind == 1 && node != other) {
+    } else if (kind == ONE_WAY && node != other) {
         append(words, bytes, "one-way n%u:n%u", node, other);
-    } else if (kind == 2) {
+    } else if (kind == RANDOM) {
         append(words, bytes, "random --seed %" PRIu64, seed);
     } else {
-        append(words, bytes, "%s", shapes[kind > 3 ? kind - 3 : 0]);
+        append(words, bytes, "%s", shapes[kind]);
     }
 }
 
 /* Returns false if none of the drawn qualities is among the faults. */
 static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, size_t bytes)
 {
-    uint32_t where = draw_below(plan, 3);
+    bool is_everywhere = draw_below(plan, 3) == 0;
     raft_id node = draw_node(plan);
-    if (where == 0) {
+    if (is_everywhere) {
         append(words, bytes, "all");
     } else {
         append(words, bytes, "n%u", node);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Prints the verdict of `chaos`, what it has tried and what it has not checked, as text or JSON. */
 #include "chaos/chaos_report.h"
 
 #include <inttypes.h>
@@ -186,7 +187,7 @@ static bool is_safety_unknown(const struct chaos *chaos)
            (chaos->clients == NULL || chaos->clients->answers.has_stale_reads);
 }
 
-static uint64_t count_faults(const struct chaos *chaos)
+uint64_t chaos_count_faults(const struct chaos *chaos)
 {
     return chaos->made[CHAOS_KILL] + chaos->made[CHAOS_PAUSE] + chaos->made[CHAOS_PARTITION] +
            chaos->made[CHAOS_LINK];
@@ -194,7 +195,7 @@ static uint64_t count_faults(const struct chaos *chaos)
 
 static void warn_of_short_run(const struct chaos *chaos)
 {
-    uint64_t all = count_faults(chaos);
+    uint64_t all = chaos_count_faults(chaos);
     if (chaos->leader == 0) {
         printf("  it is not known how often the leader changed: none was seen during the faults\n");
     }
@@ -224,25 +225,29 @@ static void print_passed(const struct chaos *chaos)
         unchecked += result.state == RAFT_LIVE_UNCHECKED && check != RAFT_LIVE_SELF ? 1 : 0;
     }
     bool has_clients = chaos->clients != NULL;
-    bool is_judged = has_clients && !chaos->clients->answers.has_stale_reads;
-    bool has_killed = !chaos->lacks_files && (chaos->faults & CHAOS_BIT(CRASH)) != 0;
+    bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
+    bool may_kill = !chaos->lacks_files && (chaos->faults & CHAOS_BIT(CRASH)) != 0;
     bool has_kept = false;
-    if (is_judged && has_killed) {
+    if (judges_reads && may_kill) {
         pthread_mutex_lock(&chaos->clients->lock);
         has_kept = chaos->clients->answers.has_kept;
         pthread_mutex_unlock(&chaos->clients->lock);
     }
     bool is_only_alive = is_safety_unknown(chaos);
     bool has_few = chaos->has_few_answers;
-    printf("%s, and the healed cluster %s",
-           chaos->is_unjudged ? "INCONCLUSIVE: safety was not judged. No node died by itself"
-           : is_only_alive    ? "PASSED: only availability was checked. No node died by itself"
-           : is_judged && !has_few && unchecked > 0 ? "PASSED: no wrong answer was found"
-                                                    : "PASSED: no check failed",
+    const char *verdict = "PASSED: no check failed";
+    if (chaos->is_unjudged) {
+        verdict = "INCONCLUSIVE: safety was not judged. No node died by itself";
+    } else if (is_only_alive) {
+        verdict = "PASSED: only availability was checked. No node died by itself";
+    } else if (judges_reads && !has_few && unchecked > 0) {
+        verdict = "PASSED: no wrong answer was found";
+    }
+    printf("%s, and the healed cluster %s", verdict,
            has_kept      ? "accepts writes and still has its data"
            : has_clients ? "accepts writes"
                          : "has a leader");
-    printf("%s", has_clients && !is_judged ? "; reads were not judged" : "");
+    printf("%s", has_clients && !judges_reads ? "; reads were not judged" : "");
     printf("%s", has_few ? "; too few requests were answered" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
@@ -253,6 +258,11 @@ static void print_passed(const struct chaos *chaos)
             "  to judge safety, the recipe needs a probe that reads each node's role and term from "
             "one answer or line, or put and get with reads: linearizable\n");
     }
+}
+
+/* Says what a run without a failure may have missed, and how to try more. */
+static void print_advice(const struct chaos *chaos)
+{
     char folder[PATH_MAX];
     struct raft_spec spec;
     bool is_lab = call_spec(chaos->call, &spec) == EXIT_DONE && lab_folder(spec.program, folder);
@@ -265,7 +275,7 @@ static void print_passed(const struct chaos *chaos)
                is_lab ? "" : ", unless it is stored elsewhere", again);
     }
     warn_of_short_run(chaos);
-    if (has_clients && chaos->recipe == NULL) {
+    if (chaos->clients != NULL && chaos->recipe == NULL) {
         printf("  a pass can miss a rare bug, such as a vote that is lost in a restart. raftctl "
                "sim %s searches for those: see raftctl-own-nodes(7)\n",
                is_lab ? "--lab DIR" : "-- PROGRAM");
@@ -277,7 +287,7 @@ void chaos_report(struct chaos *chaos, int code)
     static const char *const kinds[] = {"crash", "pause", "partition", "link"};
     const struct call *call = chaos->call;
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
-    uint64_t faults = count_faults(chaos);
+    uint64_t faults = chaos_count_faults(chaos);
     char again[256];
     write_repeat_command(chaos, again, sizeof again);
     raft_json_add_count(json, "seed", chaos->seed);
@@ -318,6 +328,7 @@ void chaos_report(struct chaos *chaos, int code)
     check_print_unchecked(&chaos->checks);
     if (code == EXIT_DONE || chaos->is_unjudged) {
         print_passed(chaos);
+        print_advice(chaos);
     }
     if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,

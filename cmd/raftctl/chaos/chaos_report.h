@@ -55,6 +55,8 @@ struct chaos {
     struct raft_shm_service services[RAFT_NODES_MAX]; /* before the run, by slot */
 };
 
+uint64_t chaos_count_faults(const struct chaos *chaos); /* that were made so far */
+
 /* Prints what the run has tried and found. code is its exit code. */
 void chaos_report(struct chaos *chaos, int code);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Undoes the faults of `chaos`, at its end or from its guard process. */
 #include "chaos/chaos_restore.h"
 
 #include <errno.h>
@@ -10,7 +11,8 @@
 #include "base/words.h"
 #include "exit_watcher.h"
 
-enum { FIXED_WORDS = 4, TARGET_BYTES = 512, LINE_BYTES = 1024 };
+enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
+enum { TARGET_BYTES = 512, LINE_BYTES = 1024 };
 
 static int run_restore(struct call *call);
 
@@ -28,14 +30,14 @@ const struct command command_restore = {
 
 int chaos_command(struct call *call, struct script_child *child, const char *text)
 {
-    char *argv[RAFT_WORDS_MAX + FIXED_WORDS] = {"raftctl", "-c", call->paths.name};
+    char *argv[FIXED_WORDS + RAFT_WORDS_MAX + 1] = {"raftctl", "-c", call->paths.name};
     const struct raft_words_rules rules = {.words_max = 0};
     struct raft_words words;
     char message[256] = "";
     int code = -1;
     if (raft_words_split(text, &rules, &words, message, sizeof message)) {
         for (size_t i = 0; i < words.count; i++) {
-            argv[3 + i] = words.words[i];
+            argv[FIXED_WORDS + i] = words.words[i];
         }
         code = script_child_run(child, argv, message, sizeof message);
     }
@@ -46,6 +48,7 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
     const char *line = code < 0 ? message : child->output;
     int bytes = (int)strcspn(line, "\n");
     complain(call, EXIT_FALSE, "%s failed: %.*s", text, bytes, line);
+    /* Prints the other lines of the output, indented. */
     while (line[bytes] != 0 && line[bytes + 1] != 0) {
         char rest[512];
         line += bytes + 1;

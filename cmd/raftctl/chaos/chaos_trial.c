@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Sends a fixed list of requests to a server before the first fault, to test its recipe. */
 #include "chaos/chaos_trial.h"
 
 #include <inttypes.h>
@@ -8,7 +9,8 @@
 #include "chaos/chaos_watch.h"
 #include "data/ask.h"
 
-enum { ANSWER_MS = 30 * 1000, KEYS = 2 };
+enum { ANSWER_MS = 30 * 1000 };
+enum { KEYS = 2 };       /* that one trial uses */
 enum { LATE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
 
 /* The requests of one trial, with their expected results. `object` is added to the trial's first
@@ -40,12 +42,13 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
     chaos_clients_send(client, &step, &target, &answer);
     bool is_done = chaos_answers_read(&seen, &answer);
     chaos_clients_describe(said, is_done, &answer);
+    bool has_only_status = answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1;
+    const char *result = seen.result[0] != 0 ? seen.result : "an empty value";
+    /* The precision 0 prints nothing for an argument that is 0. */
     (void)snprintf(line, line_bytes, "%s %" PRIu64 "%s%.0" PRIu64 "%s%.0" PRIu64 " at n%u: %s",
                    raft_history_action_name(step.action), step.object, step.expected ? " " : "",
                    step.expected, step.argument ? " " : "", step.argument, node,
-                   is_done || (answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1)
-                       ? (seen.result[0] != 0 ? seen.result : "an empty value")
-                       : said);
+                   is_done || has_only_status ? result : said);
     if (must_fail) { /* A recipe needs no rule for a missing key or another value. */
         return is_done && seen.facts.status != RAFT_HISTORY_ABSENT ? WRONG : AS_EXPECTED;
     }

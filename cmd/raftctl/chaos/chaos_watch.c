@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. */
 #include "chaos/chaos_watch.h"
 
 #include <inttypes.h>
@@ -75,7 +76,7 @@ void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers
 /* Has the node died during the run, and no command caused that? */
 static bool has_died(const struct chaos *chaos, const struct raft_view_node *node)
 {
-    static const struct raft_shm_service added;
+    static const struct raft_shm_service added; /* of a node that was added during the run */
     const struct raft_shm_service *former =
         chaos->services[node->slot].id == node->id ? &chaos->services[node->slot] : &added;
     if (node->service.restarts > former->restarts) { /* `up --restart crash` starts it again. */
@@ -89,7 +90,7 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
             return chaos->nodes[i].until_ms == 0;
         }
     }
-    /* It gets no faults, but it may have been started or added during the run. */
+    /* The node was not up when the run began. It may have been started or added since. */
     bool has_run = node->service.incarnation != former->incarnation || former->pid != 0;
     return has_run && node->service.process == RAFT_SHM_PROCESS_DOWN;
 }
@@ -222,7 +223,7 @@ int chaos_watch(struct chaos *chaos)
         int code = chaos_look_for_deaths(chaos);
         return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;
     }
-    char path[64];
+    char path[64]; /* for the evidence of the failed check */
     (void)snprintf(path, sizeof path, "chaos-%" PRIu64 ".json", chaos->seed);
     for (unsigned i = 2; access(path, F_OK) == 0; i++) { /* Earlier evidence is kept. */
         (void)snprintf(path, sizeof path, "chaos-%" PRIu64 "-%u.json", chaos->seed, i);

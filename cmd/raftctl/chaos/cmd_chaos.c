@@ -86,7 +86,7 @@ static int revive_nodes(struct chaos *chaos, bool is_all)
     return code;
 }
 
-/* Kills or pauses those nodes of the fault that run. */
+/* Kills or pauses the nodes of the next fault, except those that are killed or paused already. */
 static int hit_nodes(struct chaos *chaos)
 {
     const struct chaos_fault *fault = &chaos->next;
@@ -122,6 +122,21 @@ static int make_fault(struct chaos *chaos)
     return chaos_make(chaos, fault->kind, text);
 }
 
+static void count_leader_change(struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (leader == NULL ||
+        (leader->id == chaos->leader && leader->node.term <= chaos->leader_term)) {
+        return;
+    }
+    /* The first leader is no change. Nor is the first known term of the same leader. */
+    bool is_first = chaos->leader == 0 || (leader->id == chaos->leader && chaos->leader_term == 0);
+    chaos->leader_changes += is_first ? 0 : 1;
+    chaos->leader_term = leader->node.term;
+    chaos->leader = leader->id;
+}
+
 static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
     int code = EXIT_DONE;
@@ -130,21 +145,11 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
         code = revive_nodes(chaos, false);
         if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos)) {
             code = make_fault(chaos);
-            chaos->drawn = chaos->made[CHAOS_KILL] + chaos->made[CHAOS_PAUSE] +
-                           chaos->made[CHAOS_PARTITION] + chaos->made[CHAOS_LINK];
+            chaos->drawn = chaos_count_faults(chaos);
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
         int watch_code = chaos_watch(chaos);
-        const struct raft_view_node *leader =
-            raft_view_find(chaos->call->view, chaos->call->view->leader);
-        if (leader != NULL &&
-            (leader->node.term > chaos->leader_term || leader->id != chaos->leader)) {
-            /* The first leader is no change. Nor is the first known term of the same leader. */
-            chaos->leader_changes +=
-                chaos->leader != 0 && (leader->id != chaos->leader || chaos->leader_term != 0);
-            chaos->leader_term = leader->node.term;
-            chaos->leader = leader->id;
-        }
+        count_leader_change(chaos);
         /* Ignores a failed command if a node was just removed: the command may have named it. */
         code = watch_code != EXIT_DONE || chaos->plan.count < count ? watch_code : code;
     }

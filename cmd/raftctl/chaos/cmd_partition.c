@@ -43,7 +43,7 @@ const struct command command_partition = {
     .run = run_partition,
 };
 
-/* The partition so far. */
+/* The partition while its arguments are read. */
 struct shape {
     struct raft_partition_spec spec;
     bool is_kind_given; /* else all arguments are groups */
@@ -82,7 +82,8 @@ static _Noreturn void refuse_kind(const struct call *call)
 {
     const char *text = call->argv[0];
     char kinds[256] = "";
-    static const struct raft_view no_names; /* "majority-rings" is a mistyped kind */
+    /* Names of nodes do not count here: "majority-rings" is a mistyped kind, and no link. */
+    static const struct raft_view no_names;
     struct raft_link_sides sides;
     if (strpbrk(text, "-:>") != NULL && raft_link_sides_read(&sides, text) &&
         raft_target_is_well_formed(sides.from, &no_names) &&
@@ -168,8 +169,8 @@ static void add_link(const struct call *call, struct shape *shape, const char *f
     cut_links(call, shape);
 }
 
-/* Parses links (n1:n2 ..), or the two sides of one link (1,2 3,4). In `one-way` a dash is a range.
- */
+/* Parses links (n1:n2 ..), or the two sides of one link (1,2 3,4). For the kind `cut` a dash makes
+ * a link; for `one-way` it makes a range of nodes. */
 static void parse_links(const struct call *call, struct shape *shape)
 {
     bool is_cut = shape->spec.kind == RAFT_PARTITION_CUT;
