@@ -455,7 +455,11 @@ static void a_node_that_does_not_become_leader_is_no_failure(void **state)
     assert_string_equal(world.commands, "pause n2,n5;pause n4,n9;resume n2,n5;resume n4,n9;"
                                         "pause n2,n7;pause n4,n9;resume n2,n7;resume n4,n9;");
     assert_int_equal(chaos.readers, 0x13);
-    view.quorum = NODES; /* No node can be taken out. */
+    chaos.before.nodes.count = 4; /* Only one of them may be absent. */
+    chaos.readers = 0x7;
+    assert_int_equal(run_part(chaos_try_leaders), 0);
+    assert_string_equal(world.commands, "pause n2;pause n4;resume n2;resume n4;");
+    view.quorum = 4;
     assert_int_equal(run_part(chaos_try_leaders), 0);
     assert_string_equal(world.commands, "");
 }
