@@ -102,6 +102,11 @@ bool raft_player_is_trial(const struct raft_player *player)
     return player->story.play != NULL;
 }
 
+bool raft_player_is_unchecked(const struct raft_player *player)
+{
+    return player->story.unchecked_after != NULL;
+}
+
 raft_time raft_player_time(const struct raft_player *player)
 {
     return player->story.sim != NULL ? player->story.sim->elapsed : 0;

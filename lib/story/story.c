@@ -33,6 +33,8 @@ bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, cha
     if (story.why[0] != '\0') {
         raft_text_format(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
                          story.why);
+    } else if (story.unchecked_after != NULL) {
+        raft_text_format(message, message_bytes, RAFT_STORY_UNCHECKED, story.unchecked_after);
     }
     raft_story_finish(&story);
     return good;

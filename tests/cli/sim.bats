@@ -106,7 +106,7 @@ teardown() { cluster_down; }
 }
 
 @test "sim --report does not list a checker that was left out as held" {
-  printf 'nodes 3\nstart all\nwipe n1\nrun for 1ms\n' >wipe.story
+  printf 'nodes 3\nstart all\nwipe n1\nrun for 1ms\nnodes 1\nstart all\n' >wipe.story
   raftctl sim --story wipe.story --report wipe.html
   assert_equal "$(grep -Eo '"state": ?"not_checked"' wipe.html | wc -l)" 16
   printf 'seed 1 nodes=1 time=60ms faults=none without=liveness,catch-up\n' >seed.story
@@ -276,6 +276,11 @@ teardown() { cluster_down; }
   assert_line --index 0 --regexp "raftctl:figure8_overwritten.story .* 5/5 up  leader n1  term 2"
   LINES=50 run -0 raftctl sim --story "$BATS_TEST_DIRNAME/../stories/figure8_overwritten.story" --top --at 200
   assert_output --regexp 'n5 to n4 +heartbeat +term 5 '
+  printf 'nodes 3\nstart all\nrun to 120ms\nput a 1\nrun for 9ms\n' >put.story
+  LINES=40 run -0 raftctl sim --story put.story --top --at 40
+  assert_line --regexp ' n3 +t1 t1 '
+  assert_line --regexp ' 0\.106 s  n1 +election won '
+  assert_line --partial '2 messages wait'
   run -0 raftctl sim --seed 5 --nodes 4 --time 10 --choices 'my \choices'
   run -0 raftctl sim --replay 'my \choices' --top
   assert_line --index 0 --regexp "raftctl:my .+choices .* [0-4]/4 up"
@@ -419,6 +424,9 @@ teardown() { cluster_down; }
   name=$(raftctl ls --json | json '["clusters"][0]["name"]')
   run -0 raftctl sim --from "$name"
   assert_line "state n7 term=8 commit=0 log=1x3,2x3,3x5 vote=n1"
+  assert_line --regexp '^state n1 term=8 commit=0 log=1x3,4x2,5x2,6x3(,8x1)? vote=n1 role=leader next=n2:1[12],.*,n7:1[12] match=n2:0,.*,n7:0$'
+  assert_line "start n1 n2 n3 n4 n5 n6 n7"
+  assert_line "run for 2000ms"
   assert_line --partial "n7 appends 10 of term 6"
   COLUMNS=140 run -0 raftctl sim --from "$name" --top
   assert_line --index 0 --partial "7/7 up  leader n1  term 8"
@@ -433,6 +441,7 @@ teardown() { cluster_down; }
   raftctl freeze
   run -0 raftctl sim --from default --time 5
   assert_line --regexp "^state ${paused%% *} term=2 .* log=2x"
+  assert_line --regexp '^state n2 term=2 commit=[0-9]+ log=2x[0-9x,]+ vote=n2 role=leader '
   assert_line "pause ${paused%% *}"
 }
 
@@ -458,6 +467,8 @@ teardown() { cluster_down; }
   stale=$(grep -Po '^state n1 .* log=[0-9x]+,\K[0-9]+' <<< "$output")
   new=$(grep -Po '^state n2 .* log=[0-9x]+,\K[0-9]+' <<< "$output")
   [ "$new" -gt "$stale" ]
+  assert_line "start n2 n3"
+  refute_line --regexp '^state n1 .*role=leader'
 }
 
 @test "sim --from takes over faults and timers of a live cluster" {
@@ -472,6 +483,7 @@ teardown() { cluster_down; }
   run -0 raftctl sim --from default --time 5
   assert_line --regexp "^timeout n[1-3]=[0-9]+us"
   assert_line --regexp "^cut $old>n[1-3],n[1-3]$"
+  assert_equal "$(grep -c "^cut n.>$old$" <<<"$output")" 2
   assert_line --regexp "^link $old>n[1-3],n[1-3] loss=5%$"
   assert_output --regexp "n[1-3] election started for term $next" # Timeouts that are close split the vote.
   raftctl sim --from default --time 5 --svg live.svg

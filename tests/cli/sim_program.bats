@@ -193,13 +193,20 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   printf '%s\n' 'nodes 3 T=1s beat=250ms' 'start all' verify 'wipe all' 'start all' verify > s.story
   run -0 raftctl sim --story s.story -- "$python" "$root/clusters/own/raft.py"
   assert_line --partial "warning: line 4: wipe ends the checks of safety"
-  assert_line --partial "no finding in s.story before wipe"
+  assert_line "inconclusive: no finding in s.story before wipe"
+  refute_output --partial "it held"
+  printf '%s\n' 'nodes 3' 'start all' 'until lead within=5s' >> s.story # A later cluster does not hide it.
+  run -0 raftctl sim -q --story s.story -- "$python" "$root/clusters/own/raft.py"
+  assert_output "raftctl: sim: warning: safety was not checked after wipe: a lost write would pass"
+  raftctl sim --story s.story --report s.html -- "$python" "$root/clusters/own/raft.py"
+  grep -Eq '"name": ?"safety", ?"state": ?"not_checked"' s.html
   run -0 raftctl sim --json --story s.story -- "$python" "$root/clusters/own/raft.py"
-  assert_output --partial '"safety after wipe"'
+  assert_output --regexp '"verdict": ?"inconclusive".*"held": ?0,.*"safety after wipe"'
   assert_line --partial "safety was not checked after wipe"
   printf '%s\n' 'nodes 3' 'start all' 'poke n1 term=2' 'poke n1 vote=n2' 'ask n1 read' > s.story
-  run -0 raftctl sim --story s.story
+  run -0 raftctl sim -q --story s.story
   assert_line --partial "warning: line 4: poke ends the checks of safety"
+  assert_line "raftctl: sim: warning: safety was not checked after poke: a lost write would pass"
 }
 
 @test "sim PROGRAM: the command that repeats a finding has the rules of the search" {

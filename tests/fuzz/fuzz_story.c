@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     text[bytes] = '\0';
     if (bytes <= TEXT_MAX) {
         bool is_good = raft_story_play_within(text, STEPS_MAX, nowhere, message, sizeof message);
-        ASSERT(is_good == (message[0] == '\0'));
+        ASSERT(is_good != (message[0] >= '1' && message[0] <= '9')); /* An error has its line. */
     }
     free(text);
     return 0;

@@ -13,6 +13,7 @@
 #include "record/report.h"
 #include "sim/internal.h"
 #include "simulate/sim_open.h"
+#include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
 /* A story in which no time passes runs on for so many election timeouts. */
@@ -29,8 +30,33 @@ static void sample_table(struct record_sim *sim, struct raft_view *view)
     record_sim_step(sim, view);
 }
 
-/* Lists the failed checker, if any, and then all others. For a user's program it lists only the
- * failure, because its messages may not show enough for the other checks. */
+static const char ended_early[] = "it ended at a wipe or poke";
+
+/* Returns why this checker of raft_check_list has not judged the whole run; NULL = it has. */
+static const char *explain_unchecked(struct raft_player *player, uint32_t checker)
+{
+    const struct raft_sim *world = raft_player_world(player);
+    bool runs_at_end = raft_check_list[checker]->on[RAFT_ON_DUE] != NULL;
+    if (raft_player_is_unchecked(player)) {
+        return ended_early;
+    }
+    if (world != NULL && (world->audit->without >> checker & 1) != 0) {
+        return "it was left out";
+    }
+    bool has_run = !runs_at_end || (world != NULL && world->has_demanded);
+    return has_run ? NULL : "it runs only at the end of a seed of 10 s or more";
+}
+
+static void add_check(struct raft_json *checks, const char *name, const char *why_unchecked)
+{
+    struct raft_json *json = raft_json_add_object(checks, NULL);
+    raft_json_add_string(json, "name", name);
+    raft_json_add_string(json, "state", why_unchecked == NULL ? "held" : "not_checked");
+    raft_json_add_string(json, "text", why_unchecked);
+}
+
+/* Lists the failed checker, if any, and then all others. For a user's program it lists none as
+ * held, because its messages may not show enough for a check. */
 static struct raft_json *list_checks(struct raft_player *player, const struct raft_guest *guest)
 {
     struct raft_json *checks = raft_json_array();
@@ -39,33 +65,20 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     const char *text = raft_player_verdict(player, &failed, &time);
     if (text != NULL) {
         const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
-        const struct raft_json *messages = raft_json_get(proof, "messages");
         struct raft_json *json = raft_json_add_object(checks, NULL);
         raft_json_add_string(json, "name", failed);
         raft_json_add_string(json, "state", "broken");
         raft_json_add_string(json, "text", text);
         raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
         raft_json_add_string(json, "causes", sim_causes(guest, proof, failed));
-        struct raft_json *list = raft_json_add_array(json, "messages");
-        for (size_t i = 0; i < raft_json_count(messages); i++) {
-            raft_json_add_string(list, NULL, raft_json_string_at(messages, i));
-        }
+        sim_report_add_messages(json, proof);
     }
-    const struct raft_sim *world = raft_player_world(player);
-    uint32_t without = world != NULL ? world->audit->without : 0;
-    const char *why =
-        without == RAFT_SIM_UNCHECKED ? "it ended at a wipe or poke" : "it was left out";
+    if (guest != NULL && raft_player_is_unchecked(player)) {
+        add_check(checks, "safety", ended_early);
+    }
     for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
-            struct raft_json *json = raft_json_add_object(checks, NULL);
-            raft_json_add_string(json, "name", raft_check_list[i]->name);
-            bool is_due = raft_check_list[i]->on[RAFT_ON_DUE] == NULL ||
-                          (world != NULL && world->has_demanded);
-            const char *reason =
-                is_due ? NULL : "it runs only at the end of a seed of 10 s or more";
-            reason = (without >> i & 1) != 0 ? why : reason;
-            raft_json_add_string(json, "state", reason == NULL ? "held" : "not_checked");
-            raft_json_add_string(json, "text", reason);
+            add_check(checks, raft_check_list[i]->name, explain_unchecked(player, i));
         }
     }
     return checks;

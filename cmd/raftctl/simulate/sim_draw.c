@@ -32,7 +32,7 @@ struct drawing {
     uint64_t order; /* its position among the events of that time */
     struct raft_timeline timeline;
     struct raft_flows flows; /* hidden: heartbeats that changed nothing */
-    size_t arrived;          /* 1 + the flow that arrived in this step; 0 = none */
+    size_t arrived;          /* 1 + index of the flow that arrived in this step; 0 = none */
     struct note *notes;
     size_t notes_count;
     size_t notes_room;

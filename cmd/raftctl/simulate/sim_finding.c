@@ -224,8 +224,8 @@ static void print_hints(const struct sim_search *search, const char *story)
         printf("  hint:    a node must send request_vote when its election timer runs out; see man "
                "raftctl-own-nodes\n");
     } else if (search->failed_without_faults && run->verdict == SIM_NOT_LIVE &&
-               search->lack != NULL) {
-        printf("  hint:    %s; see man raftctl-own-nodes\n", search->lack);
+               search->missing_step != NULL) {
+        printf("  hint:    %s; see man raftctl-own-nodes\n", search->missing_step);
     } else if (search->failed_without_faults && run->verdict == SIM_CRASHED &&
                strcasestr(find_report(search)->errors, "no such file") != NULL) {
         printf("  hint:    " OWN_FOLDER "\n");
@@ -235,8 +235,8 @@ static void print_hints(const struct sim_search *search, const char *story)
                       run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT;
     bool has_file = search->has_file || raft_guest_has_file(search->guest);
     const char *killed = strstr(story, "\nkill ");
-    bool kill_matters = killed && (bad_answer || lost_state || strstr(killed, "\nstart "));
-    if (!has_file && (strstr(story, "\nrestart ") || kill_matters)) {
+    bool restarts = strstr(story, "\nrestart ") || (killed && strstr(killed, "\nstart "));
+    if (!has_file && (restarts || (killed && (bad_answer || lost_state)))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
     if (bad_answer && !find_report(search)->has_logged_read &&
@@ -310,7 +310,7 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                        search->verdicts[SIM_CUT]);
         raft_json_add_string(list, NULL, text);
     }
-    if (search->worst.has_forgotten) {
+    if (search->worst.unchecked_after[0] != '\0') { /* A story for a program has no poke. */
         raft_json_add_string(list, NULL, "safety after wipe");
     }
     if (search->guest != NULL && search->lacks_absent) {
@@ -373,18 +373,15 @@ static void print_json(const struct finding *finding)
     const struct sim_search *search = finding->search;
     const struct sim_counts *counts = &search->counts;
     const struct raft_guest_report *report = find_report(search);
-    const struct raft_json *proofs = raft_json_get(report->verdict, "messages");
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
-    bool is_cut = search->is_interrupted && search->worst.verdict == SIM_HELD;
+    bool is_unchecked = search->worst.unchecked_after[0] != '\0';
+    bool is_cut = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
     raft_json_add_string(json, "verdict", verdicts[is_cut ? SIM_CUT : search->worst.verdict].json);
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
     add_text(json, "causes", sim_causes(search->guest, report->verdict, search->worst.checker));
-    struct raft_json *messages = raft_json_add_array(json, "messages");
-    for (size_t i = 0; i < raft_json_count(proofs); i++) {
-        raft_json_add_string(messages, NULL, raft_json_string_at(proofs, i));
-    }
+    sim_report_add_messages(json, report->verdict);
     add_text(json, "stderr", report->errors);
     sim_report_add_seed(json, "seed", search->worst.seed);
     raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);
@@ -392,7 +389,7 @@ static void print_json(const struct finding *finding)
     add_text(json, "page", finding->page);
     add_text(json, "replay", finding->path[0] != '\0' ? finding->again : NULL);
     raft_json_add_count(json, "runs", counts->runs);
-    raft_json_add_count(json, "held", search->verdicts[SIM_HELD]);
+    raft_json_add_count(json, "held", is_unchecked ? 0 : search->verdicts[SIM_HELD]);
     raft_json_add_number(json, "virtual_seconds", (double)counts->time / 1e6);
     raft_json_add_number(json, "seconds", sim_report_clock() - search->begin);
     raft_json_add_number(json, "search_seconds", finding->found_after);
@@ -482,13 +479,14 @@ int sim_conclude_story(struct sim_search *search, const char *name)
         print_json(&finding);
     } else if (sim_is_finding(run->verdict)) {
         print_finding(&finding);
+    } else if (run->verdict == SIM_HELD && run->unchecked_after[0] != '\0') {
+        say(search->call, "inconclusive: no finding in %s before %s", name, run->unchecked_after);
     } else if (run->verdict == SIM_HELD) {
-        say(search->call, "no finding in %s%s", name, run->has_forgotten ? " before wipe" : "");
+        say(search->call, "no finding in %s", name);
         say(search->call,
             "it held with %" PRIu64
             " seed%s, but other timing can hide a bug; search again: raftctl sim%s",
-            search->counts.runs, search->counts.runs == 1 ? "" : "s",
-            search->guest != NULL ? search->words : " --for 60");
+            search->counts.runs, search->counts.runs == 1 ? "" : "s", search->words);
     }
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
         return complain(search->call, EXIT_FALSE, "%s:%u: %s", name, run->line, run->text);

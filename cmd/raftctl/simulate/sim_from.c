@@ -156,8 +156,8 @@ static bool copy_log(const struct raft_view *view, uint32_t place, struct node_l
     return count == 0;
 }
 
-/* Fills in the terms of entries that a snapshot has replaced. These are committed, so only a log
- * with the committed entry can give one. If no log has it, it gets the term of the next entry. */
+/* Fills in the terms of entries that a snapshot has replaced. These are committed, so it takes each
+ * from a log that has the committed entry. If no log has it, it takes the next entry's term. */
 static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
 {
     bool matches[RAFT_NODES_MAX] = {false}; /* This log has the committed entries up to `index`. */

@@ -18,9 +18,10 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 #include "simulate/sim_stories.h"
+#include "story/play.h"
 
 enum { NODES_DEFAULT = 3, FOR_DEFAULT_MS = 60 * 1000, MS = 1000 };
-enum { TIMEOUT_US = 100 * MS, HEARTBEAT_US = 20 * MS }; /* of our Raft */
+enum { TIMEOUT_US = 100 * MS, HEARTBEAT_US = 20 * MS }; /* of raftctl's own nodes */
 enum { FALLBACK_US = 1000 * MS, SAMPLES = 4 };          /* for measure_timeout() */
 
 static bool has_program(const struct call *call)
@@ -308,11 +309,12 @@ static bool run_without_faults(struct sim_search *search, int *code)
     }
     alarm(0);
     search->has_file = raft_guest_has_file(search->guest);
-    search->lack = find_missing_step(search, &run);
+    search->missing_step = find_missing_step(search, &run);
     search->lacks_absent = run.verdict == SIM_HELD && !run.has_absent;
     sim_show_progress(search, "");
     print_notices(search);
-    if (raft_program_from_zero(report->names, "unknown")) { /* Busy runs may not show it. */
+    /* Keeps what this run has learnt about the first index: a run with faults may not show it. */
+    if (raft_program_from_zero(report->names, "unknown")) {
         bool is_given = raft_program_from_zero(&search->names, "unknown");
         search->names = *report->names;
         if (!is_given) {
@@ -423,8 +425,10 @@ static int run_story(struct sim_search *search, const char *name)
             demand_election(search);
         }
         code = sim_conclude_story(search, name);
-        if (search->worst.has_forgotten) {
-            call_warn(search->call, "safety was not checked after wipe: a lost write would pass");
+        if (search->worst.unchecked_after[0] != '\0') {
+            char text[100] = "";
+            append(text, sizeof text, RAFT_STORY_UNCHECKED, search->worst.unchecked_after);
+            sim_warn_always(search->call, text);
         }
     }
     free(story);
@@ -465,7 +469,7 @@ static int run_seeds(struct sim_search *search)
         return run_seed(search, first);
     }
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : FOR_DEFAULT_MS);
-    /* 0 seconds means no limit, so the tiny addend keeps --for 0 a limit. */
+    /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
     sim_play_seeds(search, first, last - first + 1,
                    range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS);
     return sim_conclude(search, NULL);

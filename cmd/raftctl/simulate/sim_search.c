@@ -67,12 +67,14 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
                                           .crashes = sim->counts.crashes,
                                           .requests = raft_story_asked(story)->count,
                                           .hash = sim->hash};
-        run->has_forgotten = sim->has_forgotten;
         run->has_absent = raft_story_asked(story)->has_absent;
         run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
         for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
             (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
         }
+    }
+    if (story->unchecked_after != NULL) {
+        append(run->unchecked_after, sizeof run->unchecked_after, "%s", story->unchecked_after);
     }
     if (sim != NULL && raft_sim_failure(sim) != NULL) {
         run->verdict = find_verdict(search, raft_sim_failure_check(sim));

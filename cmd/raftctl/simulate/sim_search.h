@@ -57,7 +57,7 @@ struct sim_run {
     struct sim_counts counts;
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
-    bool has_forgotten; /* as in struct raft_sim */
+    char unchecked_after[8]; /* as in struct raft_story; "" = the checks ran to the end */
     char checker[32];
     char text[1000];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
@@ -90,7 +90,7 @@ struct sim_search {
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */
     bool lacks_absent;          /* no read has found a missing key in that run */
-    const char *lack;           /* hint: the first step of Raft missing in that run; NULL = none */
+    const char *missing_step;   /* hint: the first step of Raft missing in that run; NULL = none */
     bool is_traced;             /* --trace has been printed */
     bool is_interrupted;
 };

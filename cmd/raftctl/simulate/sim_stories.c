@@ -93,6 +93,13 @@ int sim_read_story(const struct call *call, const char *name, char **text)
     return sim_read_text(call, path, STORY_BYTES_MAX, text);
 }
 
+void sim_warn_always(const struct call *call, const char *text)
+{
+    struct call loud = *call;
+    loud.quiet = false;
+    call_warn(&loud, "%s", text);
+}
+
 /* -- the list -----------------------------------------------------------------------------------*/
 
 /* Copies the first sentence of the comment at the beginning of a story. */

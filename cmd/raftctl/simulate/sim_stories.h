@@ -16,6 +16,9 @@ bool sim_is_story(const char *word);
 /* Reads a whole file; the text is the caller's. */
 int sim_read_text(const struct call *call, const char *path, size_t bytes_max, char **text);
 
+/* Warns also with -q. This is for checks that a story has ended: its exit code does not show it. */
+void sim_warn_always(const struct call *call, const char *text);
+
 /* Prints the names with a line each. */
 int sim_stories_list(const struct call *call);
 

@@ -26,7 +26,7 @@ struct sim_top {
     char command[TOP_COMMAND_BYTES]; /* the one that ended last */
     char *output;
     size_t output_bytes;
-    bool has_started; /* the first waiting line was reported */
+    bool has_started; /* the start of the first waiting line was reported */
     bool has_changed;
     uint64_t life; /* changes when the player replaces its status table */
     struct raft_shm_cursor cursor;
