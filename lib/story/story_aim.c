@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "raft/known.h"
@@ -16,8 +17,8 @@
 enum {
     UNTIL_TIMEOUTS = 3,   /* the default of within= */
     CLOCK_JUMPS_MAX = 20, /* of elect */
-    QUICK_JUMPS = 8, /* then elect waits T / 8 after each: with pre-vote the voters must time out */
-    VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts */
+    QUICK_JUMPS = 8,      /* after more jumps, elect waits longer: pre-voters must time out first */
+    VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts or slower exchanges */
     QUICK_READS = 20      /* after so many tries, verify pauses longer between them */
 };
 
@@ -291,11 +292,11 @@ bool raft_story_verify(struct raft_story *story)
 {
     (void)raft_story_world(story); /* It creates the world. */
     const struct raft_story_asked *asked = raft_story_asked(story);
-    /* A correct leader may need a heartbeat for each entry to go back, and one to send it. */
+    /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
     raft_time beat = story->options.heartbeat_interval;
     raft_time timeout = story->options.election_timeout;
-    raft_time time =
-        VERIFY_TIMEOUTS * (timeout > 2 * beat ? timeout : 2 * beat) + 3 * beat * asked->count;
+    raft_time slowest = MAX(timeout, MAX(2 * beat, round_trip(story)));
+    raft_time time = VERIFY_TIMEOUTS * slowest + 3 * beat * asked->count;
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
         good = (key > 1 && asked->newest[key] == 0) || demand_success(story, true, key, time);

@@ -86,8 +86,8 @@ int raft_story_measure_term(int argc, const char *const *argv)
         while (is_claim_at(argc, argv, end)) {
             end++;
         }
-        /* A comparison such as "term>3" is counted in, so that it is refused later. As a separate
-         * term it would be about the whole cluster, not about these nodes. */
+        /* A comparison such as "term>3" becomes a part of this term, so that it is refused later.
+         * As a separate term it would be about the whole cluster, not about these nodes. */
         bool compares =
             end < argc && (strncmp(argv[end], "term", 4) == 0 ||
                            (strncmp(argv[end], "commit", 6) == 0 && argv[end][6] != '+'));
@@ -152,7 +152,7 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
         is_node_set(last) ? "nothing is expected of " : "not understood: ", last);
 }
 
-/* Is the claim about a field that the messages of a program do not show? seen= always is. */
+/* Is the claim about a field that the messages of a program do not show? They never show seen=. */
 static bool is_unknown(const struct claim *claim)
 {
     static const struct {
@@ -342,7 +342,7 @@ static bool judge_node(struct raft_story *story, struct claim *claim, const char
         return false;
     }
     claim->holds = wanted == actual;
-    (void)snprintf(claim->actual, sizeof claim->actual, "n%u", actual);
+    (void)snprintf(claim->actual, sizeof claim->actual, actual != 0 ? "n%u" : "none", actual);
     return true;
 }
 
