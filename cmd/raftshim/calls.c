@@ -183,8 +183,9 @@ static long refused_call(long number, const union shim_word *a)
 #undef X
     };
     for (size_t i = 0; i < sizeof missing / sizeof *missing; i++) {
-        if (number == missing[i].number) { /* Node.js asks whether the first three exist. */
-            return deny(ENOSYS, missing[i].name, i < 3 && is_large_runtime());
+        if (number == missing[i].number) {
+            bool is_probed = i < 3; /* Node.js only asks whether the first three exist. */
+            return deny(ENOSYS, missing[i].name, is_probed && is_large_runtime());
         }
     }
     for (size_t i = 0; i < sizeof without_effect / sizeof *without_effect; i++) {

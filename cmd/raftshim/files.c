@@ -31,7 +31,7 @@ struct shim_file {
     long head;
     long tail;
     long changes; /* counts its changes, for edge-triggered watches */
-    long count;   /* of a counter or timer */
+    long count;   /* what a read of an eventfd or a timer returns */
     long due;     /* next expiration of a timer */
     long interval;
 };
@@ -181,8 +181,8 @@ static int events_of(struct shim_file *f, long *until)
     *until = f->due < *until ? f->due : *until;
     bool can_write = (f->peer != NULL && !f->peer->has_ended) || f->kind == STDOUT ||
                      f->kind == STDERR || f->kind == EVENTFD;
-    int end = (f->is_socket ? POLLIN | POLLRDHUP : 0) | (can_write ? 0 : POLLHUP);
-    return (f->count != 0 || f->head < f->tail ? POLLIN : 0) | (f->has_ended ? end : 0) |
+    int at_end = (f->is_socket ? POLLIN | POLLRDHUP : 0) | (can_write ? 0 : POLLHUP);
+    return (f->count != 0 || f->head < f->tail ? POLLIN : 0) | (f->has_ended ? at_end : 0) |
            (can_write ? POLLOUT : 0);
 }
 
@@ -303,7 +303,7 @@ static long select_files(const union shim_word *a, long deadline)
 /* select() has microseconds, and pselect() nanoseconds. As on Linux, the time left is returned. */
 static long select_with_timeout(const union shim_word *a, long ns_per_unit)
 {
-    long *left = a[4].p;
+    long *left = a[4].p; /* seconds, and a fraction */
     if (left == NULL) {
         return select_files(a, NEVER);
     }

@@ -99,7 +99,7 @@ static long copy_vdso(const Elf64_Ehdr *real)
 }
 
 /* Makes the program's stack: the count, arguments, environment and auxiliary vector, and above
- * them their texts. `from` is the same on our own stack, from ARGV0 on. */
+ * them their texts. `from` points at ARGV0 on our own stack, which has the same layout. */
 static long *make_stack(long count, char **from, const struct shim_image *program, long linker)
 {
     char *bottom = allocate(3L * STACK_BYTES); /* The kernel allows less than 8 MB of each. */

@@ -8,8 +8,9 @@
 
 #include "shim.h"
 
+/* What an argument of a system call is. READS and the later ones are paths. */
 enum path_use {
-    AT = 1, /* the descriptor at which the next argument begins */
+    AT = 1, /* the descriptor of the folder to which the next argument is relative */
     FLAGS,  /* may have AT_SYMLINK_NOFOLLOW */
     ITSELF, /* The call has no path, and changes the file of the descriptor. */
     READS,
@@ -219,7 +220,7 @@ static long open_fake_file(const char *path)
 static void find_real_path(long fd, char real[PATH_MAX])
 {
     char link[32] = "/proc/self/fd/";
-    for (long unit = 1000000000; unit > 0 && fd >= 0; unit /= 10) {
+    for (long unit = 1000000000; unit > 0 && fd >= 0; unit /= 10) { /* Appends fd in decimal. */
         link[strlen(link)] = fd >= unit || unit == 1 ? "0123456789"[fd / unit % 10] : '\0';
     }
     long bytes = REAL(readlink, link, real, PATH_MAX - 1);
@@ -289,14 +290,14 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
     if (!writes && (is_life || (*path == '/' && a->p != buffer))) {
         return NOT_OURS;
     }
-    /* A read depends on the folder if its path begins there, wherever it leads. */
+    /* A write must lead into the folder. A read counts as inside if its path begins there. */
     const char *checked = writes ? a->p : *path == '/' ? folder : ".";
     follow_path(at, checked, (flags & (O_NOFOLLOW | O_EXCL)) != 0 ? O_NOFOLLOW : 0, real);
     bool is_inside = !is_outside(real);
     bool opens_null = (use == OPENS || number == SYS_creat) && strcmp(real, "/dev/null") == 0;
     if (writes && !is_inside && !opens_null) {
         if (contains(path, (long)strlen(path), "__pycache__")) {
-            return -EROFS;
+            return -EROFS; /* Python works without its cache. */
         }
         if ((number == SYS_mkdir || number == SYS_mkdirat) && REAL(access, a->p, 0) == 0) {
             return -EEXIST;

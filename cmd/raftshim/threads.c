@@ -8,8 +8,9 @@
 
 #include "shim.h"
 
-#define BOOT (1000 * SECOND) /* The clock begins here, since programs subtract from it. */
+#define BOOT (1000 * SECOND) /* The clock does not begin at 0: programs subtract from it. */
 enum { THREADS = 4096, EMPTY_POLLS = 8, CLOCK_READS = 1000, SAVED_REGISTERS = 6 };
+/* The cost of reading the clock and of a system call; how far a busy turn may pass its horizon. */
 enum { CLOCK_NS = 200, CALL_NS = 1000, SLICE_NS = MS };
 enum { POLL_NS_MIN = 2 * MS, POLL_NS_MAX = 20 * MS, SILENCE_PARTS = 16 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Opens a guest, compares its nodes with each other, and fills the report. Adapters report through
- * the callbacks in begin_world(), facts through those in raft_guest_observe(). check/live.h gets
- * the entries of all nodes and compares them.
+ * A guest is a user's program as the nodes of a simulated world. This file opens it, compares its
+ * nodes, and fills the report. Each node's adapter reads its messages, and calls the functions that
+ * begin_world() and raft_guest_observe() list. check/live.h compares the entries of all nodes.
  */
 #include "guest/guest.h"
 
@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "guest/internal.h"
 
-enum { BURST_US = 5000 };   /* Messages within this time have one cause. */
+enum { BURST_US = 5000 };   /* Vote requests within this time belong to one election. */
 enum { LOG_MAX = 1 << 20 }; /* Of a longer log, stories and displays get only this beginning. */
 
 volatile sig_atomic_t raft_guest_is_interrupted;
@@ -391,7 +391,7 @@ static void note_term(void *context, raft_term from, raft_term to)
     ((struct raft_guest_node *)context)->term = to;
 }
 
-/* Measures the program's timers. */
+/* Measures the election timeout (the silence before a vote request) and the heartbeat interval. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_guest_node *node = context;

@@ -14,12 +14,12 @@
 #include "guest/internal.h"
 
 enum { NS_PER_US = 1000, INIT_US = 10 * 1000 * 1000, WAITING_MAX = 16 << 20, SHOWN_BYTES = 240 };
-/* A program may run through its timers for so long in one turn: runtimes have many short ones. */
+/* In one turn a program may advance its clock so far, because runtimes have many short timers. */
 enum { HORIZON_US = 1000 };
 /* In one of SWITCH_SHARE runs, threads also change at 1 of SWITCH_ODDS system calls. */
 enum { SWITCH_SHARE = 2, SWITCH_ODDS = 5 };
 
-/* Nodes do not begin at the same moment: many take the time as the seed of their timeouts. */
+/* Nodes begin up to so much apart, because many programs seed their timeouts from the time. */
 enum { STAGGER_US = 10 * 1000 };
 
 static void run(struct raft_node *base);

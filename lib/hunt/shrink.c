@@ -14,8 +14,9 @@
 #include "base/text.h"
 #include "hunt/hunt.h"
 
-enum { HEAD_LINES = 2, RUNS_DEFAULT = 1000, LINE_BYTES = 512 };
-enum { STEPS_FEW = 10, SEEDS = 3 }; /* With more steps left, SEEDS rounds try other seeds. */
+enum { HEAD_LINES = 2 }; /* `nodes ..` and `start all`, which are never left out */
+enum { RUNS_DEFAULT = 1000, LINE_BYTES = 512 };
+enum { STEPS_FEW = 10, SEEDS = 3 }; /* see raft_hunt_shrink() */
 enum { SHORT_LINES = 24 };          /* see leave_out() */
 
 struct shrinker {

@@ -16,10 +16,10 @@
 
 enum {
     ROUNDS = 12,
-    ONE_OTHER = 0,       /* as the size of a group: the leader and the last node of the order */
+    ONE_OTHER = 0,       /* see write_replication(): the leader reaches one other node */
     ELECTION_EVENTS = 4, /* the first ones of `awaited` in write_aimed_faults() */
     BURST = 130,         /* more entries than most nodes put into one message */
-    BURST_KEY = 3        /* only for bursts: so many writes make a key's check give up */
+    BURST_KEY = 3        /* bursts have their own key, because they make its check give up */
 };
 
 struct story_writer {
@@ -30,7 +30,7 @@ struct story_writer {
     raft_id order[RAFT_NODES_MAX]; /* the nodes, shuffled */
     raft_time timeout_ms;
     raft_time beat_ms;
-    bool has_backlog; /* a node may have to go back over more entries than fit into a message */
+    bool has_backlog; /* the logs may differ in more entries than fit into a message */
 };
 
 /* A set of nodes or a time, as a word of a story. */

@@ -158,9 +158,10 @@ static void write_process_changes(struct raft_player *player)
             event.a = !is_up            ? RAFT_SHM_PROCESS_DOWN
                       : process->paused ? RAFT_SHM_PROCESS_PAUSED
                                         : RAFT_SHM_PROCESS_UP;
-            event.c = has_started && shown->is_up; /* It has ended and started in one step. */
+            bool has_restarted = has_started && shown->is_up; /* within one step */
+            event.c = has_restarted;
             (void)snprintf(event.text, sizeof event.text, "%s",
-                           event.c != 0 ? "restarted" : raft_shm_process_name((uint32_t)event.a));
+                           has_restarted ? "restarted" : raft_shm_process_name((uint32_t)event.a));
             if (has_started) {
                 report_start(player, process);
             }
@@ -250,14 +251,14 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 {
     const struct raft_player_node *shown = context;
     if (code == RAFT_TRACE_TIMEOUT && shown->has_led) {
-        a = 0; /* For a former leader, the time without a leader would count from its election. */
+        a = 0; /* `a` is the time since a leader was heard. A former leader has heard none. */
     }
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .node = shown->id, .a = code, .b = peer, .c = a, .d = b};
     if (!shown->player->is_quiet) {
         add_times(shown, &event);
         bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
-        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b;
+        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b; /* It chooses the sentence. */
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
         add_event(shown->player, event);
     }

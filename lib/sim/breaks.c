@@ -85,7 +85,7 @@ static bool show_packet(void *context, const struct raft_hit *hit, struct raft_p
 }
 
 /* Traces a hit, and freezes or kills if the breakpoint says so. Calls the user's function, unless
- * the hit has a message: then show_packet() has called it already. */
+ * the hit is about a message: then show_packet() has called it already. */
 static void handle_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_sim_process *process = context;

@@ -4,7 +4,7 @@
  * any node until it is answered. Faulty ones send it to two nodes at once, miss an answer, pause
  * for a long time, or give up: then its outcome is unknown and they use the next number.
  *
- * Choice 0 is the harmless one (for the minimiser): the client is idle or slow.
+ * The minimiser sets choices to 0 (choices.h), so 0 means that the client is idle or slow.
  */
 #include <stdlib.h>
 #include <string.h>

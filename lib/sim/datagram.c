@@ -28,7 +28,7 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         datagram->header.message.type = packet->message.type;
     } else if (packet->kind == RAFT_PACKET_LINE) {
-        datagram->header.line.meaning = packet->line.meaning;
+        datagram->header.line.meaning = packet->line.meaning; /* It is not in the body. */
         if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
             datagram->header.line.meaning.append.entries = NULL;
         }

@@ -24,7 +24,8 @@ static struct raft_log_label read_label(const struct raft_sim_process *process)
 /* Returns the id of the disk that has the node's vote; 0 = none. */
 static uint64_t find_registered_folder(const struct raft_sim *sim, raft_id id)
 {
-    return sim->named != 0 ? sim->processes[id - 1].named : raft_folder_derive(GIVEN_FOUNDING, id);
+    return sim->folders_index != 0 ? sim->processes[id - 1].voter_folder
+                                   : raft_folder_derive(GIVEN_FOUNDING, id);
 }
 
 void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_options *options)
@@ -32,6 +33,7 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     const struct raft_sim *sim = process->sim;
     enum raft_sim_founding founding = sim->options.founding;
     bool has_first_disk = process->id <= sim->options.voters && process->facts->wipes == 0;
+    /* In an upgrade, a node runs a version without disk ids until it restarts with entries. */
     bool runs_old_version = founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim) &&
                             read_label(process).folder == 0 &&
                             (process->lives == 1 || process->facts->disk.chain.count == 0);
@@ -59,22 +61,22 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
 
 void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry)
 {
-    struct raft_voter_folders named;
-    if (entry->type != RAFT_ENTRY_CONFIG || entry->index <= sim->named) {
+    struct raft_voter_folders folders;
+    if (entry->type != RAFT_ENTRY_CONFIG || entry->index <= sim->folders_index) {
         return;
     }
     raft_metadata_read_folders(raft_config_notes((struct raft_span){entry->data, entry->bytes}),
-                               &named);
-    sim->named = named.founding != 0 ? entry->index : sim->named;
+                               &folders);
+    sim->folders_index = folders.founding != 0 ? entry->index : sim->folders_index;
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
-        const struct raft_voter_folder *voter = raft_metadata_find_voter(&named, id);
-        raft_sim_process(sim, id)->named = voter != NULL ? voter->folder : 0;
+        const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders, id);
+        raft_sim_process(sim, id)->voter_folder = voter != NULL ? voter->folder : 0;
     }
 }
 
 bool raft_sim_is_founded(const struct raft_sim *sim)
 {
-    return sim->named != 0 || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN;
+    return sim->folders_index != 0 || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN;
 }
 
 void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id)
@@ -110,7 +112,7 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
     return true;
 }
 
-/* Returns the nodes whose disks do not count as voters. A node that has not stored the founding
+/* Returns the nodes whose disks are not registered. A node that has not stored the founding
  * counts as empty, unless a founding needs all founders. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim)
 {

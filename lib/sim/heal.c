@@ -12,7 +12,7 @@
 /* The nodes outside a healed set cannot send to it (mute), receive from it (deaf), or both. */
 enum { CUT_BOTH, CUT_MUTE, CUT_DEAF };
 
-/* Election timeouts after the healing, until the folders of an upgraded cluster have their ids. */
+/* So many election timeouts after the healing, the disks of an upgraded cluster must have ids. */
 enum { UPGRADE_TIMEOUTS = 16 };
 
 static void end_network_faults(struct raft_sim *sim);

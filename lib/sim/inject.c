@@ -10,7 +10,7 @@
  * RAFT_SIM_SINGLE_FAULT: inject it once. A higher value: run a later step of a fault in progress;
  * the `step` function of that kind decodes the value.
  *
- * Choice 0 is the harmless one (for the minimiser): no fault, and the next one is far away.
+ * The minimiser sets choices to 0 (choices.h), so 0 means no fault, and a late next one.
  */
 #include "sim/inject.h"
 

@@ -31,7 +31,7 @@ static void take_copy(const struct raft_sim_process *process, struct raft_sim_co
 }
 
 /* Replaces the disk of a node that is down with the copy. For the checkers this is a new disk,
- * which has promised nothing. All hosts get a cluster file with all nodes, as the manual says. */
+ * which has promised nothing. Each node also gets a cluster file that lists all nodes. */
 static void put_copy_back(struct raft_sim_process *process, const struct raft_sim_copy *copy)
 {
     struct raft_audit_disk *facts = &process->facts->disk;
@@ -41,7 +41,8 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
         raft_sim_addresses_reload(raft_sim_process(process->sim, id));
     }
     raft_log_close(&process->disk.log);
-    process->disk.log = raft_log_memory_copy(copy->log, (process->facts->wipes + 1) << 20 ^ random);
+    uint64_t folder_seed = (process->facts->wipes + 1) << 20 ^ random;
+    process->disk.log = raft_log_memory_copy(copy->log, folder_seed);
     raft_log_memory_fail(process->disk.log, process->disk.full ? RAFT_FULL : RAFT_OK);
     process->disk.snapshot = copy->snapshot;
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});

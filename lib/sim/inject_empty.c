@@ -47,8 +47,8 @@ static bool may_wipe(struct raft_sim *sim, raft_id id)
            (is_reachable || !raft_sim_could_found_again(sim, id));
 }
 
-/* Such a founder may have heard the other empty ones already. If a clog then hid the nodes with
- * data, it could start a second cluster. */
+/* An empty founder that runs may have heard the other empty ones already. If a clog then hid the
+ * nodes with data, it could start a second cluster. */
 static bool has_running_empty_founder(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Injects changes of the members. The fault "member" asks the leader for a random change, of one
- * member or of many; added nodes get ids that were never used. The fault "schism" is further below.
+ * member or of many; added nodes get ids that were never used. The second half has the fault
+ * "schism".
  */
 #include "sim/inject.h"
 
-enum { ANY_VOTER_ODDS = 4 };
+enum { ANY_VOTER_ODDS = 4 }; /* one of so many removals does not prefer a voter with a lost disk */
 
 enum act { ADD_JOINING, ADD_LEARNER, PROMOTE, DEMOTE, REMOVE, REPLACE, SHUFFLE, ACTS };
 

@@ -19,7 +19,8 @@ enum step {
     CAMPAIGN_NEXT
 };
 
-enum { STEP_BITS = 8, EXTRA_STEPS_MAX = 3, STALL_ODDS = 2, STALL_CAMPAIGNS = 3 };
+enum { STEP_BITS = 8, EXTRA_STEPS_MAX = 3 };
+enum { STALL_ODDS = 2, STALL_CAMPAIGNS = 3 }; /* for stall_followers() */
 
 static void plan_within(struct raft_sim *sim, raft_id leader, enum step step, raft_time within);
 static void plan_after(struct raft_sim *sim, raft_id leader, enum step step, raft_time after);

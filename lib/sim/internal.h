@@ -54,20 +54,20 @@ struct raft_sim {
     uint64_t datagrams;                                  /* the last number given to one */
     struct raft_sim_datagram *archive[RAFT_SIM_ARCHIVE]; /* old ones that may arrive again */
     bool has_dead;                                       /* a process died within this step */
-    bool has_forgotten; /* after a wipe or an edit that breaks promises: safety is not judged */
-    bool committed;     /* with lease reads: a leader committed in this step */
-    bool reading;       /* lease_reads.c queries a node */
+    bool has_forgotten;    /* a wipe or an edit has broken promises: safety is not judged */
+    bool has_new_commit;   /* with lease reads: a leader committed in this step */
+    bool is_in_lease_read; /* lease_reads.c queries a node */
     struct raft_sim_client *clients;
     struct raft_sim_call *calls; /* list of the calls of raft_sim_call() */
     struct raft_entry found;     /* the result of raft_sim_entry() */
     void *found_data;            /* owned: its payload */
     bool clients_rest;
     struct raft_sim_workload workload;
-    bool healed;         /* no more faults are injected */
-    raft_time healed_at; /* when nodes were last healed */
-    bool has_demanded;   /* raft_sim_demand() has run */
-    raft_id started_max; /* the highest id that was ever started */
-    raft_index named;    /* index of the newest committed configuration with disk ids; 0 = none */
+    bool healed;              /* no more faults are injected */
+    raft_time healed_at;      /* when nodes were last healed */
+    bool has_demanded;        /* raft_sim_demand() has run */
+    raft_id started_max;      /* the highest id that was ever started */
+    raft_index folders_index; /* of the newest committed configuration with disk ids; 0 = none */
     struct raft_audit *audit;
     struct raft_sim_counts counts;
     struct raft_breaks breaks;

@@ -18,28 +18,28 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
     struct raft_span command = {bytes, raft_kv_encode(&get, bytes, sizeof bytes)};
     raft_id newest = raft_sim_leader(sim);
     ASSERT(command.bytes > 0);
-    sim->committed = false;
+    sim->has_new_commit = false;
     for (raft_id id = 1; newest != 0 && id <= sim->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
         if (raft_sim_awake(sim, id) == NULL || process->facts->role != RAFT_ROLE_LEADER ||
             process->facts->term >= raft_sim_process(sim, newest)->facts->term) {
             continue;
         }
-        sim->reading = true;
+        sim->is_in_lease_read = true;
         raft_node_query(raft_sim_node(sim, id), command, judge_answer, raft_sim_process(sim, id));
-        sim->reading = false;
+        sim->is_in_lease_read = false;
     }
 }
 
-/* Fails if the old leader answers at once (sim->reading) with outdated data. Only a leader with a
- * lease answers at once; the others ask a quorum first and learn the new term. */
+/* Fails if the old leader answers at once (sim->is_in_lease_read) with outdated data. Only a leader
+ * with a lease answers at once; the others ask a quorum first and learn the new term. */
 static void judge_answer(void *context, enum raft_reply_status status, raft_index index,
                          struct raft_span result)
 {
     struct raft_sim_process *process = context;
     struct raft_sim *sim = process->sim;
     (void)result;
-    if (!sim->reading || status != RAFT_REPLY_OK || index >= sim->audit->committed.count) {
+    if (!sim->is_in_lease_read || status != RAFT_REPLY_OK || index >= sim->audit->committed.count) {
         return;
     }
     raft_sim_fail(sim, "linearizability",

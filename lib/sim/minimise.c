@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Shrinks the recorded choices of a failing trial (minimise.h).
+ * Shrinks the recorded choices of a failing trial (minimise.h). It edits a copy of the best
+ * recording, the "candidate", and keeps the copy if it still fails. A span is a part of a track.
  */
 #include "sim/minimise.h"
 
 #include <string.h>
 
-/* Shorter spans wait until all longer ones were tried. */
+/* Spans of at least SPAN_COARSE choices are tried first, and the shortest ones last. */
 enum { SPAN_COARSE = 32, SHORT_SPAN_MAX = 8 };
 
-/* Is added to the number of choices in a size. So with few choices, lines and steps count more. */
+/* The size of a run is (choices + FEW_CHOICES) * lines * steps, so a last choice weighs little. */
 enum { FEW_CHOICES = 16 };
 
 enum edit { EDIT_ZERO, EDIT_CUT, EDIT_LOWER };
@@ -21,8 +22,8 @@ struct work {
     struct raft_sim_recording used; /* the choices that the last candidate used */
     uint64_t lower;                 /* what EDIT_LOWER makes of a choice */
     uint64_t runs_max;              /* the search ends after so many runs */
-    raft_time stop;                 /* look no further than this; 0 = to the end */
-    uint64_t size;                  /* of the best; the fewer choices, lines and steps the better */
+    raft_time stop;                 /* the time at which a trial ends; 0 = no limit */
+    uint64_t size;                  /* of the best recording; see FEW_CHOICES */
     bool accepts_larger;            /* a candidate may be larger than the best */
 };
 

@@ -53,7 +53,7 @@ static void on_leader(void *context, raft_id leader, raft_term term)
     }
 }
 
-/* Reports what a leader knows of its peers' logs when it counts them. */
+/* Reports the match indexes from which a leader has computed its commit index. */
 static void report_matches(struct raft_sim_process *process)
 {
     static struct raft_peer_status peers[RAFT_NODES_MAX];
@@ -78,7 +78,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
     }
     if (process->sim->options.lease_reads && leads) {
-        process->sim->committed = true;
+        process->sim->has_new_commit = true;
     }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_COMMIT, .index = commit});
     if (commit != before && leads) {

@@ -14,7 +14,7 @@
 
 /* Election timeouts until a leader with a hanging disk has been replaced. */
 enum { HANG_TIMEOUTS = 20 };
-enum { SETTLE_POLLS = 64 }; /* per `half` of struct raft_sim_play */
+enum { SETTLE_POLLS = 64 }; /* checks whether the nodes have settled, in the time `half` below */
 
 /* The phases of a trial. WORK, REST and SETTLE run for a quorum, then again for all nodes. */
 enum phase {

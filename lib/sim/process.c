@@ -32,7 +32,8 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
     process->lives++;
     sim->started_max = id > sim->started_max ? id : sim->started_max;
     process->is_due_valid = false;
-    process->chance = raft_sim_below(sim, raft_sim_stream(RAFT_SIM_STREAM_LIFE, id), UINT32_MAX);
+    process->timeout_seed =
+        raft_sim_below(sim, raft_sim_stream(RAFT_SIM_STREAM_LIFE, id), UINT32_MAX);
     process->entropy_until = 0;
     build_node(process);
     raft_index applied = process->disk.snapshot;
@@ -454,7 +455,7 @@ static uint64_t get_entropy(void *context)
     }
     if (sim->now >= process->entropy_until) {
         uint64_t slot = 2 * sim->now / sim->options.election_timeout;
-        uint64_t life = (process->chance << 6 | process->id) + (process->lives << 40);
+        uint64_t life = (process->timeout_seed << 6 | process->id) + (process->lives << 40);
         process->entropy = raft_hash_word(raft_hash_word(RAFT_HASH_SEED, life), slot);
         process->entropy_until = ((slot + 1) * sim->options.election_timeout + 1) / 2;
     }

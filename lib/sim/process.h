@@ -48,7 +48,7 @@ struct raft_sim_process {
     uint32_t given_peers_count;
     struct raft_known_peer *given_peers;
     uint64_t lives;          /* starts so far */
-    uint64_t chance;         /* seed of the election timeouts of this life */
+    uint64_t timeout_seed;   /* for the election timeouts of this life */
     uint64_t entropy;        /* the random part of its next election timeout */
     raft_time entropy_until; /* entropy is computed again from this time on */
     struct raft_sim_clock clock;
@@ -62,15 +62,15 @@ struct raft_sim_process {
     raft_time appended;                              /* when it last sent an append */
     struct raft_sim_datagram *inbox[RAFT_SIM_INBOX]; /* arrived while it was paused; owned */
     uint32_t inbox_count;
-    uint32_t crash_in; /* effects until it dies; 0 = it does not */
-    bool dead;         /* it died within the present step: no effect leaves it any more */
-    bool killed;       /* by a breakpoint: it does not restart by itself */
-    bool gone;         /* its disk is lost: it never comes back */
-    uint64_t named;    /* id of the disk that has its vote, by the newest committed configuration */
-    bool was_member;   /* a committed configuration has listed it */
-    raft_index joined; /* index of the first such configuration */
-    uint32_t unknown;  /* while it is down: status.unknown at its crash */
-    uint32_t seen;     /* substates since the story's last command, one bit each */
+    uint32_t crash_in;     /* effects until it dies; 0 = it does not */
+    bool dead;             /* it died within the present step: no effect leaves it any more */
+    bool killed;           /* by a breakpoint: it does not restart by itself */
+    bool gone;             /* its disk is lost: it never comes back */
+    uint64_t voter_folder; /* id of the disk that has its vote, as last committed */
+    bool was_member;       /* a committed configuration has listed it */
+    raft_index joined;     /* index of the first such configuration */
+    uint32_t unknown;      /* while it is down: status.unknown at its crash */
+    uint32_t seen;         /* substates since the story's last command, one bit each */
     struct raft_audit_node *facts; /* what the audit knows of it; borrowed */
 };
 

@@ -101,7 +101,7 @@ uint64_t raft_sim_hash(const struct raft_sim *sim);
 const char *raft_sim_failure(const struct raft_sim *sim);
 const char *raft_sim_failure_check(const struct raft_sim *sim);
 
-/* Runs until a time, or to the first failure. */
+/* Runs until a time, a breakpoint or the first failure. */
 void raft_sim_run(struct raft_sim *sim, raft_time until);
 
 /* Runs the next event that is due by then; else sets the time to until and returns false. */

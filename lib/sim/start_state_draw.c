@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Gives nodes a random initial term and log.
+ * The fault "start": gives a minority of the voters a random term and log before their first start.
  */
 #include <stdlib.h>
 

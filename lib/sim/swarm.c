@@ -93,7 +93,7 @@ static uint64_t choose(struct raft_sim_swarm *swarm, uint64_t n)
     return raft_sim_choose(swarm->options.choices, raft_sim_stream(RAFT_SIM_STREAM_SWARM, 0), n);
 }
 
-/* Draws from least to least << doublings, each order of magnitude with the same probability. */
+/* Draws a number in [least, least << doublings). Each power of two has the same probability. */
 static uint64_t draw_spread(struct raft_sim_swarm *swarm, uint64_t least, uint64_t doublings)
 {
     uint64_t scale = least << choose(swarm, doublings);
@@ -201,8 +201,8 @@ static void draw_limits(struct raft_sim_swarm *swarm)
     if (choose(swarm, 3) != 2) {
         return;
     }
-    /* The term table needs a run for each leader that dies before it has committed anything. With
-     * fewer than 64 it could fill up, and the best node could never be a candidate. */
+    /* The term table (raft/terms.h) needs an item for each leader that dies before a commit. With
+     * fewer than 64 it could fill up, and the node with the best log could never be a candidate. */
     swarm->limits.trail_runs_max = (uint32_t)draw_spread(swarm, 64, 3);
     swarm->limits.persists_max = (uint32_t)draw_spread(swarm, 4, 3);
     swarm->limits.proposals_max = (uint32_t)draw_spread(swarm, 8, 3);

@@ -2,8 +2,8 @@
  *
  * Draws the kind of world that a seed gives: which faults there are and how hard, the speed of the
  * network and the disks, the limits, the clients, and the clock. A world with every fault at once
- * makes no progress; many worlds with a few faults each reach more states (swarm testing). All
- * draws come from stream swarm.0, where 0 is the plainest choice.
+ * makes no progress; many worlds with a few faults each reach more states (swarm testing). The
+ * draws come from the streams "swarm", where 0 is the plainest choice.
  */
 #ifndef RAFT_SIM_SWARM_H
 #define RAFT_SIM_SWARM_H
@@ -21,7 +21,7 @@ struct raft_sim_swarm {
 void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *choices,
                          uint32_t nodes, uint64_t faults, bool churn);
 
-/* Writes the world in one line: "T 200 ms, 3 clients, loss crash clock". */
+/* Writes the world in one line: "T 200 ms, .., 3 clients, founding none: loss crash clock". */
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes);
 
 #endif

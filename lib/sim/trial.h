@@ -33,7 +33,7 @@ struct raft_sim_trial {
     uint64_t faults;                         /* mask of what may go wrong */
     bool churn;                              /* members change in every world */
     uint32_t without;                        /* mask of checkers that are left out */
-    raft_time stop;                          /* look no further than this; 0 = to the end */
+    raft_time stop;                          /* ends the trial early; 0 = no limit */
     const struct raft_sim_recording *replay; /* choices instead of the seed's; NULL = none */
     struct raft_sim_recording *record;       /* gets every choice; NULL = none */
     uint32_t topics;                         /* mask of the trace topics that `line` gets */

@@ -375,7 +375,7 @@ static void end_event(struct raft_sim *sim)
     if (sim->has_dead || sim->must_stop) {
         raft_sim_end_inputs(sim);
     }
-    if (sim->committed) {
+    if (sim->has_new_commit) {
         raft_sim_read_by_lease(sim);
     }
 }

@@ -3,8 +3,8 @@
  * The command `ask`: reads and writes at any node, and the check of their answers.
  *
  * Each request is sent once, by a client of its own. A write has its number as its value. The check
- * needs no log entries, so it works for every kind of node. It runs at each result of a read: the
- * answer to a write adds no contradiction, unless it is a refusal, which the next read finds.
+ * needs no log entries, so it works for every kind of node. It runs after each result of a read.
+ * That is enough: only a read can show that the answer to a write was wrong.
  */
 #include <inttypes.h>
 #include <stdlib.h>

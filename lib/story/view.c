@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Adding `ahead` (modulo 2^64) turns the node's times into the world's. */
+/* `ahead` is the world's time minus the node's, modulo 2^64. The record has the world's times. */
 static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
 {
     record->role = core->role;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds the real program of a command. Scripts, version managers, `go run` and npm start it as
- * another process, which the shim refuses. Such a command is run once in real time, until one of
+ * another process, which raftshim refuses. Such a command is run once in real time, until one of
  * its processes reads stdin. That process gives the file, the arguments and the environment.
  */
 #include <errno.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Starts the lives of a cluster's nodes, gives them turns, and splits their output into lines.
+ * virtual.h defines the words life, turn and template.
  */
 #include "virtual/virtual.h"
 
@@ -16,9 +17,8 @@
 #include "virtual/parts.h"
 
 /* A program seeds its random numbers while it starts, so all forks of a template draw the same
- * numbers. Therefore each life of a node in a run has its own VARIANTS templates, and the seed
- * chooses one. After KEPT_LIVES lives, each template is started anew in SHARED_SLOT to save
- * memory. */
+ * numbers. So the first, second, .. life of a node each have VARIANTS templates, and the seed
+ * chooses one. To save memory, lives after KEPT_LIVES start a new template in SHARED_SLOT. */
 enum { VARIANTS = 2, KEPT_LIVES = 8, SHARED_SLOT = VARIANTS * KEPT_LIVES };
 
 #define TIME_MAX (UINT64_C(1) << 61) /* ns; sums of such times fit into an int64_t */
