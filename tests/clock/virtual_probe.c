@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/futex.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
@@ -304,6 +305,61 @@ static void check_epoll(void)
     EXPECT(epoll_wait(set, &got, 1, 0), 0);
 }
 
+static int futex_word;
+
+static void *wait_on_futex(void *name)
+{
+    usleep(1000 * (unsigned)('d' - *(char *)name)); /* c waits first, and a last. */
+    syscall(SYS_futex, &futex_word, FUTEX_WAIT_BITSET, 0, NULL, NULL, *(char *)name == 'c' ? 1 : 2);
+    return print_name(name);
+}
+
+/* Prints "bac". */
+static void check_futex(void)
+{
+    char *names[] = {"a", "b", "c"};
+    pthread_t thread;
+    EXPECT(syscall(SYS_futex, &futex_word, FUTEX_WAIT, 1, NULL), -EAGAIN);
+    EXPECT(syscall(SYS_futex, &futex_word, FUTEX_WAIT, 0, &(struct timespec){0, 1}), -ETIMEDOUT);
+    for (int i = 0; i < 3; i++) {
+        pthread_create(&thread, NULL, wait_on_futex, names[i]);
+    }
+    for (int i = 0; i < 3; i++) {
+        usleep(9000);
+        EXPECT(syscall(SYS_futex, &futex_word, FUTEX_WAKE_BITSET, 1, NULL, NULL, 2), i < 2);
+    }
+    EXPECT(syscall(SYS_futex, &futex_word, FUTEX_CMP_REQUEUE, 1, 1, &shared, 0), 1);
+    pthread_join(thread, NULL);
+}
+
+/* These results are those of virtual time only. */
+static void check_machine(void)
+{
+    struct stat about = {0};
+    struct statx more = {0};
+    struct timeval left = {5, 0};
+    char *heap = sbrk(3 * 4096);
+    heap[8192] = 1;
+    EXPECT(brk(heap) == 0 && brk(heap + 3 * 4096) == 0 && heap[8192] == 0, 1);
+    EXPECT(signal(SIGUSR1, SIG_IGN) == SIG_DFL && signal(SIGUSR1, SIG_IGN) == SIG_IGN, 1);
+    EXPECT(raise(SIGUSR1) + raise(SIGURG), 0);
+    EXPECT(select(2, NULL, &(fd_set){{2}}, NULL, &left) == 1 && left.tv_sec == 5, 1);
+    EXPECT(syscall(SYS_getcwd, &more, 13), -ERANGE);
+    EXPECT(mkdir("..", 0700), -EEXIST);
+    EXPECT(mkdir("../__pycache__", 0700), -EROFS);
+    EXPECT(write(open("/dev/null", O_WRONLY), "ab", 2), 2);
+    EXPECT(fsync(creat("new", 0600)), 0);
+    EXPECT(stat("new", &about) ? 0 : about.st_mtime + about.st_mtim.tv_nsec, 1700000000);
+    EXPECT(statx(AT_FDCWD, "new", 0, STATX_ALL, &more) ? 0 : more.stx_ctime.tv_sec, 1700000000);
+    EXPECT(utimes("new", (struct timeval[]){{7, 0}, {8, 0}}) || stat("new", &about), 0);
+    EXPECT(about.st_atime, 8);
+    EXPECT(stat(".", &about) ? 0 : about.st_size, 4096);
+    EXPECT(dup2(open("/dev/stderr", O_WRONLY), 9) == 9 && write(9, "e\n", 2) == 2, 1);
+    EXPECT(dup2(open("/dev/null", O_WRONLY), 9) == 9 && write(9, "x\n", 2) == 2, 1);
+    check_futex();
+    puts("");
+}
+
 /* Makes the system call "NUMBER ARGUMENT..". An argument is a number or a path; @PATH is a
  * descriptor of that folder. */
 static void call(const char *text)
@@ -358,6 +414,11 @@ static void misbehave(const char *line, const char *text)
         setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {0, 1}}, NULL);
     } else if (is("syscall", line)) {
         call(text);
+    } else if (is("late", line)) {
+        puts("before");
+        call(text);
+    } else if (is("machine", line)) {
+        check_machine();
     } else if (is("target", line)) {
         char target[64] = "";
         puts(readlink(text, target, sizeof target - 1) < 0 ? "failed" : target);

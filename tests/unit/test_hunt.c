@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/hash.h"
 #include "hunt/hunt.h"
 #include "player/player.h"
 #include "story/story.h"
@@ -132,6 +133,65 @@ static void test_shrinking_keeps_only_the_steps_and_options_that_matter(void **s
     free(small);
 }
 
+/* Users keep seeds in scripts. If the stories change on purpose, write the new hash here. */
+static void test_a_seed_gives_the_same_story_as_ever(void **state)
+{
+    uint64_t hash = RAFT_HASH_SEED;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 600; seed++) {
+        struct raft_hunt_plan plan = make_plan(seed, 1 + (uint32_t)(seed % 7));
+        plan.kind = (enum raft_hunt_kind)(seed % RAFT_HUNT_KIND_COUNT);
+        plan.snapshot_every = (uint32_t)(seed % 3);
+        plan.election_timeout += seed % 2;
+        plan.faults &= seed % 11 == 0 ? ~(UINT64_C(1) << RAFT_SIM_FAULT_CLOCK) : UINT64_MAX;
+        char *story = raft_hunt_write(&plan);
+        hash = raft_hash_words(hash, story, strlen(story));
+        free(story);
+    }
+    assert_int_equal(hash, UINT64_C(0xefceea3be270f908));
+}
+
+/* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
+static bool waits_long_enough(void *context, const char *story)
+{
+    unsigned long ms = 0;
+    for (const char *at = story; (at = strstr(at, "run for ")) != NULL; at++) {
+        ms += strtoul(at + 8, NULL, 10);
+    }
+    (void)context;
+    return ms >= 12 && strstr(story, "\nbreak ") != NULL && strstr(story, " dup=") != NULL;
+}
+
+static void test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint(void **state)
+{
+
+    struct raft_hunt_shrink shrink = {.fails = waits_long_enough};
+    (void)state;
+    char *small = raft_hunt_shrink(
+        &shrink, "nodes 3 seed=45 batch=1\nstart all\nrun for 5ms\nheal\nrun for 7ms\n"
+                 "break add before-send count=1\nlink all loss=5% dup=20% jitter=3ms\n");
+    assert_string_equal(small, "nodes 3 seed=45\nstart all\nrun for 12ms\nbreak add before-send "
+                               "count=1\nlink all dup=20%\n");
+    free(small);
+}
+
+/* Needs all 12 steps with the seed 45, and none with another seed. */
+static bool depends_on_the_seed(void *context, const char *story)
+{
+    return strstr(story, "seed=45\n") == NULL || strcmp(story, context) == 0;
+}
+
+static void test_a_story_that_stays_long_is_tried_with_other_seeds(void **state)
+{
+    char story[] = "nodes 3 seed=45\nstart all\na\nb\nc\nd\ne\nf\ng\nh\ni\nj\nk\nl\n";
+    struct raft_hunt_shrink shrink = {.fails = depends_on_the_seed, .context = story};
+    (void)state;
+    char *small = raft_hunt_shrink(&shrink, story);
+    assert_int_equal(shrink.steps, 0);
+    assert_memory_equal(small, "nodes 3 seed=4", 14);
+    free(small);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -139,6 +199,9 @@ int main(void)
         cmocka_unit_test(test_a_player_repeats_a_story_step_by_step),
         cmocka_unit_test(test_a_fault_that_is_not_allowed_is_in_no_story),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
+        cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
+        cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),
+        cmocka_unit_test(test_a_story_that_stays_long_is_tried_with_other_seeds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

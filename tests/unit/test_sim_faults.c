@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/hash.h"
 #include "sim/inject.h"
 #include "sim/internal.h"
 #include "sim/swarm.h"
@@ -238,6 +239,60 @@ static void the_next_event_is_described(void **state)
     raft_sim_destroy(&sim);
 }
 
+/* Old choice logs and printed seeds mean these worlds. If one changes on purpose, raise
+ * RAFT_SIM_CHOICES_VERSION and write the new hash here. */
+static void a_seed_gives_the_same_world_as_ever(void **state)
+{
+    struct raft_sim_swarm swarm;
+    const struct raft_sim_options *o = &swarm.options;
+    const struct raft_sim_workload *w = &swarm.workload;
+    uint64_t hash = RAFT_HASH_SEED;
+    char text[400];
+    (void)state;
+    for (uint64_t seed = 1; seed <= 400; seed++) {
+        draw(&swarm, seed, UINT64_MAX, seed % 4 == 0);
+        const uint64_t numbers[] = {o->nodes,
+                                    o->voters,
+                                    o->heartbeat_interval,
+                                    o->fresh,
+                                    o->start,
+                                    o->clock_drift_permille,
+                                    o->loss_permille,
+                                    o->duplicate_permille,
+                                    o->far_permille,
+                                    o->corrupt_permille,
+                                    o->stale_permille,
+                                    o->mtu_permille,
+                                    o->mtu_bytes,
+                                    o->disk_min,
+                                    o->tail_bytes_max,
+                                    o->sessions_max,
+                                    o->snapshot_every,
+                                    o->snapshot_trailing,
+                                    o->compares,
+                                    swarm.limits.batch_max,
+                                    swarm.limits.trail_runs_max,
+                                    swarm.limits.persists_max,
+                                    swarm.limits.proposals_max,
+                                    swarm.limits.inflight_max,
+                                    w->client_timeout,
+                                    w->client_pause,
+                                    w->unruly_permille,
+                                    w->roaming_permille,
+                                    w->reads_permille,
+                                    w->bursts_permille,
+                                    w->aim_permille,
+                                    w->short_leaders_permille,
+                                    w->splits_permille,
+                                    w->is_connected};
+        raft_sim_swarm_text(&swarm, text, sizeof text);
+        hash = raft_hash_words(hash, text, strlen(text));
+        hash = raft_hash_words(hash, numbers, sizeof numbers);
+        hash = raft_hash_words(hash, w->periods, sizeof w->periods);
+    }
+    assert_int_equal(hash, UINT64_C(0x7c222c770fe9fe9a));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +302,7 @@ int main(void)
         cmocka_unit_test(an_older_copy_has_the_older_log_and_no_vote),
         cmocka_unit_test(events_come_in_the_order_of_time_and_then_of_scheduling),
         cmocka_unit_test(the_next_event_is_described),
+        cmocka_unit_test(a_seed_gives_the_same_world_as_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

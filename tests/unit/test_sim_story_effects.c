@@ -240,6 +240,101 @@ static void a_short_trial_is_not_judged_for_liveness(void **state)
     assert_int_equal(play("seed 1 nodes=3 time=60ms faults=all", "run for", "1s", message), 0);
 }
 
+static void a_failure_says_what_was_seen(void **state)
+{
+#define SLOW "nodes 3 beat=40ms\nstart all\n"
+#define STEP "\nrun for 9ms\n"
+    static const char *const rows[][2] = {
+        {SLOW "disk n1 hold\ndisk n2 hold\nverify",
+         " in 4.0 s with a disk that is held or full, and no leader"},
+        {SLOW "disk n2 full\ndisk n3 full\nverify", "with a disk that is held or full"},
+        {SLOW "kill n3\ntimer n1 all pause\ntimer n2 all pause\nverify",
+         "with a frozen node or a paused timer"},
+        {SLOW "drop *>* any 99999\nverify", "with hold, drop or delay on a link"},
+        {SLOW "delay *>* 100s\nverify", "with hold, drop or delay on a link"},
+        {"nodes 3 loss=1000\nstart all\nverify", "with loss= in force"},
+        {LED("3 checkquorum=off") "hold *>*\nverify", "on a link, though n1 leads term 1"},
+        {LED("3") "ask n1 write key=9" STEP "del 9" STEP "verify",
+         "answers: n1 got the write of 1 to key 9 at 120 ms and answered ok at 123 ms; then n1 got "
+         "the read of key 9 at 140 ms and answered no such key at 142 ms"},
+        {LED("3") "ask n2 write" STEP "put 1 1" STEP "verify",
+         "; but n2 had refused the write of 1 at 120 ms"},
+        {LED("3") "kill n2\nask n2 write\nput 1 1" STEP "verify", "linearizability: no order"},
+        {LED("3") "put 1 0" STEP "verify", "linearizability: no order"},
+        {LED("3") "poke n2 term=2\nrun for 500ms\nput 1 7" STEP "verify",
+         "linearizability: no order"},
+        {LED("3") "inject n1>n2 append term=1 prev=1^1 entries=1 commit=2",
+         "commitment: n2 commits 2"},
+        {LED("3") "propose n1 a\ninject n1>n2 append term=1 prev=1^1 entries=1",
+         "log matching: entry 2 of term 1 on n2"},
+        {"nodes 3\nstate n1 log=1,1 commit=2\nstate n2 n3 log=1\nstart n1" STEP
+         "kill n1\nstart n2 n3\nrun for 400ms",
+         "leader completeness: n2 leads term 2 without committed entry 2"},
+        {QUIET "expect n1 vote=n1", "n1 is not vote=n1: none"},
+        {LED("3") "expect n2 leader=none", "n2 is not leader=none: n1"},
+        {"nodes 4 voters=3\nstart all\nrun to 120ms\nexpect n1 voters=all",
+         "n1 is not voters=all: n1,n2,n3"},
+    };
+    char message[900];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (play(rows[i][0], "", "", message) == 0 || strstr(message, rows[i][1]) == NULL) {
+            fail_msg("%s\n-> %s", rows[i][0], message);
+        }
+    }
+}
+
+static void a_story_that_ends_its_checks_says_so(void **state)
+{
+    char message[900];
+    (void)state;
+    assert_int_equal(play(LED("3") "wipe n2", "nodes", "1", message), 0);
+    assert_string_equal(message, "safety was not checked after wipe: a lost write would pass");
+    assert_int_equal(play(LED("3"), "poke", "n2 vote=none", message), 0);
+    assert_string_equal(message, "safety was not checked after poke: a lost write would pass");
+    assert_int_equal(play(LED("3"), "poke", "n2 term=2", message), 0);
+    assert_string_equal(message, "");
+}
+
+static void waits_and_peers_have_their_exact_effect(void **state)
+{
+#define LEADS "nodes 3\nstate n1 log=1,1,2 term=2 vote=n1 role=leader "
+#define ALL   "\nstate n2 n3 log=1,1,2\nstart all\n"
+    static const char *const rows[][3] = {
+        {"nodes 1 disk=2s\nstart n1\nverify", "n1 leader", "no-leader"},
+        {LED("3") "ask n1 write\nuntil confirm\nkill sender", "n1 up commit=1", "n2 n3 up"},
+        {LED("3") "until append within=50ms\nuntil confirm within=50ms\nsender n1\nuntil commit "
+                  "within=9ms\nuntil confirm within=50ms",
+         "sender leader", "n1 last=2"},
+        {LED("3") "ask all write count=2\nrun for 9ms", "n1 last=3", "n1 last=4"},
+        {LED("3") "ask n1 read\nget k\nrun for 9ms", "n1 last=1", "n1 last=2"},
+        {LED("3") "put k v --via n2\nrun for 9ms", "n1 last=1", "n1 last=2"},
+        {LED("3") "freeze\nverify", "leader", "frozen"},
+        {LED("3") "freeze n3\nverify", "frozen n3", "frozen n2"},
+        {LED("4") "kill n3 n4\nverify", "all up", "n4 down"},
+        {"nodes 4 voters=3\nstart all\nrun to 120ms\nchange n1 voters=n1-n3 joining=n4\nrun for "
+         "90ms",
+         "n1 voters=all", "n1 learners=n4"},
+        {LED("3") "member demote n3\nrun for 50ms\nmember promote n3\nrun for 90ms",
+         "n1 voters=all", "n1 learners=n3"},
+        {"nodes 5 voters=3\nstart n1-n3\nrun to 120ms\nchange n1 voters=n1,n4,n5 checked=1",
+         "n1 last=1", "n1 last=2"},
+        {LEADS "match=n2:3 next=n3:1" ALL "hold *>*\nrun for 15ms", "n1 leader term=2",
+         "n1 follower"},
+        {"nodes 3\nstate n1 term=2 vote=n1 role=candidate\nstart n1", "n1 candidate term=2",
+         "n1 leader"},
+        {LED("3") "break add before-process node=n2 peer=n3\nrun for 50ms", "n1 leader", "frozen"},
+        {LED("3") "break add before-send type=append skip=4\nrun for 15ms", "n1 leader", "frozen"},
+        {LED("3") "hold n1>n2\npropose n1 a\nrun for 1ms\ncopy n1>n2\nlose n1>n2 all", "n2 last=2",
+         "n2 last=1"},
+        {LED("3") "freeze\npropose n1 a\nstep n3", "n3 last=2", "n2 last=2"},
+        {LED("3") "link n2 loss=1% for=5ms\nrun for 5ms", "healed", "no-leader"},
+        {LED("3") "pause n2\nkill n3", "up n1 down n3", "up n2"},
+    };
+    (void)state;
+    check_rows(rows, sizeof rows / sizeof rows[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +344,9 @@ int main(void)
         cmocka_unit_test(limits_hold_from_both_sides),
         cmocka_unit_test(only_commands_have_a_longest_line),
         cmocka_unit_test(a_short_trial_is_not_judged_for_liveness),
+        cmocka_unit_test(a_failure_says_what_was_seen),
+        cmocka_unit_test(a_story_that_ends_its_checks_says_so),
+        cmocka_unit_test(waits_and_peers_have_their_exact_effect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

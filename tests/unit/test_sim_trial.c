@@ -11,8 +11,10 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "check/audit.h"
 #include "sim/minimise.h"
 #include "sim/play.h"
@@ -239,6 +241,53 @@ static void the_minimiser_stops_after_its_number_of_runs(void **state)
     raft_sim_recording_finish(&recording);
 }
 
+static void note_healing(void *context, const char *line)
+{
+    if (strstr(line, "] healed: ") != NULL) {
+        raft_text_append(context, 200, "%.0f:%d ", strtod(line + 1, NULL) / 1000,
+                         (int)strlen(strrchr(line, ':')) / 3);
+    }
+}
+
+static void a_trial_heals_a_quorum_and_then_all_nodes(void **state)
+{
+    struct raft_sim_result result;
+    char healed[200] = ""; /* the second and the number of nodes, for each healing */
+    struct raft_sim_trial trial = {.seed = 2,
+                                   .nodes = 4,
+                                   .time = TIME,
+                                   .topics = RAFT_SIM_WORLD,
+                                   .line = note_healing,
+                                   .line_context = healed};
+    (void)state;
+    raft_sim_trial_run(&trial, &result);
+    assert_string_equal(healed, "8:3 10:4 ");
+    assert_in_range(result.at, TIME - TIME / 12, TIME);
+    trial.stop = TIME / 12;
+    raft_sim_trial_run(&trial, &result);
+    assert_string_equal(healed, "8:3 10:4 ");
+    assert_int_equal(result.at, trial.stop);
+    assert_int_equal(result.verdict, RAFT_SIM_OK);
+}
+
+static void note_and_command_have_each_field_of_a_trial(void **state)
+{
+    static const char note[] = "nodes=16 time=12000ms churn=1 faults=loss,copy without=thrift";
+    struct raft_sim_trial trial = {.seed = 9};
+    char text[300];
+    (void)state;
+    assert_true(raft_sim_trial_parse(&trial, note, text, sizeof text));
+    raft_sim_trial_note(&trial, text, sizeof text);
+    assert_string_equal(text, note);
+    raft_sim_trial_command(&trial, text, sizeof text);
+    assert_string_equal(text, "raftctl sim --seed 9 --nodes 16 --time 12000ms --faults loss,copy "
+                              "--churn --without thrift");
+    assert_true(raft_sim_trial_parse(&trial, "nodes=1 time=1ms", text, sizeof text));
+    assert_true(!trial.churn && trial.faults == 0 && trial.without == 0);
+    assert_false(raft_sim_trial_parse(&trial, "nodes=17 time=1ms", text, sizeof text));
+    assert_false(raft_sim_trial_parse(&trial, "nodes=1 time=1ms churn=2", text, sizeof text));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -252,6 +301,8 @@ int main(void)
         cmocka_unit_test(checkers_are_read_and_written_and_left_out),
         cmocka_unit_test(the_minimiser_keeps_the_needed_choices),
         cmocka_unit_test(the_minimiser_stops_after_its_number_of_runs),
+        cmocka_unit_test(a_trial_heals_a_quorum_and_then_all_nodes),
+        cmocka_unit_test(note_and_command_have_each_field_of_a_trial),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

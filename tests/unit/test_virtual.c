@@ -2,6 +2,8 @@
  *
  * Programs in virtual time: seeds, threads, clocks and files.
  */
+#include <sys/syscall.h>
+
 #include "unit/virtual_fixture.h"
 
 static void expect_repeat(char *const *argv, const char *line)
@@ -197,6 +199,53 @@ static void a_long_line_stays_whole(void **state)
     assert_memory_equal(output.line.data, line + 4, sizeof line - 4);
 }
 
+static void futexes_signals_memory_and_dates_are_emulated(void **state)
+{
+    (void)state;
+    begin(WORDS(probe));
+    assert_string_equal(order("machine"), "!e\nbac\n");
+}
+
+static void each_change_of_a_file_after_a_line_ends_the_turn(void **state)
+{
+    static const int calls[] = {SYS_write,    SYS_writev,    SYS_pwrite64,        SYS_pwritev,
+                                SYS_pwritev2, SYS_ftruncate, SYS_copy_file_range, SYS_fsync};
+    char line[40];
+    (void)state;
+    begin(WORDS(probe));
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
+        size_t bytes = (size_t)snprintf(line, sizeof line, "late %d @. 0 @.", calls[i]);
+        assert_true(raft_virtual_run(cluster, 0,
+                                     &(struct raft_virtual_turn){now, now, {line, bytes}, true}));
+        assert_int_equal(raft_virtual_is_stopped(cluster, 0), calls[i] != SYS_fsync);
+        order("");
+    }
+}
+
+static void what_is_hidden_or_refused_is_named_until_the_next_run(void **state)
+{
+    static const char *const rows[][2] = {{"load /sys/x", "/sys/x"},
+                                          {"load /proc/stat", "/proc/stat"},
+                                          {"load /sys/fs/cgroup/x", ""},
+                                          {"load /var/lib/libuuid/x", ""},
+                                          {"syscall 437", "openat2()"},
+                                          {"syscall 434", "pidfd_open()"},
+                                          {"syscall 294", "inotify_init1()"},
+                                          {"syscall 62 99999999 0", "kill() of another process"},
+                                          {"syscall 41 16 3 0", "a netlink socket"},
+                                          {"syscall 202 0 7", "this operation of futex()"}};
+    (void)state;
+    begin(WORDS(probe));
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_string_equal(order(rows[i][0]), rows[i][0][0] == 'l' ? "nothing\n" : "failed\n");
+        assert_string_equal(raft_virtual_denied(cluster), rows[i][1]);
+        restart(1, 0);
+    }
+    order("load /sys/x");
+    order("exit");
+    assert_int_equal(end.cause, RAFT_VIRTUAL_DENIED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +263,9 @@ int main(void)
         TEST(each_life_reads_an_open_file_from_the_same_place),
         TEST(a_kill_can_come_between_a_line_and_a_save),
         TEST(a_long_line_stays_whole),
+        TEST(futexes_signals_memory_and_dates_are_emulated),
+        TEST(each_change_of_a_file_after_a_line_ends_the_turn),
+        TEST(what_is_hidden_or_refused_is_named_until_the_next_run),
     };
     return cmocka_run_group_tests(tests, find_probe, NULL);
 }

@@ -30,6 +30,14 @@ static void each_end_has_its_cause_and_the_next_run_works(void **state)
         {"socket", RAFT_VIRTUAL_SOCKETS, "socket"},
         {"alarm", RAFT_VIRTUAL_SIGNALS, "signal 14 "},
         {"itimer", RAFT_VIRTUAL_SIGNALS, "signal 14 "},
+        {"syscall 60 259", RAFT_VIRTUAL_EXITED, "exit code 3"},     /* exit of the last thread */
+        {"syscall 200 0 15", RAFT_VIRTUAL_SIGNALED, "signal 15 "},  /* tkill */
+        {"syscall 58", RAFT_VIRTUAL_CHILDREN, "another process"},   /* vfork */
+        {"syscall 59 x", RAFT_VIRTUAL_CHILDREN, "another process"}, /* execve */
+        {"syscall 50 -1", RAFT_VIRTUAL_SOCKETS, "socket"},          /* listen */
+        {"syscall 44 -1", RAFT_VIRTUAL_SOCKETS, "socket"},          /* sendto */
+        {"syscall 42 -1 xx", RAFT_VIRTUAL_SOCKETS, "socket"},       /* connect */
+        {"syscall 222 1 0", RAFT_VIRTUAL_SIGNALS, "signal 14 "},    /* timer_create */
         {"save ../state", RAFT_VIRTUAL_FILES, "writes to ../state,"},
         {"save /nowhere/state", RAFT_VIRTUAL_FILES, "writes to /nowhere/state,"},
         {"pipes", RAFT_VIRTUAL_LIMIT, "more than 1024 open files"},
