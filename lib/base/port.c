@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks the version and the function table of an adapter. */
+/* Checks the version and the function table of an adapter. A "port" is an interface here, such as
+ * that of the log, and not a network port. An "adapter" implements it. */
 #include "base/port.h"
 
 #include <string.h>

@@ -16,7 +16,7 @@ void raft_rto_add_sample(struct raft_rto *rto, uint64_t round_trip)
     }
     uint32_t deviation = trip > rto->trip_us ? trip - rto->trip_us : rto->trip_us - trip;
     rto->variation_us = (3 * rto->variation_us + deviation) / 4;
-    rto->trip_us = (7 * rto->trip_us + trip) / 8 + 1;
+    rto->trip_us = (7 * rto->trip_us + trip) / 8 + 1; /* never 0 */
     uint32_t wait = raft_rto_estimate(rto);
     rto->wait_us = wait > RAFT_RTO_MIN_US ? wait : RAFT_RTO_MIN_US;
 }

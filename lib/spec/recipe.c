@@ -175,11 +175,11 @@ static void take_request(struct raft_fields *fields, const struct raft_tree *val
 {
     struct raft_recipe *recipe = fields->into;
     struct raft_recipe_step *step = &recipe->setup;
-    if (value->key[0] == 'p') {
+    if (strcmp(value->key, "put") == 0) {
         step = &recipe->put;
-    } else if (value->key[0] == 'g') {
+    } else if (strcmp(value->key, "get") == 0) {
         step = &recipe->get;
-    } else if (value->key[0] == 'c') {
+    } else if (strcmp(value->key, "cas") == 0) {
         step = &recipe->cas;
     }
     read_step(fields, value, step, step == &recipe->get ? "value" : "ok");
@@ -333,7 +333,7 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
     /* A command has its own quotes, and check_target() checks it. */
     bool is_checked = at->is_plain && (at->key == NULL || strcmp(at->key, "command") != 0);
     const char *lookalike = is_checked ? raft_text_find_lookalike(at->text) : NULL;
-    if (lookalike != NULL) {
+    if (lookalike != NULL) { /* It is an error at the start of the text, and else a notice. */
         (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(
             fields, at, "%s; put the text in plain quotes if you mean that character", lookalike);
     }

@@ -447,7 +447,7 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
             (void)poll(NULL, 0, PORT_PAUSE_MS); /* A signal may shorten the pause. */
         }
     }
-    snprintf(message, message_bytes, "the command is too long");
+    snprintf(message, message_bytes, "the command is too long"); /* if the loop below fails */
     is_fine = expand_command(&(struct expansion){.words = words}, words->spec->program, &command,
                              message, message_bytes);
     for (size_t i = 0; is_fine && i < command.count; i++) {

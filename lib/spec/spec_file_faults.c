@@ -42,18 +42,16 @@ static void take_quality(struct raft_fields *fields, const struct raft_tree *val
  * text such as "20%", and cluster.json a plain number. */
 static const struct raft_fields_row fault_rows[] = {
     {"link", .forms = IN_FILE, .needed = IN_FILE, .take = take_link, .wanted = LINK_WANTED},
-    {"links", RAFT_FIELD_TEXT, IN_STORE, IN_STORE, 0, FAULT(links),
+    {"links", RAFT_FIELD_TEXT, .forms = IN_STORE, .needed = IN_STORE, FAULT(links),
      .is_fine = raft_spec_links_are_fine, .wanted = LINK_WANTED},
-#define X(name, text, kind)                                                                        \
+#define X(name, text, unit)                                                                        \
     {text, .forms = IN_FILE, .take = take_quality},                                                \
         {text,                                                                                     \
          RAFT_FIELD_NUMBER,                                                                        \
-         IN_STORE,                                                                                 \
-         IN_STORE,                                                                                 \
-         0,                                                                                        \
+         .forms = IN_STORE,                                                                        \
+         .needed = IN_STORE,                                                                       \
          FAULT(link.quality[RAFT_LINK_##name]),                                                    \
-         0,                                                                                        \
-         RAFT_LINK_##kind##_MAX,                                                                   \
+         .max = RAFT_LINK_##unit##_MAX,                                                            \
          .wanted = "millionths or microseconds"},
     RAFT_LINK_QUALITIES(X)
 #undef X

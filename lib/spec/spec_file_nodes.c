@@ -124,7 +124,8 @@ const char *raft_spec_member_name(enum raft_spec_member member)
     return member < RAFT_SPEC_MEMBER_KINDS ? members[member] : "unknown";
 }
 
-/* The columns are those of struct raft_fields_row. */
+/* A row begins with the key, its kind, the forms that allow it, the forms that need it, and its
+ * `given` bit (0 here). After the member come the least and the largest value (tree/fields.h). */
 static const struct raft_fields_row rows[] = {
     {"id", .forms = IN_FILE, .take = take_id},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,

@@ -2,7 +2,7 @@
  *
  * Reads the start state of a node (start_state.h). A cluster file has it in the node's field
  * `start`, a config.json (IN_COURSE) directly in the node's item of `addresses`. "Progress" is a
- * leader's next_index and match_index. tree/fields.h has the columns of the tables.
+ * leader's next_index and match_index. tree/fields.h reads the fields by the tables.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -174,6 +174,8 @@ const char *raft_start_role_name(enum raft_start_role role)
     return role < RAFT_START_ROLE_KINDS ? roles[role] : "unknown";
 }
 
+/* A row begins with the key, its kind, the forms that allow it (0 = all), the forms that need it,
+ * and its `given` bit (0 here). After the member come the least and the largest value. */
 static const struct raft_fields_row peer_rows[] = {
     {"id", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, PEER(id), 1, UINT32_MAX, .wanted = "an id"},
     {"next", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, PEER(next), 0, NUMBER_MAX, .wanted = "an index"},

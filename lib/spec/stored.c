@@ -68,13 +68,14 @@ enum raft_error raft_stored_write(const char *path, struct raft_json **json, cha
  * member ever changed: then all nodes are founders. */
 static void fill_implied_fields(struct raft_spec *spec)
 {
+    bool lacks_founders = spec->founders_count == 0;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         node->endpoint.id = node->id;
         node->http.id = node->http.port != 0 ? node->id : 0;
-    }
-    for (uint32_t i = 0; spec->founders_count == i && i < spec->nodes_count; i++) {
-        spec->founders[spec->founders_count++] = spec->nodes[i].id;
+        if (lacks_founders) {
+            spec->founders[spec->founders_count++] = node->id;
+        }
     }
 }
 

@@ -65,6 +65,8 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
+    /* raft_spec_add() takes next_id. A watched member may have a lower id, but next_id never falls.
+     */
     spec.next_id = watched != NULL ? *id : spec.next_id;
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id =

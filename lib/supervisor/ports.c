@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Keeps the ports of the nodes bound while the supervisor runs, and finds other ones if a program
+ * has taken them. ports.h explains why. */
 #include "supervisor/ports.h"
 
 #include <fcntl.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Checks that the program of the nodes is still on the disk, and that it can run this cluster. */
 #include "supervisor/program.h"
 
 #include <errno.h>

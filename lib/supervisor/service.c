@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* The states of a node's process, as a table. service.h has the diagram. */
 #include "supervisor/service.h"
 
 #include "base/assert.h"

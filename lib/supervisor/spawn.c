@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Starts and reaps processes: nodes, the supervisor, and copies of raftctl itself. spawn.h says
+ * which descriptors and signals each kind gets. */
 #include "supervisor/spawn.h"
 
 #include <errno.h>

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
+ * Takes the locks and makes the files of a supervisor at its start, and removes them at its end.
+ *
  * A cluster has two directories. The data directory has cluster.json, the key and the stores, and
  * stays. The run directory has the status table, and is removed when the supervisor ends.
  */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Small functions that all files of the supervisor use: they look up a node, write cluster.json
+ * and write events. A "child" is the supervisor's entry for the process of one node. */
 #include "supervisor/supervisor_state.h"
 
 #include <errno.h>

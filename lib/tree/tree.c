@@ -138,7 +138,8 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
         ASSERT(builder->root == NULL);
         builder->root = value;
     } else {
-        *(*last != NULL ? &(*last)->next : &builder->open->first) = value;
+        struct raft_tree **link = *last != NULL ? &(*last)->next : &builder->open->first;
+        *link = value;
         *last = value;
         value->position = builder->open->count++;
     }

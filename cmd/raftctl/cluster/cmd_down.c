@@ -8,6 +8,7 @@
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "spec/processes.h"
+#include "spec/running.h"
 #include "supervisor/supervisor.h"
 
 static int run_down(struct call *call);
@@ -123,12 +124,7 @@ static int down_one(struct call *call)
     if (code != EXIT_DONE || !wipes) {
         return code;
     }
-    static struct raft_spec spec;
-    char path[PATH_MAX];
-    char unused[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    bool is_watched = raft_spec_read(path, &spec, unused, sizeof unused) == RAFT_OK &&
-                      raft_spec_is_watched(&spec);
+    bool is_watched = raft_running_is_elsewhere(&call->paths);
     code = remove_cluster(call);
     if (code == EXIT_DONE) {
         clusters_forget(call);

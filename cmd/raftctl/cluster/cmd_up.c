@@ -16,6 +16,7 @@
 #include "cluster/lab.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
+#include "spec/running.h"
 #include "status/status_json.h"
 #include "status/status_table.h"
 #include "top/top.h"
@@ -221,12 +222,7 @@ static void read_file(struct up *up)
 /* Else the user would take the servers of `connect` for a cluster of this machine. */
 static void refuse_watched(const struct call *call)
 {
-    static struct raft_spec spec;
-    char path[PATH_MAX];
-    char unused[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, unused, sizeof unused) == RAFT_OK &&
-        raft_spec_is_watched(&spec)) {
+    if (raft_running_is_elsewhere(&call->paths)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s runs elsewhere (raftctl connect FILE watches it; raftctl -c NAME up "
               "makes another one on this machine)",

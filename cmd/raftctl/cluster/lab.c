@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Builds a student's solution of MIT's Raft lab (the "lab") into a program that the nodes run, and
+ * builds it again after an edit. The script build.sh does the compiling. */
 #include "cluster/lab.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
+ * `member` and `transfer` for a cluster on other hosts, which `raftctl connect` watches.
  * The command line is: member VERB NODE [HOST:PORT [HOST:HTTP_PORT]].
  *
  * A local "watcher" process asks ("probes") each node over HTTP and writes the result to the status
