@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "supervisor/process_log.h"
+#include "unit/clock_fixture.h"
 
 struct place {
     char folder[64];
@@ -150,6 +151,32 @@ static void output_of_a_program_is_bounded_but_not_thinned_out(void **state)
     free(log);
 }
 
+static void repeat_slowly(void)
+{
+    static const time_t seconds[] = {29, 30, 59, 60, 90};
+    standing = 1000;
+    for (int i = 0; i < 22; i++) {
+        fprintf(stderr, "%d\n", i);
+    }
+    for (size_t i = 0; i < sizeof seconds / sizeof seconds[0]; i++) {
+        standing = 1000 + seconds[i];
+        fprintf(stderr, "%d\n", (int)seconds[i]);
+    }
+}
+
+static void a_later_line_counts_those_that_were_left_out(void **state)
+{
+    struct place *place = *state;
+    int fd = open(place->log, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(ftruncate(fd, RAFT_PROCESS_LOG_BYTES) | close(fd),
+                     0); /* of a former process */
+    run_logged(place, repeat_slowly);
+    char *text = read_file(place->log);
+    assert_non_null(strstr(text, "\n19\n30 (3 more such lines were left out)\n"
+                                 "60 (1 more such lines were left out)\n90\n"));
+    free(text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +184,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(output_of_a_program_is_bounded_but_not_thinned_out,
                                         enter_place, leave_place),
         cmocka_unit_test_setup_teardown(a_full_file_is_replaced_by_a_new_one, enter_place,
+                                        leave_place),
+        cmocka_unit_test_setup_teardown(a_later_line_counts_those_that_were_left_out, enter_place,
                                         leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

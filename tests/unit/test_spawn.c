@@ -5,17 +5,23 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/file.h"
+#include "base/process.h"
 #include "supervisor/spawn.h"
 
 enum { SOCKETS = 3 };
@@ -86,11 +92,102 @@ static void a_log_that_cannot_be_opened_has_its_own_error(void **state)
     assert_int_equal(raft_spawn_child(&how, &process, message, sizeof message), RAFT_PERMISSION);
 }
 
+static void await_end(int pidfd, int wanted_code, int wanted_signal)
+{
+    int code = 0;
+    int signal = 0;
+    assert_int_equal(poll(&(struct pollfd){pidfd, POLLIN, 0}, 1, -1), 1);
+    assert_true(raft_spawn_reap(pidfd, &code, &signal));
+    assert_int_equal(code, wanted_code);
+    assert_int_equal(signal, wanted_signal);
+    close(pidfd);
+}
+
+static void a_program_inherits_no_settings_and_appends_to_its_log(void **state)
+{
+    char *argv[] = {"sh", "-c", "umask; readlink /proc/$$/fd/0 >&2; kill -HUP $$", NULL};
+    char log[] = "/tmp/test_spawn.XXXXXX";
+    char text[256];
+    struct raft_spawn how = {.program = "/bin/sh", .argv = argv, .log = log};
+    struct raft_process process;
+    int fd = mkstemp(log);
+    (void)state;
+    assert_true(write(fd, "old\n", 4) == 4 && close(fd) == 0);
+    signal(SIGHUP, SIG_IGN);
+    assert_int_equal(raft_spawn_child(&how, &process, text, sizeof text), RAFT_OK);
+    signal(SIGHUP, SIG_DFL);
+    await_end(process.pidfd, -1, SIGHUP);
+    assert_true(raft_file_read(log, text, sizeof text) > 0);
+    assert_int_equal(unlink(log) | close(process.ready), 0);
+    assert_string_equal(text, "old\n0077\n/dev/null\n");
+
+    how = (struct raft_spawn){.program = "/none", .argv = argv, .log = "/dev/null"};
+    assert_int_equal(raft_spawn_child(&how, &process, text, sizeof text), RAFT_OK);
+    raft_spawn_read_ready(process.ready, -1, text, sizeof text);
+    assert_string_equal(text, "error /none: No such file or directory");
+    await_end(process.pidfd, 126, 0);
+    close(process.ready);
+}
+
+static void a_result_and_its_warnings_are_read_once(void **state)
+{
+    char text[64];
+    int fd = -1;
+    int file = raft_spawn_result_open();
+    (void)state;
+    pid_t pid = raft_spawn_worker(&fd);
+    if (pid == 0) {
+        dup2(file, 3);
+        raft_spawn_result_warn("one");
+        raft_spawn_result_write((struct raft_spawn_result){.seq = 7, .can_force = true});
+        raft_spawn_result_warn("two");
+        _exit(0);
+    }
+    await_end(raft_process_open(pid), 0, 0);
+    raft_spawn_result_warnings(file, text, sizeof text);
+    assert_string_equal(text, "one\ntwo\n");
+    struct raft_spawn_result result = raft_spawn_result_take(file);
+    assert_true(result.seq == 7 && result.can_force && !result.has_seq);
+    assert_false(raft_spawn_result_take(file).can_force);
+    assert_int_equal(close(file) | close(fd), 0);
+}
+
+/* Below this test are a child and its child. Each prints the first signal that it handles. */
+static void only_sigterm_reaches_a_direct_child(void **state)
+{
+    sigset_t former;
+    char text[8] = "";
+    int fd = -1;
+    int signals = raft_process_catch((const int[]){SIGHUP, SIGTERM, 0}, &former);
+    (void)state;
+    pid_t pid = raft_spawn_worker(&fd);
+    if (pid == 0) {
+        struct signalfd_siginfo info = {0};
+        pid_t below = fork();
+        bool has_signal = (below != 0 || write(fd, "-", 1) == 1) &&
+                          fcntl(signals, F_SETFL, 0) == 0 && read(signals, &info, sizeof info) > 0;
+        (void)wait(NULL);
+        _exit(has_signal && write(fd, info.ssi_signo == SIGHUP ? "h" : "t", 1) == 1 ? 0 : 1);
+    }
+    assert_int_equal(sigprocmask(SIG_SETMASK, &former, NULL) | close(signals), 0);
+    assert_int_equal(read(fd, text, 1), 1);
+    raft_process_signal_below(getpid(), SIGHUP);
+    assert_int_equal(read(fd, text + 1, 1), 1);
+    raft_process_signal_below(getpid(), SIGTERM);
+    assert_int_equal(read(fd, text + 2, 1), 1);
+    assert_string_equal(text, "-ht");
+    await_end(raft_process_open(pid), 0, 0);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sockets_keep_their_order),
         cmocka_unit_test(a_log_that_cannot_be_opened_has_its_own_error),
+        cmocka_unit_test(a_program_inherits_no_settings_and_appends_to_its_log),
+        cmocka_unit_test(a_result_and_its_warnings_are_read_once),
+        cmocka_unit_test(only_sigterm_reaches_a_direct_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * The requests to a supervisor: start, stop, restart, kill, pause, resume and down of real
  * processes.
  */
+#include "shm/gate.h"
 #include "unit/supervisor_fixture.h"
 
 static void up_starts_all_nodes_and_down_stops_them(void **state)
@@ -295,6 +296,64 @@ static void restart_gives_a_node_a_new_process(void **state)
     go_down(place);
 }
 
+static void expect_start_event(const struct place *place, const char *text)
+{
+    struct raft_shm_cursor cursor = {.next = 1};
+    struct raft_shm_event event = {.text = ""};
+    while (strcmp(event.text, text) != 0) {
+        assert_true(raft_shm_event_next(place->shm, &cursor, &event));
+    }
+}
+
+/* Returns the number of faults. */
+static int replace_supervisor(struct place *place, bool start_all)
+{
+    static struct raft_faults faults;
+    assert_int_equal(kill(place->supervisor, SIGKILL), 0);
+    end_supervisor(place);
+    begin(place, start_all);
+    assert_true(raft_shm_faults_read(place->shm, &(uint64_t){UINT64_MAX}, &faults));
+    return __builtin_popcountll(faults.used);
+}
+
+static void a_new_supervisor_resets_only_what_no_node_uses(void **state)
+{
+    struct place *place = *state;
+    struct raft_shm_cluster first;
+    struct raft_shm_cluster later;
+    char clients[PATH_MAX];
+    place->spec.edited = true;
+    place->spec.faults[place->spec.faults_count++] = (struct raft_spec_fault){"n1", {{5}}};
+    write_restart_crash(place);
+    raft_paths_clients(&place->paths, clients, sizeof clients);
+    begin(place, true);
+    expect_start_event(place, "supervisor started: cluster created");
+    assert_true(raft_shm_cluster_read(place->shm, &first));
+    assert_true(first.cluster == place->spec.cluster && first.seed == 1 && first.edited == 1);
+    assert_true(first.election_timeout == 150000 && first.heartbeat_interval == 15000);
+    assert_true(strcmp(first.app, "kv") == 0 && strcmp(first.timing, "fast") == 0);
+    assert_int_equal(ask(place, "start", 0xe) | ask(place, "heal", 0xe), 0);
+    assert_true(raft_shm_freeze(place->shm) && close(creat(clients, 0600)) == 0);
+    raft_time frozen_at = raft_shm_now(place->shm);
+
+    assert_int_equal(replace_supervisor(place, true), 0);
+    expect_start_event(place, "supervisor started: it replaces an earlier one");
+    assert_true(raft_shm_cluster_read(place->shm, &later) && later.created == first.created);
+    assert_true(raft_shm_is_frozen(place->shm) && raft_shm_now(place->shm) == frozen_at);
+    assert_int_equal(access(clients, F_OK), 0);
+
+    assert_int_equal(ask(place, "kill", 0xe), 0);
+    raft_shm_freeze_slots(place->shm, 2);
+    assert_int_equal(replace_supervisor(place, false), 0);
+    assert_false(raft_shm_is_frozen(place->shm) || raft_shm_frozen_slots(place->shm) != 0);
+    assert_int_equal(access(clients, F_OK), -1);
+    assert_int_equal(replace_supervisor(place, true), 1);
+    go_down(place);
+    begin(place, false);
+    expect_start_event(place, "supervisor started: cluster resumed");
+    go_down(place);
+}
+
 int main(int argc, char **argv)
 {
     int code = 0;
@@ -319,6 +378,7 @@ int main(int argc, char **argv)
         IN_PLACE(a_taken_port_is_named),
         IN_PLACE(a_supervisor_can_be_started_as_a_daemon),
         IN_PLACE(restart_gives_a_node_a_new_process),
+        IN_PLACE(a_new_supervisor_resets_only_what_no_node_uses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
