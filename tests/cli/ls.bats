@@ -26,7 +26,11 @@ teardown() { cluster_down; }
 
 @test "ls --json" {
   raftctl -c a up 1 -d
+  raftctl -c a freeze
+  run -0 raftctl ls
+  assert_line --partial ", FROZEN"
   run -0 --separate-stderr raftctl ls --json
+  assert_output --partial '"frozen":true,"nodes":1,"up":1,"leader":"n1",'
   assert_equal "$(json '["clusters"][0]["name"]' <<< "$output")" a
   assert_equal "$(json '["clusters"][0]["running"]' <<< "$output")" True
 }
