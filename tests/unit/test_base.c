@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -21,6 +22,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/port.h"
 #include "base/process.h"
 #include "base/random.h"
 #include "base/rto.h"
@@ -64,6 +66,10 @@ static void test_a_lack_is_no_bug(void **state)
     assert_null(raft_assert_lack("one == 2"));
     errno = EMFILE;
     assert_string_equal(raft_assert_lack("fd >= 0"), "too many open files (ulimit -n limits them)");
+    assert_non_null(raft_assert_lack("file != NULL"));
+    assert_null(raft_assert_lack("one == 2"));
+    errno = ENFILE;
+    assert_non_null(raft_assert_lack("fd >= 0"));
     errno = EBADF;
     assert_null(raft_assert_lack("fd >= 0"));
 }
@@ -305,6 +311,15 @@ static void the_retransmission_timeout_follows_the_round_trips(void **state)
     assert_int_equal(rto.variation_us, 26000);
     assert_in_range(rto.trip_us, 90000, 90001);
     assert_int_equal(rto.wait_us, rto.trip_us + 4 * 26000);
+    raft_rto_add_sample(&rto, rto.trip_us - 10000);
+    assert_int_equal(rto.variation_us, 22000);
+    rto.wait_us = RAFT_RTO_BACKOFF_MAX_US + 1; /* A slow link keeps its longer timeout. */
+    raft_rto_back_off(&rto);
+    assert_int_equal(rto.wait_us, RAFT_RTO_BACKOFF_MAX_US + 1);
+    raft_rto_init(&rto);
+    raft_rto_add_sample(&rto, 80000);
+    assert_int_equal(rto.variation_us, 30000);
+
     raft_rto_init(&rto);
     assert_int_equal(raft_rto_estimate(&rto), 0);
     raft_rto_back_off(&rto);
@@ -343,6 +358,81 @@ static void a_process_is_known_by_its_pid_and_its_start(void **state)
     assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
+/* Replicas compare these hashes, so each byte and the length must count. */
+static void each_byte_changes_the_fast_hash(void **state)
+{
+    uint8_t bytes[80] = {0};
+    (void)state;
+    for (size_t length = 1; length < sizeof bytes; length++) {
+        uint64_t hash = raft_hash_words(1, bytes, length);
+        assert_int_not_equal(raft_hash_words(1, bytes, length - 1), hash);
+        assert_int_not_equal(raft_hash_words(2, bytes, length), hash);
+        for (size_t i = 0; i <= length; i++) {
+            bytes[i] = 0x81;
+            assert_int_equal(raft_hash_words(1, bytes, length) == hash, i == length);
+            bytes[i] = 0;
+        }
+    }
+}
+
+/* Nodes of different versions compare digests, and a seed must give the same run. */
+static void hashes_and_seeds_keep_their_values(void **state)
+{
+    static const char text[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFG";
+    struct raft_random random;
+    (void)state;
+    assert_int_equal(raft_hash_word(3, 5), 0x6b2455d683b496e0);
+    assert_int_equal(raft_hash_words(3, text, 5), 0xac53baec90177143);
+    assert_int_equal(raft_hash_words(3, text, sizeof text - 1), 0xe73f5a76d5f86dbb);
+    raft_random_seed(&random, 0);
+    assert_int_equal(random.state[0], 0xe220a8397b1dcdaf); /* splitmix64 */
+    assert_int_equal(random.state[3], 0xf88bb8a8724c81ec);
+    random = (struct raft_random){{1, 2, 3, 4}}; /* Its first three numbers are too low. */
+    assert_int_equal(raft_random_below(&random, UINT64_MAX - 1509978240), 1215971899390074240);
+}
+
+static void an_adapter_needs_its_version_and_each_function(void **state)
+{
+    struct functions {
+        uint32_t version;
+        void (*first)(void);
+        void (*last)(void);
+    } ops = {3, NULL, abort};
+    static const struct raft_port_op required[] = {{"first", offsetof(struct functions, first)},
+                                                   {"last", offsetof(struct functions, last)}};
+    static const struct raft_port port = {"log", 2, 2, required};
+    char why[80];
+    (void)state;
+    assert_int_equal(raft_port_check(&port, NULL, why, sizeof why), RAFT_INVALID);
+    assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_VERSION);
+    assert_string_equal(why, "log: made for version 3 of the port, this library has 2");
+    ops.version = 1;
+    assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_VERSION);
+    ops.version = 2;
+    assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_INVALID);
+    ops.first = abort;
+    assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_OK);
+    ops.last = NULL;
+    assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_INVALID);
+    assert_string_equal(why, "log: its function last is missing");
+}
+
+/* With the wall clock the deadline would be decades ago, and the wait would end at once. */
+static void a_condition_waits_by_the_clock_of_deadlines(void **state)
+{
+    pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    pthread_cond_t condition;
+    uint64_t before = raft_clock_ms();
+    const struct timespec then = raft_clock_after(3);
+    (void)state;
+    raft_clock_condition(&condition);
+    pthread_mutex_lock(&mutex);
+    while (pthread_cond_timedwait(&condition, &mutex, &then) == 0) {
+    }
+    assert_int_equal(pthread_mutex_unlock(&mutex) | pthread_cond_destroy(&condition), 0);
+    assert_true(raft_clock_ms() >= before + 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +456,10 @@ int main(void)
         cmocka_unit_test(a_time_is_written_in_utc_or_in_the_local_zone),
         cmocka_unit_test(the_retransmission_timeout_follows_the_round_trips),
         cmocka_unit_test(a_process_is_known_by_its_pid_and_its_start),
+        cmocka_unit_test(each_byte_changes_the_fast_hash),
+        cmocka_unit_test(hashes_and_seeds_keep_their_values),
+        cmocka_unit_test(an_adapter_needs_its_version_and_each_function),
+        cmocka_unit_test(a_condition_waits_by_the_clock_of_deadlines),
     };
 
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);

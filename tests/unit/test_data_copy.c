@@ -159,6 +159,9 @@ static void test_a_copy_gets_another_identity(void **state)
     const struct raft_paths paths = find("copy");
     struct raft_spec spec = read_spec("copy");
     uint64_t former = spec.cluster;
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof path, "%s/n9.sock", paths.data);
+    assert_int_equal(mknod(path, S_IFSOCK | 0600, 0), 0);
     for (int i = 0; i < 2; i++) { /* also a copy of a copy */
         uint64_t cluster = spec.cluster;
         assert_int_equal(raft_data_detach_copy(&paths, &spec, fixture->message, 256), RAFT_OK);
@@ -207,6 +210,17 @@ static void test_a_second_link_to_the_data_is_known(void **state)
     assert_false(is_copy(fixture, "course"));
 }
 
+static void test_a_moved_folder_is_the_original_after_its_next_start(void **state)
+{
+    struct fixture *fixture = *state;
+    run("cd %s/one/data && mv course moved", fixture->root);
+    const struct raft_paths paths = find("moved");
+    raft_data_write_path(&paths);
+    run("cd %s/one/data && cp -r moved course", fixture->root);
+    assert_false(is_copy(fixture, "moved"));
+    assert_true(is_copy(fixture, "course"));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -218,6 +232,7 @@ int main(void)
         CASE(test_a_copy_gets_another_identity),
         CASE(test_hard_links_are_separated),
         CASE(test_a_second_link_to_the_data_is_known),
+        CASE(test_a_moved_folder_is_the_original_after_its_next_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

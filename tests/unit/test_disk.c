@@ -29,8 +29,17 @@ static void a_network_file_system_is_named(void **state)
     assert_false(raft_disk_is_remote("nothing", text, sizeof text));
     assert_true(raft_disk_is_remote("/data", text, sizeof text));
     assert_non_null(strstr(text, "/data is on a network file system (NFS)"));
-    magic = 0xff534d42; /* its highest bit is set */
-    assert_true(raft_disk_is_remote("/data", text, sizeof text));
+    static const struct {
+        unsigned magic;
+        const char *name;
+    } kinds[] = {{0x517b, "(SMB)"},       {0xff534d42, "(CIFS)"}, {0xfe534d42, "(SMB2)"},
+                 {V9FS_MAGIC, "(9P)"},    {0x00c36400, "(Ceph)"}, {0x5346414f, "(AFS)"},
+                 {AFS_FS_MAGIC, "(AFS)"}, {0x73757245, "(Coda)"}, {0x0bd00bd0, "(Lustre)"}};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        magic = kinds[i].magic;
+        assert_true(raft_disk_is_remote("/data", text, sizeof text));
+        assert_non_null(strstr(text, kinds[i].name));
+    }
 }
 
 /* The log works, and the process warns once. */

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,6 +36,10 @@ static void a_file_is_replaced_whole_or_not_at_all(void **state)
     assert_int_equal(raft_file_read(path, text, sizeof text), 3);
     assert_string_equal(text, "fir");
 
+    assert_int_equal(rename(path, fresh), 0); /* A crash has left a longer file. */
+    assert_true(raft_file_replace(path, (struct raft_span){"2", 1}, 0));
+    assert_int_equal(raft_file_read(path, text, sizeof text), 1);
+
     /* A crash has left a file that all can read. */
     assert_int_equal(chmod(path, 0644) | rename(path, fresh), 0);
     assert_true(raft_file_replace(path, (struct raft_span){"k", 1}, RAFT_FILE_SECRET));
@@ -44,8 +49,45 @@ static void a_file_is_replaced_whole_or_not_at_all(void **state)
     assert_int_equal(unlink(path) | rmdir(folder), 0);
 }
 
+static char synced[8]; /* f = a file that has no name yet, d = a folder in which it has one */
+static char target[64];
+static size_t failing_sync; /* its number; 0 = none */
+
+/* Replaces the function of the C library. */
+int fsync(int fd)
+{
+    struct stat about;
+    bool is_folder = fstat(fd, &about) == 0 && S_ISDIR(about.st_mode);
+    synced[strlen(synced)] = is_folder != (access(target, F_OK) == 0) ? '?' : is_folder ? 'd' : 'f';
+    errno = EIO;
+    return strlen(synced) == failing_sync ? -1 : 0;
+}
+
+static void a_durable_file_is_synced_before_its_folder(void **state)
+{
+    char folder[] = "/tmp/raft-file-XXXXXX";
+    const struct raft_span text = {"a", 1};
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    snprintf(target, sizeof target, "%s/a", folder);
+    for (size_t i = 0; i <= 2; i++) {
+        memset(synced, 0, sizeof synced);
+        failing_sync = i;
+        assert_int_equal(raft_file_replace(target, text, RAFT_FILE_DURABLE), i == 0);
+        assert_true(i == 0 || errno == EIO);
+        assert_string_equal(synced, i == 1 ? "f" : "fd");
+        assert_int_equal(unlink(target), i == 1 ? -1 : 0);
+    }
+    assert_true(raft_file_is_same(folder, folder) && !raft_file_is_same(folder, "/tmp"));
+    assert_false(raft_file_is_same(target, target));
+    assert_int_equal(rmdir(folder), 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all),
+        cmocka_unit_test(a_durable_file_is_synced_before_its_folder),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

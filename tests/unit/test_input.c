@@ -117,12 +117,26 @@ static void unreadable_files_are_refused_at_once(void **state)
     }
 }
 
+static void a_file_may_have_exactly_the_largest_size(void **state)
+{
+    char bytes[4097];
+    char message[256] = "";
+    char *text = NULL;
+    (void)state;
+    memset(bytes, 'a', sizeof bytes);
+    assert_int_equal(read_bytes(bytes, 4096, &text, message, sizeof message), RAFT_OK);
+    assert_int_equal(strlen(text), 4096);
+    free(text);
+    assert_int_equal(read_bytes(bytes, 4097, &text, message, sizeof message), RAFT_TOO_LARGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(line_ends_and_byte_order_marks_do_not_matter),
         cmocka_unit_test(other_encodings_are_refused_with_their_position),
         cmocka_unit_test(unreadable_files_are_refused_at_once),
+        cmocka_unit_test(a_file_may_have_exactly_the_largest_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

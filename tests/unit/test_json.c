@@ -243,6 +243,27 @@ static void an_integer_beyond_64_bits_is_refused_or_a_number(void **state)
     raft_json_free(&json);
 }
 
+static void many_flat_values_are_not_deep(void **state)
+{
+    char text[512] = "[";
+    (void)state;
+    for (int i = 0; i < 70; i++) {
+        memcpy(text + strlen(text), "{},[],", 7);
+    }
+    memcpy(text + strlen(text), "true,0.123456789012345]", 24);
+    struct raft_json *json = parse(text);
+    assert_text(json, text);
+    assert_int_equal(raft_json_kind(raft_json_at(json, 140)), RAFT_JSON_BOOL);
+    raft_json_add_number(json, NULL, (double)INFINITY);
+    assert_int_equal(raft_json_kind(raft_json_at(json, 142)), RAFT_JSON_NULL);
+    raft_json_free(&json);
+    for (int i = 0; i < 65; i++) {
+        memcpy(text + 5 * i, "{\"a\":", 6);
+    }
+    assert_refused(text, RAFT_MALFORMED, "deeper than 64");
+    assert_refused("[1,\n  x]", RAFT_MALFORMED, "line 2, column 3: ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +278,7 @@ int main(void)
         cmocka_unit_test(quotes_any_bytes),
         cmocka_unit_test(an_unknown_value_is_null_and_a_count_is_never_negative),
         cmocka_unit_test(an_integer_beyond_64_bits_is_refused_or_a_number),
+        cmocka_unit_test(many_flat_values_are_not_deep),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,6 +128,13 @@ static void follows_xdg_and_falls_back(void **state)
     assert_int_equal(find(place, "demo"), RAFT_OK);
     assert_string_equal(place->paths.run, expected);
     assert_string_equal(place->paths.data, "/state/raftctl/demo");
+    assert_string_equal(place->paths.current, "/state/raftctl/.current");
+
+    setenv("XDG_STATE_HOME", "relative", 1);
+    setenv("RAFTCTL_HOME", "", 1);
+    assert_int_equal(find(place, "demo"), RAFT_OK);
+    snprintf(expected, sizeof expected, "%s/.local/state/raftctl/demo", place->root);
+    assert_string_equal(place->paths.data, expected);
 }
 
 static void refuses_bad_names_and_long_homes(void **state)
@@ -156,11 +163,13 @@ static void makes_private_directories(void **state)
     struct stat about;
     assert_int_equal(stat(place->paths.run, &about), 0);
     assert_int_equal(about.st_mode & 0777, 0700);
-    assert_int_equal(chmod(place->paths.run, 0755), 0);
+    assert_int_equal(chmod(place->paths.run, 0755) | chmod(place->paths.runs, 0777), 0);
     assert_int_equal(raft_paths_make(&place->paths, place->message, sizeof place->message),
                      RAFT_OK);
     assert_int_equal(stat(place->paths.run, &about), 0);
     assert_int_equal(about.st_mode & 0777, 0700);
+    assert_int_equal(stat(place->paths.runs, &about), 0);
+    assert_int_equal(about.st_mode & 0777, 0755);
 }
 
 static enum raft_error make_directories(struct place *place)

@@ -30,6 +30,7 @@ static void only_words_with_special_characters_are_quoted(void **state)
         {"a\\b", "$'a\\\\b'"},
         {"\xff'\n", "$'\\xff\\'\\n'"},
         {"~", "'~'"},
+        {"a\u2013b", "'a\u2013b'"},
         {"a\u00a0b", "'a\u00a0b'"},
     };
     char text[64];
@@ -50,11 +51,25 @@ static void a_long_word_is_cut_and_its_quote_closed(void **state)
     assert_string_equal(text, "'one two three four five si'");
 }
 
+static void only_harmless_ascii_characters_are_plain(void **state)
+{
+    char plain[128] = "";
+    (void)state;
+    for (char word[2] = "\1"; word[0] < 127; word[0]++) {
+        if (strcmp(raft_quote_word(word).text, word) == 0) {
+            plain[strlen(plain)] = word[0];
+        }
+    }
+    assert_string_equal(plain,
+                        "%+,-./0123456789:=@ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_words_with_special_characters_are_quoted),
         cmocka_unit_test(a_long_word_is_cut_and_its_quote_closed),
+        cmocka_unit_test(only_harmless_ascii_characters_are_plain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,6 +72,10 @@ static void reads_back_what_was_written(void **state)
     place->spec.append_max = 1;
     place->spec.stores = 5;
     place->spec.file = 6;
+    place->spec.next_id = UINT32_MAX;
+    place->spec.members_index = INT64_MAX;
+    snprintf(place->spec.program_fields, sizeof place->spec.program_fields, "term=t");
+    snprintf(place->spec.nodes[1].server.host, sizeof place->spec.nodes[1].server.host, "b");
     place->spec.has_own_ports = true;
     place->spec.program_real_time = true;
     place->spec.pre_vote = false;
@@ -415,6 +419,8 @@ static void an_older_file_without_members_is_read(void **state)
     assert_true(raft_spec_is_founder(&read, 2));
     assert_int_equal(read.nodes[1].member, RAFT_SPEC_VOTER);
     assert_int_equal(read.members_index, 0);
+    assert_true(read.pre_vote && read.check_quorum);
+    assert_true(read.nodes[1].endpoint.id == 2 && read.nodes[1].http.id == 0);
 }
 
 int main(void)

@@ -101,7 +101,7 @@ static void the_addresses_define_the_cluster(void **state)
     expect_load(place, "{\"addresses\": [{" SECOND "}, {" FIRST "}]}", 0);
     assert_true(place->file.spec.cluster != cluster);
     expect_load(place, "{\"addresses\": [{" FIRST "}]}", 0);
-    assert_true(place->file.spec.cluster != cluster);
+    assert_int_equal(place->file.spec.cluster, 0x8c53b9403d133a89); /* Stores have this id. */
 }
 
 static void a_config_may_name_its_timing(void **state)

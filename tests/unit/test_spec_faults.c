@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "shm/abilities.h"
 #include "spec/spec_faults.h"
 #include "spec/spec_file.h"
 
@@ -126,6 +127,10 @@ static void test_invalid_faults_are_refused(void **state)
         snprintf(many + used, sizeof many - used, "  - {link: all, loss: 1}\n");
     }
     refuse(many, "faults: expected at most 16 faults, got 17");
+    struct raft_spec_file *file;
+    *strrchr(many, '-') = 0;
+    assert_int_equal(read_text(many, &file), RAFT_OK);
+    drop_file(&file);
 }
 
 static void test_links_may_use_node_names(void **state)
@@ -197,6 +202,30 @@ static void test_cluster_json_keeps_faults(void **state)
     assert_int_equal(unlink(path), 0);
 }
 
+static void test_streams_can_only_be_delayed(void **state)
+{
+    (void)state;
+    for (int i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+        struct raft_link link = {.quality = {0}};
+        link.quality[i] = 1;
+        assert_null(raft_spec_refuse_link(RAFT_CAN_ALL & ~RAFT_CAN_LOSE, &link));
+        assert_int_equal(raft_spec_refuse_link(RAFT_CAN_LOSE, &link) == NULL,
+                         i == RAFT_LINK_DELAY || i == RAFT_LINK_JITTER);
+    }
+}
+
+static void test_a_fault_for_all_holds_for_later_nodes(void **state)
+{
+    static const struct raft_spec spec = {.nodes_count = 2,
+                                          .nodes = {{5, .slot = 3}, {9, .slot = 1}}};
+    struct raft_fault made = {.id = 0};
+    char missing[RAFT_SPEC_LINKS_BYTES];
+    (void)state;
+    assert_true(
+        raft_spec_fault_links(&spec, &(struct raft_spec_fault){.links = "n5>all"}, &made, missing));
+    assert_true(made.row[3] == (2 | RAFT_FAULT_LATER_BIT) && made.row[1] == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +234,8 @@ int main(void)
         cmocka_unit_test(test_links_may_use_node_names),
         cmocka_unit_test(test_faults_without_nodes_are_checked_later),
         cmocka_unit_test(test_cluster_json_keeps_faults),
+        cmocka_unit_test(test_streams_can_only_be_delayed),
+        cmocka_unit_test(test_a_fault_for_all_holds_for_later_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

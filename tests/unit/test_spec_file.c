@@ -99,6 +99,12 @@ static void a_file_may_have_only_a_number_of_nodes(void **state)
     assert_int_equal(place->file.spec.election_timeout, 150000);
     expect_load(place, "c.yaml", "election_timeout_ms: 100\n");
     assert_int_equal(place->file.spec.heartbeat_interval, 10000);
+    expect_load(place, "c.yaml", "election_timeout_ms: 29\n");
+    assert_int_equal(place->file.spec.heartbeat_interval, 2000);
+    expect_load(place, "c.yaml", "election_timeout_ms: 2\n");
+    assert_int_equal(place->file.spec.heartbeat_interval, 1000);
+    expect_load(place, "c.yaml", "nodes: [{name: n}, {name: f1x}, {host: '::1', port: 1}]\n");
+    assert_string_equal(place->file.spec.nodes[2].http.host, "::1");
 }
 
 /* YAML, after a first line "app: kv". */
@@ -177,6 +183,11 @@ static const struct {
     {"timing: slow", ":2: timing: expected fast, lan or wan, got \"slow\""},
     {"timing: lan\nheartbeat_ms: 5", ":2: timing: give a timing by name or heartbeat_ms, not "
                                      "both"},
+    {"timing: lan\nelection_timeout_ms: 5",
+     ":2: timing: give a timing by name or election_timeout_ms, not both"},
+    {"program: env\nprogram_folder: /none", ":3: program_folder: there is no folder /none"},
+    {"nodes: [{host: http://localhost/a}]", ":2: nodes[0].host: expected a numeric IPv4 or IPv6 "
+                                            "address, or localhost, got \"http://localhost/a\""},
     {"heartbeat_ms: 5",
      ":2: heartbeat_ms: election_timeout_ms is missing: heartbeat_ms alone is no timing"},
     {"election_timeout_ms: 600001",

@@ -221,6 +221,22 @@ static void a_wrong_command_is_refused(void **state)
     }
 }
 
+static void progress_and_votes_name_nodes_by_their_ids(void **state)
+{
+    struct place *place = *state;
+    const struct raft_start_state *starts = place->file.starts;
+    expect_load(place, "c.yaml",
+                "nodes:\n- {id: 3, start: {term: 2, voted_for: null, log: [1]}}\n"
+                "- {id: 5, start: {role: leader, term: 2, log: [1, 2], match_index: [1, 2]}}\n"
+                "- {id: 9, start: {log: [1, 2]}}\n");
+    assert_true(starts[0].id == 3 && starts[0].voted_for == 5 && starts[2].voted_for == 5);
+    assert_true(starts[1].peers[0].id == 3 && starts[1].peers[0].match == 1);
+    assert_true(starts[1].peers[1].id == 9 && starts[1].peers[1].match == 2);
+    const struct raft_spec_options options = {.name = "a", .file = &place->file, .app = "bank"};
+    static struct raft_spec spec;
+    assert_int_equal(raft_spec_fill(&options, &spec, place->message, 512), RAFT_INVALID);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +250,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leader_needs_a_majority_with_older_logs, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(a_wrong_command_is_refused, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(progress_and_votes_name_nodes_by_their_ids, enter_place,
+                                        leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -113,6 +113,39 @@ static void a_stored_path_may_have_any_character(void **state)
     assert_int_not_equal(access("c.json", F_OK), 0);
 }
 
+static void a_stored_word_is_split_into_the_same_word(void **state)
+{
+    static const char *const typed[] = {"it's", "a b", "", "\\", "\"", "$a", "''"};
+    struct raft_words words;
+    (void)state;
+    line[0] = 0;
+    for (size_t i = 0; i < sizeof typed / sizeof typed[0]; i++) {
+        assert_true(raft_spec_program_append(line, sizeof line, typed[i]));
+    }
+    assert_true(raft_words_split(line, &(struct raft_words_rules){0}, &words, message, 256));
+    assert_int_equal(words.count, sizeof typed / sizeof typed[0]);
+    for (size_t i = 0; i < words.count; i++) {
+        assert_string_equal(words.words[i], typed[i]);
+    }
+    raft_words_finish(&words);
+    char small[10] = "a"; /* a ''\''' and NUL */
+    assert_false(raft_spec_program_append(small, 8, "'"));
+    assert_true(raft_spec_program_append(small, 9, "'"));
+}
+
+static void a_program_in_the_path_comes_before_a_file_that_cannot_run(void **state)
+{
+    (void)state;
+    assert_int_equal(close(creat("sh", 0600)), 0);
+    enum raft_error as_file = settle(".", "./sh");
+    enum raft_error by_name = settle(".", "sh sh");
+    assert_int_equal(unlink("sh"), 0);
+    assert_true(as_file == RAFT_PERMISSION && by_name == RAFT_OK);
+    assert_string_equal(line, in_folder("sh ", "sh"));
+    assert_int_equal(settle(".", "v1.py"), RAFT_OK);
+    assert_string_equal(line, in_folder("", "v1.py"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +153,8 @@ int main(void)
         cmocka_unit_test(a_stored_line_may_have_the_target_of_a_link),
         cmocka_unit_test(words_for_a_shell_get_a_hint),
         cmocka_unit_test(a_stored_path_may_have_any_character),
+        cmocka_unit_test(a_stored_word_is_split_into_the_same_word),
+        cmocka_unit_test(a_program_in_the_path_comes_before_a_file_that_cannot_run),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

@@ -65,6 +65,8 @@ static void expect_text(const char *text, const char *expected)
 static void words_are_replaced_and_other_braces_stay(void **state)
 {
     (void)state;
+    use("run: env\nnodes: [{id: 4}, {id: 7}]");
+    expect_text("{id} {index} {count}", "7 1 2");
     use("run: env");
     expect_text("{id} {index} {count} {host}:{port} {port2} {folder}",
                 "2 1 3 127.0.0.1:5002 5102 /n2");
@@ -119,6 +121,8 @@ static void the_text_of_a_client_stays_one_value(void **state)
         {"http: 'PUT {port}/{key}/{value}'", NASTY, URL "k/a%20%22b%5C%0D%0A%7Bid%7D%26%3B"},
         {"http: 'PUT {port}/{value}'", "..", "refused"},
         {"http: 'PUT {port}/{value}'", "a/../b", "refused"},
+        {"http: 'PUT {port}/{value}'", "a/..", "refused"},
+        {"http: 'PUT http://a/{value}'", "b", "http://a/b"},
         {"http: 'PUT {port}/?v={value64}'", "\xfb\xff", URL "?v=%2B%2F8%3D"},
         {"http: 'PUT {port}/', body: '{value}'", NASTY, URL "|" NASTY},
         {"http: 'PUT {port}/', body: 'k={key}&v={value}'", "a&b=c", URL "|k=k&v=a%26b%3Dc"},
@@ -205,6 +209,8 @@ static void ports_are_given_or_chosen(void **state)
     assert_memory_equal(ports, ((uint16_t[]){6002, 9, 0}), 3 * sizeof *ports);
     assert_int_equal(make("run: env {port2}", 0), RAFT_OK);
     assert_true(ports[0] != 0 && ports[1] != 0 && ports[0] != ports[1] && ports[2] == 0);
+    assert_int_equal(make("base_port: [1, 2, 3, 4, 5, 6]\nclient: '{port6}'", 0), RAFT_OK);
+    assert_int_equal(ports[5], 7);
     assert_int_equal(make("base_port: 65500\nclient: '{port2}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port2} is above 65535");
     assert_int_equal(make("base_port: 65533\nclient: a", 0), RAFT_OK);
@@ -292,6 +298,12 @@ static void each_error_has_its_line(void **state)
         {"setup: {command: 'a {key}', ok: x}", ":3: setup.command: {key} has no meaning here"},
         {"get: {command: 'a {bytes}', value: x}", ":3: get.command: {bytes} has no meaning"},
         {"cas: {command: 'a {old}', ok: x}", ":3: cas: it does not send the value"},
+        {"files: {a: '{key}'}", ":3: files.a: {key} has no meaning here"},
+        {"client: '{all}'", ":3: client: {all} has no meaning here"},
+        {"base_port: [1, 2, 3, 4, 5, 6, 7]", ":3: base_port: expected a port"},
+        {"get: {file: a, value: x}", ":3: get.file: unknown field"},
+        {"get: {command: a, value: x, differs: y}", ":3: get.differs: only cas has it"},
+        {"setup: {command: a, ok: x, missing: y}", ":3: setup.missing: only put, get and cas"},
         {"files: {/a: x}", ":3: files./a: expected a name"},
         {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: with run, the host must be"},
         {"reads: true", ":3: reads: expected linearizable or stale"},

@@ -87,6 +87,7 @@ static void http_has_a_port_of_its_own(void **state)
     expect_made(place, false, NULL);
     assert_int_equal(place->spec.transport, RAFT_TRANSPORT_UDP);
     assert_int_equal(nodes[0].endpoint.port, nodes[0].http.port);
+    assert_true(!place->spec.has_own_ports && place->spec.founded != 0);
 }
 
 static void a_base_port_gives_http_the_first_numbers(void **state)
@@ -105,6 +106,7 @@ static void a_base_port_gives_http_the_first_numbers(void **state)
         assert_int_equal(nodes[i].endpoint.port, base + 3 + i);
     }
     assert_int_equal(raft_spec_base_port(&place->spec), base);
+    assert_true(place->spec.has_own_ports);
     assert_int_equal(make(place, false, "tcp", 65531), RAFT_INVALID);
     assert_string_equal(place->message, "base port 65531 leaves no room for 3 nodes below 65536");
 }
@@ -158,6 +160,7 @@ static void the_port_of_a_file_is_that_for_the_other_nodes(void **state)
         assert_int_equal(place->spec.nodes[0].endpoint.port, port);
         assert_int_not_equal(place->spec.nodes[0].http.port, port);
         assert_int_not_equal(place->spec.nodes[0].http.port, 0);
+        assert_true(place->spec.has_own_ports);
     }
 }
 
@@ -173,10 +176,28 @@ static void a_shared_port_is_named_with_its_line(void **state)
              "is taken: nodes[0].port has it already (line 3)",
              place->path);
     assert_string_equal(place->message, expected);
+    assert_int_equal(load(place, "transport: tcp\nnodes: [{port: 1, http: 1}]"), RAFT_INVALID);
+    assert_int_equal(load(place, "transport: tcp\nnodes: [{http: 1}, {port: 1}]"), RAFT_INVALID);
+    assert_int_equal(load(place, "transport: udp\nnodes: [{http: 1}, {port: 1, http: 2}]"),
+                     RAFT_OK);
     assert_int_equal(load(place, "transport: sctp\n"), RAFT_INVALID);
     snprintf(expected, sizeof expected, "%s:1: transport: expected udp or tcp, got \"sctp\"",
              place->path);
     assert_string_equal(place->message, expected);
+}
+
+static void the_port_of_a_config_stays_that_of_http(void **state)
+{
+    struct place *place = *state;
+    const struct raft_spec_options options = {
+        .name = "t", .file = &place->file, .transport = "tcp"};
+    assert_int_equal(
+        load(place,
+             "addresses: [{ip: localhost, port: 1}, {ip: localhost, port: 2, internal_port: 3}]"),
+        RAFT_OK);
+    assert_int_equal(raft_spec_fill(&options, &place->spec, place->message, 512), RAFT_OK);
+    assert_true(place->spec.nodes[0].http.port == 1 && place->spec.nodes[0].endpoint.port == 0);
+    assert_true(place->spec.nodes[1].http.port == 2 && place->spec.nodes[1].endpoint.port == 3);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, enter_place, leave_place)
@@ -190,6 +211,7 @@ int main(void)
         CASE(a_file_can_choose_tcp),
         CASE(the_port_of_a_file_is_that_for_the_other_nodes),
         CASE(a_shared_port_is_named_with_its_line),
+        CASE(the_port_of_a_config_stays_that_of_http),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,6 +48,16 @@ static void nodes_know_the_newest_term_that_had_a_leader(void **state)
         assert_int_equal(file.starts[i].voted_for, i < 2 ? 3 : 0); /* Term 4 had no leader. */
     }
     raft_spec_file_finish(&file);
+    assert_true(load("nodes: [{start: {log: [3]}}, {}, {start: {term: 2, voted_for: 2}},\n"
+                     "{start: {term: 3, voted_for: 2}}, {start: {role: candidate, term: 1}}]"));
+    assert_true(file.starts[2].term == 3 && file.starts[2].voted_for == 1);
+    assert_true(file.starts[3].voted_for == 2 && file.starts[4].term == 1);
+    raft_spec_file_finish(&file);
+
+    /* Half of the nodes cannot elect a second leader. */
+    assert_true(load("nodes: [{start: {log: [3]}}, {start: {role: candidate, term: 1}}]"));
+    raft_spec_file_finish(&file);
+
     assert_true(load("nodes: [{start: {log: [1]}}, {}, {start: {log: [1, 1]}}]"));
     for (int i = 0; i < NODES; i++) {
         assert_int_equal(file.starts[i].term, 1);

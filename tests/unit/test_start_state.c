@@ -79,6 +79,7 @@ static void a_state_reads_back(void **state)
     assert_memory_equal(read.entries[0].command, "\0\xff", 2);
     assert_null(read.entries[1].command);
     assert_int_equal(read.entries[2].term, 4);
+    assert_memory_equal(read.entries[2].command, "x", 1);
     raft_start_text(&read, text, sizeof text);
     assert_string_equal(text, "leader of term 6, voted for n1, log of 3 entries (terms 1 1 4)");
     raft_start_finish(&read);
@@ -163,6 +164,23 @@ static void a_state_that_is_too_large_is_not_written(void **state)
     raft_start_finish(&many);
 }
 
+static void the_text_has_at_most_twelve_terms(void **state)
+{
+    struct raft_start_state start = {.term = 1};
+    char text[128];
+    (void)state;
+    assert_true(raft_start_is_given(&start));
+    for (int count = 1; count <= 13; count++) {
+        assert_true(raft_start_append(&start, 1, NULL, 0));
+        raft_start_text(&start, text, sizeof text);
+        assert_true(count != 1 ||
+                    strcmp(text, "follower of term 1, log of 1 entry (terms 1)") == 0);
+        assert_int_equal(strstr(text, "...") != NULL, count == 13);
+    }
+    assert_non_null(strstr(text, "(terms 1 1 1 1 1 1 1 1 1 1 1 1 ...)"));
+    raft_start_finish(&start);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +190,7 @@ int main(void)
         cmocka_unit_test(too_many_entries_are_refused),
         cmocka_unit_test_setup_teardown(a_state_that_is_too_large_is_not_written, enter_place,
                                         leave_place),
+        cmocka_unit_test(the_text_has_at_most_twelve_terms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -99,7 +99,9 @@ static void only_unquoted_words_are_numbers_booleans_or_null(void **state)
         {"\"\"", RAFT_TREE_TEXT},     {"true", RAFT_TREE_BOOL},   {"False", RAFT_TREE_BOOL},
         {"no", RAFT_TREE_TEXT},       {"yes", RAFT_TREE_TEXT},    {"127.0.0.1", RAFT_TREE_TEXT},
         {"1_000", RAFT_TREE_TEXT},    {"12:30", RAFT_TREE_TEXT},  {"2001-01-01", RAFT_TREE_TEXT},
-        {"1.5e-3", RAFT_TREE_NUMBER}, {"1.", RAFT_TREE_NUMBER},
+        {"1.5e-3", RAFT_TREE_NUMBER}, {"1E+3", RAFT_TREE_NUMBER}, {"Null", RAFT_TREE_NULL},
+        {"NULL", RAFT_TREE_NULL},     {"True", RAFT_TREE_BOOL},   {"TRUE", RAFT_TREE_BOOL},
+        {"false", RAFT_TREE_BOOL},    {"FALSE", RAFT_TREE_BOOL},  {"1.", RAFT_TREE_NUMBER},
     };
     char text[64];
     (void)state;
@@ -124,6 +126,7 @@ static void numbers_of_json_keep_their_digits(void **state)
         {"-5", RAFT_TREE_INTEGER},
         {"5.0", RAFT_TREE_NUMBER},
         {"5e3", RAFT_TREE_NUMBER},
+        {"false", RAFT_TREE_BOOL},
     };
     char text[64];
     (void)state;
@@ -166,6 +169,9 @@ static void errors_name_the_cause(void **state)
         {"\xff\xfe{", true, "x:1: it is written in UTF-16; save it as UTF-8"},
         {"\xfe\xff", false, "x:1: it is written in UTF-16; save it as UTF-8"},
         {"\xef\xbb\xbf{", true, "x:1: string or '}' expected near end of file"},
+        {"```\na: 1\n", false,
+         "x:1: found character that cannot start any token while scanning for the next token (line "
+         "1) (``` is Markdown; leave that line out)"},
         {"# only words\n", false, "x: there is nothing in it"},
         {"\x01\x02", false, "x:1: byte 1 of the line (01): control characters are not allowed"},
         {"a: 1\n# \u00e9\nb: c\x07\n", false,
@@ -304,7 +310,7 @@ static void the_format_is_known_by_name_or_brace(void **state)
         enum raft_error error;
     } cases[] = {
         {"c.yaml", "{a: 1}", RAFT_OK},
-        {"c.yml", "a: 1", RAFT_OK},
+        {"c.yml", "{a: 1}", RAFT_OK},
         {"c.json", "{\"a\": 1}", RAFT_OK},
         {"c.json", "a: 1", RAFT_MALFORMED},
         {"c", " \n{\"a\": 1}", RAFT_OK},
@@ -366,6 +372,8 @@ static void a_field_takes_its_limit_and_no_more(void **state)
     assert_false(read_limited("text: 12", &read));
     assert_false(read_limited("text: ''", &read));
     assert_false(read_limited("text: \"a\\n\"", &read));
+    assert_false(read_limited("text: \"\\x7f\"", &read));
+    assert_false(read_limited("text: \u2013", &read));
     assert_false(read_limited("number: 03", &read));
     assert_false(read_limited("number: 3.0", &read));
     assert_false(read_limited("hex: ''", &read));
@@ -376,6 +384,34 @@ static void a_field_takes_its_limit_and_no_more(void **state)
     assert_string_equal(read.text, "abc");
     assert_int_equal(read.number, 9);
     assert_int_equal(read.hex, UINT64_MAX);
+}
+
+static void json_may_have_blanks_around_each_sign(void **state)
+{
+    struct raft_tree *tree =
+        parse("{\"a\\u0062\"\n\t: [ 1\t, \"\\\\\" , 2\n]\t, \"c\" : 3 }", true);
+    const struct raft_tree *list = raft_tree_find(tree, "ab");
+    (void)state;
+    expect_line(list->first, 2, "ab[0]", "1");
+    expect_line(list->first->next, 2, "ab[1]", "\"\\\\\"");
+    expect_line(list->first->next->next, 2, "ab[2]", "2");
+    expect_line(list->next, 3, "c", "3");
+    raft_tree_free(&tree);
+}
+
+static void a_name_in_yaml_has_at_most_255_bytes(void **state)
+{
+    char text[300];
+    char message[256];
+    (void)state;
+    for (int bytes = 255; bytes <= 256; bytes++) {
+        const struct raft_tree_text given = {
+            "x", text, (size_t)snprintf(text, sizeof text, "%0*d: 1", bytes, 0), false};
+        struct raft_tree *tree = NULL;
+        assert_int_equal(raft_tree_parse(&given, &tree, message, sizeof message) == RAFT_OK,
+                         bytes == 255);
+        raft_tree_free(&tree);
+    }
 }
 
 int main(void)
@@ -390,6 +426,8 @@ int main(void)
         cmocka_unit_test(a_pipe_is_read_to_its_end),
         cmocka_unit_test(the_format_is_known_by_name_or_brace),
         cmocka_unit_test(a_field_takes_its_limit_and_no_more),
+        cmocka_unit_test(json_may_have_blanks_around_each_sign),
+        cmocka_unit_test(a_name_in_yaml_has_at_most_255_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

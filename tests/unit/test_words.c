@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/lookalike.h"
 #include "base/text.h"
 #include "base/words.h"
 
@@ -43,6 +44,7 @@ static void a_line_is_split_as_in_a_shell(void **state)
                                            {"\\> > a\\ b", "!>|>|a b"},
                                            {"$a ${a}b $_B2 c$a.", "!x y!x yb!$a|cx y."},
                                            {"a$ b$1", "|a$|b$1"},
+                                           {"a \\\n b\nc", "|a|b|c"},
                                            {"a#b '#' # c", "|a#b!#"},
                                            {"'\u2013'", "!\u2013"},
                                            {"a\u2013", "refused"},
@@ -135,6 +137,54 @@ static void utf8_has_the_shortest_form_only(void **state)
     }
 }
 
+static void each_hidden_character_is_escaped(void **state)
+{
+    static const uint32_t ranges[][2] = {
+        {0x7f, 0x9f},       {0xad, 0xad},      {0x34f, 0x34f},   {0x61c, 0x61c},
+        {0x115f, 0x1160},   {0x17b4, 0x17b5},  {0x180b, 0x180f}, {0x200b, 0x200f},
+        {0x2028, 0x202e},   {0x2060, 0x206f},  {0x3164, 0x3164}, {0xfe00, 0xfe0f},
+        {0xfeff, 0xfeff},   {0xffa0, 0xffa0},  {0xfff0, 0xfffb}, {0x1bca0, 0x1bca3},
+        {0x1d173, 0x1d17a}, {0xe0000, 0xe0fff}};
+    (void)state;
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+        const uint32_t codes[] = {ranges[i][0], ranges[i][1], ranges[i][0] - 1, ranges[i][1] + 1};
+        for (int k = 0; k < 4; k++) {
+            char bytes[4];
+            char text[32];
+            raft_text_escape((struct raft_span){bytes, raft_text_encode(codes[k], bytes)}, text,
+                             32);
+            assert_int_equal(text[0] == '\\', k < 2);
+        }
+    }
+}
+
+static void each_lookalike_is_named_by_its_own_code(void **state)
+{
+    uint32_t count = 0;
+    (void)state;
+    for (uint32_t code = 1; code <= 0xffff; code++) {
+        char text[8] = "a";
+        char name[8];
+        raft_text_encode(code, text + 1);
+        const char *found = raft_text_find_lookalike(text);
+        if (found != NULL) {
+            snprintf(name, sizeof name, "U+%04X", code);
+            assert_non_null(strstr(found, name));
+            count++;
+        }
+    }
+    assert_int_equal(count, 21);
+}
+
+static void a_list_says_how_many_are_left_out(void **state)
+{
+    char text[32] = "n1";
+    (void)state;
+    raft_text_append_more(text, sizeof text, " ", 0);
+    raft_text_append_more(text, sizeof text, ", ", 1);
+    assert_string_equal(text, "n1, and 1 more");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +193,9 @@ int main(void)
         cmocka_unit_test(a_line_is_wrapped_at_a_blank_or_a_character),
         cmocka_unit_test(each_kind_of_typing_mistake_counts_once),
         cmocka_unit_test(utf8_has_the_shortest_form_only),
+        cmocka_unit_test(each_hidden_character_is_escaped),
+        cmocka_unit_test(each_lookalike_is_named_by_its_own_code),
+        cmocka_unit_test(a_list_says_how_many_are_left_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
