@@ -192,6 +192,8 @@ END
   until_true sends "may still be completed.*exit 7" '[{"id":3,"as":"joining","endpoint":"127.0.0.1:3"}]' add n3 127.0.0.1:3 --force
   until_true sends "^n2 has the new address in the log; its Raft port is not checked .*exit 0" \
     '[{"id":2,"endpoint":"127.0.0.1:3","http":"'"${at[1]}"'"}]' move n2 127.0.0.1:3
+  echo 'tr -d " " > request; echo "{\"index\": 6}"' > on_put # No node shows this entry.
+  until_true sends "may still be completed.*exit 7" '[{"id":2,"as":"learner"}]' demote n2
   far_does "n2 is a member already.*exit 5" member add n2 127.0.0.1:3
   echo 'echo "{\"error\": \"not the leader\"}"; exit 3' > on_put
   until_true far_does "not done: .*not the leader.*exit 6" member remove n2 -t 1

@@ -4,6 +4,7 @@
  */
 #include <signal.h>
 
+#include "cluster/lab.h"
 #include "unit/cluster_commands_fixture.h"
 
 #define REFUSAL(name)    "{'ok':true,'refusal':'" name "','why':'why'}"
@@ -417,6 +418,36 @@ static void connect_watches_each_node_at_its_http_address(void **state)
     expect(2, "connect data/far/cluster.json", "n1 is no raftnode with an HTTP port");
 }
 
+static void a_script_gives_its_first_line_and_its_exit_code(void **state)
+{
+    char line[PATH_MAX];
+    (void)state;
+    assert_int_equal(
+        run_for_line((char *[]){"/bin/sh", "-c", "echo a; echo b; exit 2", NULL}, line, 64), 2);
+    assert_string_equal(line, "a");
+    assert_int_equal(run_for_line((char *[]){"/bin/sh", "-c", "kill -9 $$", NULL}, line, 64), -1);
+    assert_int_equal(run_for_line((char *[]){"/none", NULL}, line, 64), -1);
+    assert_true(lab_folder("../lab/raft '/a b'", line));
+    assert_string_equal(line, "/a b");
+    assert_false(lab_folder("../lab/raft a b", line) || lab_folder("python3 a", line));
+}
+
+static void up_starts_what_is_down_and_says_what_it_waits_for(void **state)
+{
+    (void)state;
+    standing = 0;
+    fixture_service(&fixture, 4, RAFT_SHM_PROCESS_DOWN, 0);
+    expect(1, "up -t 29", "{'verb':'start','nodes':[4],'timeout_ms':30000} 31000\n");
+    expect_output("'why','nodes':[4]} 10000\nraftctl: up: n4 did not start, it is down");
+    expect_part("freeze", false);
+    expect(1, "up -t 300 --frozen", "'nodes':[4],'timeout_ms':300000}");
+    expect_output("{'verb':'freeze'}");
+    fixture_service(&fixture, 4, RAFT_SHM_PROCESS_STARTING, (uint32_t)getpid());
+    records[1].role = RAFT_ROLE_FOLLOWER;
+    expect(124, "up -t 1ms", "n4 is still starting: raftctl logs n4");
+    expect_output("(a node must read its log)\ncluster demo still runs");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -434,6 +465,8 @@ int main(void)
         CASE(export_writes_the_whole_unit_and_all_keys),
         CASE(up_stores_each_option),
         CASE(connect_watches_each_node_at_its_http_address),
+        CASE(a_script_gives_its_first_line_and_its_exit_code),
+        CASE(up_starts_what_is_down_and_says_what_it_waits_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

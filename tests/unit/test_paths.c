@@ -11,8 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -289,6 +291,31 @@ static void a_lock_tells_a_limit_from_a_refusal(void **state)
     assert_int_equal(error, RAFT_PERMISSION);
 }
 
+static const char *removed_before_lock;
+
+/* Replaces the function of the C library. */
+int flock(int fd, int operation)
+{
+    if (removed_before_lock != NULL && unlink(removed_before_lock) == 0) {
+        removed_before_lock = NULL;
+    }
+    return (int)syscall(SYS_flock, fd, operation);
+}
+
+static void a_lock_on_a_removed_file_does_not_count(void **state)
+{
+    struct place *place = *state;
+    char path[128];
+    int fd;
+    int second;
+    snprintf(path, sizeof path, "%s/lock", place->root);
+    removed_before_lock = path;
+    assert_int_equal(raft_lock_take(path, &fd, place->message, 256), RAFT_OK);
+    assert_null(removed_before_lock);
+    assert_int_equal(raft_lock_take(path, &second, place->message, 256), RAFT_BUSY);
+    assert_int_equal(close(fd), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +336,8 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(
             the_option_overrides_the_environment_and_the_current_cluster, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(a_lock_on_a_removed_file_does_not_count, enter_place,
+                                        leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

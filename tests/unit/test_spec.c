@@ -408,7 +408,7 @@ static void an_older_file_without_members_is_read(void **state)
     assert_non_null(file);
     fputs("{\"schema\":\"raftctl.cluster/1\",\"name\":\"demo\",\"cluster\":\"2a\",\"seed\":\"1\","
           "\"app\":\"kv\",\"timing\":\"fast\",\"election_timeout_ms\":150,\"heartbeat_ms\":15,"
-          "\"restart\":\"no\",\"next_id\":3,\"nodes\":["
+          "\"restart\":\"no\",\"next_id\":3,\"of_a_later_version\":1,\"nodes\":["
           "{\"id\":1,\"slot\":0,\"host\":\"127.0.0.1\",\"port\":7001},"
           "{\"id\":2,\"slot\":1,\"host\":\"127.0.0.1\",\"port\":7002}]}",
           file);

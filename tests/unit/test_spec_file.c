@@ -213,6 +213,12 @@ static const struct {
      ":3: http_open: contradicts http_token, which every request must bring"},
     {"http_token: \"a\\nb\"",
      ":2: http_token: expected a text of 1 to 64 characters, got \"a\\nb\""},
+    {"nodes: [{ix: 1}]", ":2: nodes[0].ix: unknown field; did you mean id?"},
+    {"sxxd: 3", ":2: sxxd: unknown field; did you mean seed?"},
+    {"nodes: [{xy: 1}]", ":2: nodes[0].xy: unknown field; there are id, name, host, port, port2, "
+                         "port3, port4, port5, port6, http, start"},
+    {"nodes: [{slot: 1}]", ":2: nodes[0].slot: unknown field; there are id, name, host, port, "
+                           "port2, port3, port4, port5, port6, http, start"},
     {"nods: 3", ":2: nods: unknown field; did you mean nodes?"},
     {"anything: 3",
      ":2: anything: unknown field; there are name, app, timing, election_timeout_ms, "

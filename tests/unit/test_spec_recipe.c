@@ -211,6 +211,8 @@ static void ports_are_given_or_chosen(void **state)
     assert_true(ports[0] != 0 && ports[1] != 0 && ports[0] != ports[1] && ports[2] == 0);
     assert_int_equal(make("base_port: [1, 2, 3, 4, 5, 6]\nclient: '{port6}'", 0), RAFT_OK);
     assert_int_equal(ports[5], 7);
+    assert_int_equal(make("run: env {port2}\nnodes: [{port: 7, port2: 7}]", 0), RAFT_INVALID);
+    assert_string_equal(message, "n1: port 7 is given twice");
     assert_int_equal(make("base_port: 65500\nclient: '{port2}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port2} is above 65535");
     assert_int_equal(make("base_port: 65533\nclient: a", 0), RAFT_OK);
@@ -256,68 +258,67 @@ static void the_way_of_saving_does_not_change_a_recipe(void **state)
     assert_true(raft_spec_file_differs(&file, &spec, message, sizeof message));
 }
 
+static const char *const errors[][2] = {
+    {"run: env {prot}", ":3: run: unknown word {prot}; did you mean {port}?"},
+    {"run: env {PORT}", ":3: run: unknown word {PORT}; did you mean {port}?"},
+    {"run: env {key}", ":3: run: {key} has no meaning here, only in put, get and cas"},
+    {"run: env\nprogram: env", ":4: program: give run or program, not both"},
+    {"run: no-such-server\npackage: get it",
+     ":3: run: there is no program \"no-such-server\"; install it: get it"},
+    {"run: env /usr/no.jar:b\npackage: get it",
+     ":3: run: there is no file /usr/no.jar; install it: get it"},
+    {"probes: []", ":3: probes: unknown field; did you mean probe?"},
+    {"each: {host}", ":3: each: expected a text of 1 to 1023 bytes (in quotes if it begins"},
+    {"each: '{all}'", ":3: each: {all} has no meaning here"},
+    {"probe:\n  - {file: log, role: x}\n  - file: log\n    trem: x",
+     ":6: probe[1].trem: unknown field; did you mean term?"},
+    {"probe: {role: x}", ":3: probe: expected exactly one of http, tcp, command and file"},
+    {"probe: {file: log, tcp: 1, role: x}", ":3: probe: expected exactly one of"},
+    {"probe: {file: log}", ":3: probe: role, term, leader or commit is missing"},
+    {"probe: {http: /status, role: x}", ":3: probe.http: expected a method, a port and a path"},
+    {"probe: {http: GET /status, role: x}", ":3: probe.http: expected a method, a port and a"},
+    {"probe: {command: \"a '\", role: x}", ":3: probe.command: the quote ' is not closed"},
+    {"get: {tcp: '{port}', ok: x}", ":3: get: value is missing"},
+    {"put: {http: GET 80/, send: x, ok: x}", ":3: put.send: it needs tcp"},
+    {"put: {tcp: 80, send: '{vaule}', ok: x}", ":3: put.send: unknown word {vaule}"},
+    {"cas: {command: 'a {value}', ok: '{old}'}", ":3: cas: it does not send the expected value"},
+    {"put: {command: 'a ${value}', ok: x}", ":3: put: it does not send the value"},
+    {"put: {tcp: 80, send: a, body: '{value}', ok: x}", ":3: put.body: it is not sent"},
+    {"put: {command: 'a {value}', ok: x, base64: true}", ":3: put.base64: only get has it"},
+    {"put: {command: 'a {value}', ok: x, differs: y}", ":3: put.differs: only cas has it"},
+    {"get: {command: a, value: x, ok: y}", ":3: get.ok: only put, cas and setup have it"},
+    {"setup: {command: a, ok: x, refused: y}", ":3: setup.refused: only put, get and cas"},
+    {"files: {../a: x}", ":3: files.../a: expected a name of at most 255 bytes, without .."},
+    {"files: {'a{key}': x}", ":3: files.a{key}: {key} has no meaning here"},
+    {"roles: {boss: laeder}", ":3: roles.boss: expected leader, follower or candidate"},
+    {"probe: {tcp: host, role: x}", ":3: probe.tcp: expected a port"},
+    {"probe: {command: a, body: b, role: x}", ":3: probe.body: it needs http or tcp"},
+    {"probe: {command: a, until: b, role: x}", ":3: probe.until: it needs tcp"},
+    {"setup: {command: 'a {key}', ok: x}", ":3: setup.command: {key} has no meaning here"},
+    {"get: {command: 'a {bytes}', value: x}", ":3: get.command: {bytes} has no meaning"},
+    {"cas: {command: 'a {old}', ok: x}", ":3: cas: it does not send the value"},
+    {"files: {a: '{key}'}", ":3: files.a: {key} has no meaning here"},
+    {"client: '{all}'", ":3: client: {all} has no meaning here"},
+    {"base_port: [1, 2, 3, 4, 5, 6, 7]", ":3: base_port: expected a port"},
+    {"get: {file: a, value: x}", ":3: get.file: unknown field"},
+    {"get: {command: a, value: x, differs: y}", ":3: get.differs: only cas has it"},
+    {"setup: {command: a, ok: x, missing: y}", ":3: setup.missing: only put, get and cas"},
+    {"files: {/a: x}", ":3: files./a: expected a name"},
+    {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: with run, the host must be"},
+    {"reads: true", ":3: reads: expected linearizable or stale"},
+    {"base_port: [1, 70000]", ":3: base_port[1]: expected a port"},
+    {"run: env\nnodes: [{start: {term: 1}}]", ":4: nodes[0].start: a server cannot have a start"},
+    {"nodes: [{port2: 7}]", ":3: nodes[0].port2: "},
+};
+
 static void each_error_has_its_line(void **state)
 {
-    static const char *const cases[][2] = {
-        {"run: env {prot}", ":3: run: unknown word {prot}; did you mean {port}?"},
-        {"run: env {PORT}", ":3: run: unknown word {PORT}; did you mean {port}?"},
-        {"run: env {key}", ":3: run: {key} has no meaning here, only in put, get and cas"},
-        {"run: env\nprogram: env", ":4: program: give run or program, not both"},
-        {"run: no-such-server\npackage: get it",
-         ":3: run: there is no program \"no-such-server\"; install it: get it"},
-        {"run: env /usr/no.jar:b\npackage: get it",
-         ":3: run: there is no file /usr/no.jar; install it: get it"},
-        {"probes: []", ":3: probes: unknown field; did you mean probe?"},
-        {"each: {host}", ":3: each: expected a text of 1 to 1023 bytes (in quotes if it begins"},
-        {"each: '{all}'", ":3: each: {all} has no meaning here"},
-        {"probe:\n  - {file: log, role: x}\n  - file: log\n    trem: x",
-         ":6: probe[1].trem: unknown field; did you mean term?"},
-        {"probe: {role: x}", ":3: probe: expected exactly one of http, tcp, command and file"},
-        {"probe: {file: log, tcp: 1, role: x}", ":3: probe: expected exactly one of"},
-        {"probe: {file: log}", ":3: probe: role, term, leader or commit is missing"},
-        {"probe: {http: /status, role: x}", ":3: probe.http: expected a method, a port and a path"},
-        {"probe: {http: GET /status, role: x}", ":3: probe.http: expected a method, a port and a"},
-        {"probe: {command: \"a '\", role: x}", ":3: probe.command: the quote ' is not closed"},
-        {"get: {tcp: '{port}', ok: x}", ":3: get: value is missing"},
-        {"put: {http: GET 80/, send: x, ok: x}", ":3: put.send: it needs tcp"},
-        {"put: {tcp: 80, send: '{vaule}', ok: x}", ":3: put.send: unknown word {vaule}"},
-        {"cas: {command: 'a {value}', ok: '{old}'}",
-         ":3: cas: it does not send the expected value"},
-        {"put: {command: 'a ${value}', ok: x}", ":3: put: it does not send the value"},
-        {"put: {tcp: 80, send: a, body: '{value}', ok: x}", ":3: put.body: it is not sent"},
-        {"put: {command: 'a {value}', ok: x, base64: true}", ":3: put.base64: only get has it"},
-        {"put: {command: 'a {value}', ok: x, differs: y}", ":3: put.differs: only cas has it"},
-        {"get: {command: a, value: x, ok: y}", ":3: get.ok: only put, cas and setup have it"},
-        {"setup: {command: a, ok: x, refused: y}", ":3: setup.refused: only put, get and cas"},
-        {"files: {../a: x}", ":3: files.../a: expected a name of at most 255 bytes, without .."},
-        {"files: {'a{key}': x}", ":3: files.a{key}: {key} has no meaning here"},
-        {"roles: {boss: laeder}", ":3: roles.boss: expected leader, follower or candidate"},
-        {"probe: {tcp: host, role: x}", ":3: probe.tcp: expected a port"},
-        {"probe: {command: a, body: b, role: x}", ":3: probe.body: it needs http or tcp"},
-        {"probe: {command: a, until: b, role: x}", ":3: probe.until: it needs tcp"},
-        {"setup: {command: 'a {key}', ok: x}", ":3: setup.command: {key} has no meaning here"},
-        {"get: {command: 'a {bytes}', value: x}", ":3: get.command: {bytes} has no meaning"},
-        {"cas: {command: 'a {old}', ok: x}", ":3: cas: it does not send the value"},
-        {"files: {a: '{key}'}", ":3: files.a: {key} has no meaning here"},
-        {"client: '{all}'", ":3: client: {all} has no meaning here"},
-        {"base_port: [1, 2, 3, 4, 5, 6, 7]", ":3: base_port: expected a port"},
-        {"get: {file: a, value: x}", ":3: get.file: unknown field"},
-        {"get: {command: a, value: x, differs: y}", ":3: get.differs: only cas has it"},
-        {"setup: {command: a, ok: x, missing: y}", ":3: setup.missing: only put, get and cas"},
-        {"files: {/a: x}", ":3: files./a: expected a name"},
-        {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: with run, the host must be"},
-        {"reads: true", ":3: reads: expected linearizable or stale"},
-        {"base_port: [1, 70000]", ":3: base_port[1]: expected a port"},
-        {"run: env\nnodes: [{start: {term: 1}}]",
-         ":4: nodes[0].start: a server cannot have a start"},
-        {"nodes: [{port2: 7}]", ":3: nodes[0].port2: "},
-    };
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         char text[256];
-        snprintf(text, sizeof text, "# two lines\n\n%s\n", cases[i][0]);
-        if (load(text) != RAFT_INVALID || strstr(message, cases[i][1]) == NULL) {
-            fail_msg("of %s\nexpected %s\ngot      %s", cases[i][0], cases[i][1], message);
+        snprintf(text, sizeof text, "# two lines\n\n%s\n", errors[i][0]);
+        if (load(text) != RAFT_INVALID || strstr(message, errors[i][1]) == NULL) {
+            fail_msg("of %s\nexpected %s\ngot      %s", errors[i][0], errors[i][1], message);
         }
     }
 }
@@ -422,6 +423,22 @@ static void a_recipe_has_at_most_six_probes(void **state)
     assert_int_equal(load("probe: [" TWO ", " TWO ", " TWO ", {file: a, role: x}]"), RAFT_INVALID);
 }
 
+static void a_recipe_has_at_most_16_files_and_16_kib(void **state)
+{
+    static const int cases[][3] = {
+        {16, 1, true}, {17, 1, false}, {3, 4095, true}, {1, 4096, false}, {4, 4095, false}};
+    static char text[20000];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        snprintf(text, sizeof text, "files:\n");
+        for (int k = 0; k < cases[i][0]; k++) {
+            raft_text_append(text, sizeof text, "  f%d: '%0*d'\n", k, cases[i][1], 0);
+        }
+        assert_int_equal(load(text) == RAFT_OK, cases[i][2]);
+    }
+    assert_non_null(strstr(message, "the recipe has more than 16382 bytes"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +456,7 @@ int main(void)
         cmocka_unit_test(cas_sends_each_text_in_its_place),
         cmocka_unit_test(the_keys_of_a_recipe_give_abilities),
         cmocka_unit_test(a_recipe_has_at_most_six_probes),
+        cmocka_unit_test(a_recipe_has_at_most_16_files_and_16_kib),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -354,6 +354,25 @@ static void a_new_supervisor_resets_only_what_no_node_uses(void **state)
     go_down(place);
 }
 
+static void the_members_are_stored_before_a_signal_ends_the_cluster(void **state)
+{
+    struct place *place = *state;
+    char path[PATH_MAX];
+    begin(place, true);
+    assert_int_equal(ask(place, "start", 0xe), 0);
+    struct raft_shm_node record = {.id = 1,
+                                   .incarnation = look(place, 1).incarnation,
+                                   .config_index = 7,
+                                   .config_committed = 1};
+    raft_config_voters(&record.config, NODES);
+    raft_shm_node_write(place->shm, 0, &record);
+    assert_int_equal(kill(place->supervisor, SIGINT), 0);
+    assert_int_equal(end_supervisor(place), 0);
+    raft_paths_spec(&place->paths, path, sizeof path);
+    assert_int_equal(raft_spec_read(path, &place->spec, place->message, 256), RAFT_OK);
+    assert_int_equal(place->spec.members_index, 7);
+}
+
 int main(int argc, char **argv)
 {
     int code = 0;
@@ -379,6 +398,7 @@ int main(int argc, char **argv)
         IN_PLACE(a_supervisor_can_be_started_as_a_daemon),
         IN_PLACE(restart_gives_a_node_a_new_process),
         IN_PLACE(a_new_supervisor_resets_only_what_no_node_uses),
+        IN_PLACE(the_members_are_stored_before_a_signal_ends_the_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -139,68 +139,67 @@ static void numbers_of_json_keep_their_digits(void **state)
     }
 }
 
+static const struct {
+    const char *text;
+    bool is_json;
+    const char *message;
+} errors[] = {
+    {"a: 1\nb: 2\na: 3\n", false, "x:3: a is here twice, first in line 1"},
+    {"a: &x 1\nb: *x\n", false, "x:2: an alias (*); aliases are not read, write the value out"},
+    {"a: !!str 5\n", false, "x:1: a tag (!); tags are not read here"},
+    {"a: !!seq [5]\n", false, "x:1: a tag (!); tags are not read here"},
+    {"a: !!map {b: 5}\n", false, "x:1: a tag (!); tags are not read here"},
+    {"\"a\\0b\": 1\n", false, "x:1: a field's name of 3 bytes"},
+    {"a: 1\n---\nb: 2\n", false, "x:2: a second document begins; one file describes one cluster"},
+    {"? [a]\n: 1\n", false, "x:1: a list or map as a field's name"},
+    {"a: \"\\0\"\n", false, "x:1: a text with a NUL byte in it"},
+    {"a: [1, 2\nb: 3\n", false,
+     "x:2: did not find expected ',' or ']' while parsing a flow "
+     "sequence (line 1)"},
+    {"a:\n\t- 1\n", false, "x:2: a tab at the beginning of the line; YAML is indented by blanks"},
+    {"a:\n  - b: 1\n \tc: 2\n", false,
+     "x:3: a tab at the beginning of the line; YAML is indented by blanks"},
+    {"a: @b\n", false,
+     "x:1: found character that cannot start any token while scanning for "
+     "the next token (line 1)"},
+    {"\xff\xfe{", true, "x:1: it is written in UTF-16; save it as UTF-8"},
+    {"\xfe\xff", false, "x:1: it is written in UTF-16; save it as UTF-8"},
+    {"\xef\xbb\xbf{", true, "x:1: string or '}' expected near end of file"},
+    {"```\na: 1\n", false,
+     "x:1: found character that cannot start any token while scanning for the next token (line "
+     "1) (``` is Markdown; leave that line out)"},
+    {"# only words\n", false, "x: there is nothing in it"},
+    {"\x01\x02", false, "x:1: byte 1 of the line (01): control characters are not allowed"},
+    {"a: 1\n# \u00e9\nb: c\x07\n", false,
+     "x:3: byte 5 of the line (07): control characters are not allowed"},
+    {"a: \xff\xfe\n", false,
+     "x:1: byte 4 of the line (ff) is not UTF-8 but Latin-1, Windows-1252 or the like; save "
+     "the text as UTF-8"},
+    {"{\"a\": 1,\n\"a\": 2}", true, "x:2: duplicate object key near '\"a\"'"},
+    {"{\"a\": 1,\n", true, "x:2: string or '}' expected near end of file"},
+    {"{\"a\": \"\\u0000\"}", true, "x:1: a text with a NUL byte in it"},
+    {"5", true, "x:1: a cluster's description begins with a brace {"},
+    {"{\u201ca\u201d: 1}", true,
+     "x:1: string or '}' expected near '\u201c' (the quote \u201c (U+201C) is not \")"},
+    {"a:\u00a01\n\n# c\n\nb: 2\n", false,
+     "x:5: did not find expected <document start> (a no-break space (U+00A0) is no blank)"},
+    {"a:\n\u00a0 - 1\n", false,
+     "x:3: could not find expected ':' while scanning a simple key (line 2) (a no-break space "
+     "(U+00A0) is no blank)"},
+};
+
 static void errors_name_the_cause(void **state)
 {
-    static const struct {
-        const char *text;
-        bool is_json;
-        const char *message;
-    } cases[] = {
-        {"a: 1\nb: 2\na: 3\n", false, "x:3: a is here twice, first in line 1"},
-        {"a: &x 1\nb: *x\n", false, "x:2: an alias (*); aliases are not read, write the value out"},
-        {"a: !!str 5\n", false, "x:1: a tag (!); tags are not read here"},
-        {"a: !!seq [5]\n", false, "x:1: a tag (!); tags are not read here"},
-        {"a: !!map {b: 5}\n", false, "x:1: a tag (!); tags are not read here"},
-        {"\"a\\0b\": 1\n", false, "x:1: a field's name of 3 bytes"},
-        {"a: 1\n---\nb: 2\n", false,
-         "x:2: a second document begins; one file describes one cluster"},
-        {"? [a]\n: 1\n", false, "x:1: a list or map as a field's name"},
-        {"a: \"\\0\"\n", false, "x:1: a text with a NUL byte in it"},
-        {"a: [1, 2\nb: 3\n", false,
-         "x:2: did not find expected ',' or ']' while parsing a flow "
-         "sequence (line 1)"},
-        {"a:\n\t- 1\n", false,
-         "x:2: a tab at the beginning of the line; YAML is indented by blanks"},
-        {"a:\n  - b: 1\n \tc: 2\n", false,
-         "x:3: a tab at the beginning of the line; YAML is indented by blanks"},
-        {"a: @b\n", false,
-         "x:1: found character that cannot start any token while scanning for "
-         "the next token (line 1)"},
-        {"\xff\xfe{", true, "x:1: it is written in UTF-16; save it as UTF-8"},
-        {"\xfe\xff", false, "x:1: it is written in UTF-16; save it as UTF-8"},
-        {"\xef\xbb\xbf{", true, "x:1: string or '}' expected near end of file"},
-        {"```\na: 1\n", false,
-         "x:1: found character that cannot start any token while scanning for the next token (line "
-         "1) (``` is Markdown; leave that line out)"},
-        {"# only words\n", false, "x: there is nothing in it"},
-        {"\x01\x02", false, "x:1: byte 1 of the line (01): control characters are not allowed"},
-        {"a: 1\n# \u00e9\nb: c\x07\n", false,
-         "x:3: byte 5 of the line (07): control characters are not allowed"},
-        {"a: \xff\xfe\n", false,
-         "x:1: byte 4 of the line (ff) is not UTF-8 but Latin-1, Windows-1252 or the like; save "
-         "the text as UTF-8"},
-        {"{\"a\": 1,\n\"a\": 2}", true, "x:2: duplicate object key near '\"a\"'"},
-        {"{\"a\": 1,\n", true, "x:2: string or '}' expected near end of file"},
-        {"{\"a\": \"\\u0000\"}", true, "x:1: a text with a NUL byte in it"},
-        {"5", true, "x:1: a cluster's description begins with a brace {"},
-        {"{\u201ca\u201d: 1}", true,
-         "x:1: string or '}' expected near '\u201c' (the quote \u201c (U+201C) is not \")"},
-        {"a:\u00a01\n\n# c\n\nb: 2\n", false,
-         "x:5: did not find expected <document start> (a no-break space (U+00A0) is no blank)"},
-        {"a:\n\u00a0 - 1\n", false,
-         "x:3: could not find expected ':' while scanning a simple key (line 2) (a no-break space "
-         "(U+00A0) is no blank)"},
-    };
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         struct raft_tree_text text = {.name = "x",
-                                      .text = cases[i].text,
-                                      .bytes = strlen(cases[i].text),
-                                      .is_json = cases[i].is_json};
+                                      .text = errors[i].text,
+                                      .bytes = strlen(errors[i].text),
+                                      .is_json = errors[i].is_json};
         struct raft_tree *tree = NULL;
         char message[256] = "";
         assert_int_equal(raft_tree_parse(&text, &tree, message, sizeof message), RAFT_MALFORMED);
-        assert_string_equal(message, cases[i].message);
+        assert_string_equal(message, errors[i].message);
         assert_null(tree);
     }
 }
