@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints and saves the results of the safety checks of a running cluster.
+ */
 #include "status/check_results.h"
 
 #include <errno.h>
@@ -117,7 +120,8 @@ int check_save(struct call *call, const struct raft_view_checks *checks, const c
     bool is_written = file != NULL;
     if (is_written) {
         raft_json_print(json, file, false);
-        is_written = fclose(file) == 0;
+        is_written = ferror(file) == 0;
+        is_written &= fclose(file) == 0;
     }
     raft_json_free(&json);
     if (!is_written) {
