@@ -124,13 +124,14 @@ static struct load_tally write_entries(const struct call *call, const struct ask
     uint64_t number = 0;
     struct load_tally sum = {.written = 0};
     for (uint64_t now = next_us; now < end_us; now = workload_now_us()) {
-        uint64_t left_ms = next_us > now ? (next_us - now) / 1000 : 0;
-        if (poll(&reader, 1, (int)left_ms) > 0) {
+        uint64_t wake_us = next_us < end_us ? next_us : end_us;
+        uint64_t left_ms = wake_us > now ? (wake_us - now) / 1000 : 0;
+        if (poll(&reader, 1, (int)left_ms) > 0 || next_us >= end_us) {
             break;
         }
         write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
-        next_us =
-            next_us + SECOND_US < now ? now : next_us + period_us; /* no burst after a stall */
+        bool has_stalled = next_us + SECOND_US < now; /* The missed requests are left out. */
+        next_us = has_stalled ? now : next_us + period_us;
         if (workload_now_us() >= tally.begun_us + SECOND_US) {
             end_tally(call, &tally, &sum);
         }
