@@ -358,7 +358,7 @@ static void print_kind(struct call *call, const char *kind)
     if (kind == NULL) {
         return;
     }
-    if (strcmp(kind, "files") == 0) {
+    if (strcmp(kind, "files") == 0 || strcmp(kind, "folders") == 0) {
         printf(":files\n");
         return;
     }
