@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* shm/event.h explains the fields a to d of each event. */
+/* Keeps the newest events for the dashboard, in one ring for notable events and one for routine
+ * ones. shm/event.h explains the fields a to d of each event. */
 #include "top/eventlog.h"
 
 #include <stdio.h>
@@ -105,15 +106,6 @@ static struct top_event *add_to_ring(struct top_eventlog *log, struct top_event_
     return event;
 }
 
-static const char *skip_cluster_option(const struct raft_shm_event *event, const char *text)
-{
-    if (event->type == RAFT_SHM_EVENT_COMMAND && strncmp(text, "-c ", 3) == 0) {
-        const char *verb = strchr(text + 3, ' ');
-        return verb ? verb + 1 : text;
-    }
-    return text;
-}
-
 void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
 {
     bool routine = is_repetition(log, event) || top_event_is_routine(event);
@@ -125,9 +117,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
     } else if (event->node) {
         snprintf(kept->who, sizeof kept->who, "n%u", event->node % 1000000);
     }
-    char text[TOP_EVENT_TEXT];
-    raft_shm_event_text(event, text, sizeof text);
-    snprintf(kept->text, sizeof kept->text, "%s", skip_cluster_option(event, text));
+    raft_shm_event_text(event, kept->text, sizeof kept->text);
 }
 
 void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
