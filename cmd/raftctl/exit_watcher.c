@@ -20,7 +20,7 @@
 enum watched { WATCHED_STOP, WATCHED_READER, WATCHED_PROCESS };
 
 /* How often to check the reader of standard output where there is no thread. */
-enum { LOOK_AGAIN_NS = 500000000 };
+enum { RECHECK_NS = 500000000 };
 
 enum { SUPERVISOR = RAFT_NODES_MAX }; /* its place in the list, after the slots of the nodes */
 
@@ -32,7 +32,7 @@ struct watched_process {
 
 struct exit_watcher {
     pthread_t thread;
-    struct raft_shm *shm; /* to ring */
+    struct raft_shm *shm; /* for its bell, which wakes the command */
     int epoll;
     int stop; /* an eventfd that ends the thread */
     atomic_bool reader_left;
@@ -143,13 +143,14 @@ bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm,
 {
     if (watcher != NULL) {
         if (!atomic_load(&watcher->reader_left)) {
-            (void)raft_shm_bell_wait(shm, bell, limit_ns); /* the caller looks anyway */
+            (void)raft_shm_bell_wait(shm, bell,
+                                     limit_ns); /* The caller reads the table in any case. */
         }
         return !atomic_load(&watcher->reader_left);
     }
     struct pollfd reader = output_reader();
-    limit_ns = limit_ns < LOOK_AGAIN_NS ? limit_ns : LOOK_AGAIN_NS;
-    (void)raft_shm_bell_wait(shm, bell, limit_ns); /* the caller looks anyway */
+    limit_ns = limit_ns < RECHECK_NS ? limit_ns : RECHECK_NS;
+    (void)raft_shm_bell_wait(shm, bell, limit_ns); /* The caller reads the table in any case. */
     return poll(&reader, 1, 0) <= 0;
 }
 

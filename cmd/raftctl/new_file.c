@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Creates a file that must not exist yet, for the dashboard's command `save`.
+ */
 #include "new_file.h"
 
 #include <errno.h>

@@ -161,13 +161,14 @@ static void follow_events(struct wait_run *run)
         if (run->waiting->or_fail != NULL) {
             raft_condition_event(run->waiting->or_fail, &event);
         }
-        run->has_event = run->has_event ||
-                         (run->waiting->is_awaited != NULL && event.seq > run->waiting->after &&
-                          run->waiting->is_awaited(&event, run->waiting));
-        /* A program sends fields that cannot be read and that hide its leader (shm/event.h). */
-        run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0 &&
-                             event.seq > run->waiting->after;
-        bool death = event.type == RAFT_SHM_EVENT_PROCESS && event.seq > run->waiting->after &&
+        if (event.seq <= run->waiting->after) {
+            continue;
+        }
+        run->has_event = run->has_event || (run->waiting->is_awaited != NULL &&
+                                            run->waiting->is_awaited(&event, run->waiting));
+        /* A user's program has sent fields that cannot be read, so its leader stays unknown. */
+        run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0;
+        bool death = event.type == RAFT_SHM_EVENT_PROCESS &&
                      (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
         run->has_node_ended |= death && run->waiting->node != 0 && event.node == run->waiting->node;
         const struct raft_view_node *node =
@@ -251,7 +252,8 @@ static int decide(struct wait_run *run)
                     (waiting->is_awaited == NULL || run->has_event);
     bool holds = test_condition(waiting->condition, view, &run->cursor) && is_ready;
     bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
-    bool stable = raft_condition_is_only_stable(waiting->condition); /* It includes the hold. */
+    /* The condition `stable` measures hold_ms itself. */
+    bool stable = raft_condition_is_only_stable(waiting->condition);
     if (!is_holding) {
         run->true_since = 0;
     } else if (run->true_since == 0) {

@@ -26,7 +26,7 @@ struct bench_worker {
     struct workload workload;
     char name[NAME_BYTES];
     uint64_t requests;
-    uint64_t changes;                /* counts them, with the one that is made before the start */
+    uint64_t changes;                /* writes so far, with the one before the start */
     struct raft_client_answer first; /* the answer to the first change */
     uint8_t command[RAFT_COMMAND_BYTES_MAX];
 };

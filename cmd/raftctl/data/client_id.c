@@ -99,8 +99,9 @@ void client_id_take(const struct call *call, struct client_id *id)
     }
     unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
     bool has_slot = id->fd >= 0 && number < SLOTS;
-    if (has_slot && (!read_slot(call, id->fd, path, number, &slot) ||
-                     slot.seq > INT64_MAX - SEQS_PER_COMMAND)) { /* or it has no more numbers */
+    bool has_numbers_left = has_slot && read_slot(call, id->fd, path, number, &slot) &&
+                            slot.seq <= INT64_MAX - SEQS_PER_COMMAND;
+    if (has_slot && !has_numbers_left) { /* The slot gets a new client. */
         slot.seq = 0;
         memcpy(slot.client, id->client, sizeof slot.client);
     }

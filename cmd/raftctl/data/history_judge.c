@@ -134,8 +134,8 @@ static const struct raft_history_model *find_model(const struct history_part *pa
     return is_queue ? &raft_history_queue : &raft_history_register;
 }
 
-/* Checks one object. Without with_hiding_cas, it leaves out each failed cas whose answer does not
- * show the present value. */
+/* Checks one key, topic or account. A "hiding" cas is one that has failed, and whose answer does
+ * not show the present value. These are left out unless with_hiding_cas is set. */
 static void check_part(struct history_part *part, bool with_hiding_cas,
                        struct raft_history_report *report)
 {
@@ -202,7 +202,7 @@ static bool may_have_had_value(const struct history_part *part)
         return false;
     }
     bool is_possible = may_start_with(*part, UINT64_MAX);
-    uint64_t replaced = RAFT_HISTORY_NEVER;
+    uint64_t replaced = RAFT_HISTORY_NEVER; /* when the first write has its answer */
     for (uint32_t i = 0; i < part->count && !is_possible; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = facts->call < replaced ? named_value(facts) : 0;
@@ -218,8 +218,9 @@ static bool may_have_had_value(const struct history_part *part)
     return is_possible;
 }
 
-/* Returns how many messages a topic can have had before the record; INT64_MAX = any number. Before
- * an answer "empty", pops have taken all of those and all that were pushed. */
+/* Returns how many old messages a topic can have had before the record; INT64_MAX = any number. At
+ * an answer "empty", all messages have been popped. So the old ones are at most the pops until then
+ * minus the pushes. */
 static int64_t count_old_max(const struct history_part *part)
 {
     int64_t old_max = INT64_MAX;
@@ -263,8 +264,9 @@ static uint64_t hash_old_queue(const void *state)
     return raft_hash_word(raft_history_queue.hash(old + 1), *old);
 }
 
-/* Could messages that the topic had before the record explain the answers? It begins with as many
- * as possible. A del of unknown outcome lets the search try each smaller number. */
+/* Could messages that the topic had before the record explain the answers? The history begins with
+ * a put of the largest possible number. A del with an unknown outcome follows, which the search may
+ * place anywhere: so it tries each smaller number too. */
 static bool may_have_had_messages(const struct history_part *part)
 {
     int64_t old_max = find_model(part) == &raft_history_queue ? count_old_max(part) : 0;

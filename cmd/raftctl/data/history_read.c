@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads a history file (history.h): JSON lines with the calls of clients and their answers. Keys,
+ * values and names are kept as hashes, and line numbers are the times.
+ */
 #include "data/history_read.h"
 
 #include <errno.h>

@@ -84,7 +84,8 @@ static const struct raft_tree *get_first(const struct raft_tree *exercise, const
     return field != NULL ? field->first : NULL;
 }
 
-/* Adds [index, term, key, value] of a put; a recording has no values. Members get the key "". */
+/* Adds [index, term, key, value] of a put for the page, because a recording has no values. An entry
+ * that changes the members gets the key "". */
 static void note_value(void *values, raft_id id, const struct raft_entry *entry)
 {
     struct raft_kv_command command = {.key = {"", 0}, .value = {"", 0}};
@@ -241,7 +242,7 @@ static int set_up(struct lab *lab, const char *folder)
     }
     if (failed != NULL) {
         (void)fputs(lab->child.output, stderr);
-        const char *here = strstr(failed, "$here");
+        const char *here = strstr(failed, "$here"); /* The message shows its value, the folder. */
         return complain(lab->call, EXIT_FALSE, "cannot set up the exercise: \"%.*s%s%s\" %s",
                         (int)strcspn(failed, "$"), failed, here != NULL ? folder : "",
                         here != NULL ? here + strlen("$here") : "",

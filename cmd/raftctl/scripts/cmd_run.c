@@ -80,11 +80,13 @@ static void report_json(const struct script_run *run, const struct script_line *
 static const char *find_tail(const char *text, const char *end)
 {
     int lines = 0;
-    const char *at = end;
-    while (at > text && (at[-1] != '\n' || at == end || ++lines < SHOWN_LINES)) {
-        at--;
+    for (const char *at = end; at > text; at--) {
+        bool begins_line = at != end && at[-1] == '\n';
+        if (begins_line && ++lines == SHOWN_LINES) {
+            return at;
+        }
     }
-    return at;
+    return text;
 }
 
 static void print_output(const struct script_run *run)
@@ -198,8 +200,9 @@ static void play_command(struct script_run *run, const struct script_line *line)
         fatal(run->call, EXIT_SIGNAL + run->child.signal, "%s:%u: %s: interrupted",
               run->script.file, line->number, line->text);
     }
-    bool ended = run->exit >= 0 && run->exit < EXIT_SIGNAL;
-    bool is_good = ended && (run->exit != EXIT_DONE) == line->shall_fail;
+    bool has_exited =
+        run->exit >= 0 && run->exit < EXIT_SIGNAL; /* it ran, and no signal ended it */
+    bool is_good = has_exited && (run->exit != EXIT_DONE) == line->shall_fail;
     if (is_good) {
         if (result.has_seq) {
             script_set_number(&run->variables, "seq", result.seq);
@@ -208,7 +211,7 @@ static void play_command(struct script_run *run, const struct script_line *line)
             store_output(run, line->name);
         }
     } else if (run->exit >= 0) {
-        snprintf(why, sizeof why, ended && line->shall_fail ? "it was to fail" : "it failed");
+        snprintf(why, sizeof why, has_exited && line->shall_fail ? "it was to fail" : "it failed");
     }
     finish_line(run, line, is_good ? NULL : why);
 }

@@ -8,7 +8,7 @@
 #include "status/check_results.h"
 #include "status/status_json.h"
 
-/* POLL_MS is the pause between two reads of the cluster. They then cost less than 1 % of a core. */
+/* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
 enum { POLL_MS = 50, FREEZE_MS = 10000 };
 
 static int run_check(struct call *call);

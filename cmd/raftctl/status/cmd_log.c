@@ -88,7 +88,7 @@ static void print_table(const struct call *call, const struct raft_json *entries
     table_print(&table, stdout, call->colour);
 }
 
-/* Returns whether first is after last. With different signs only the node could tell. */
+/* Returns whether first is after last. False if their signs differ: that depends on the log. */
 static bool is_backward(const struct log_range *range)
 {
     return (range->first < 0) == (range->last < 0) && range->first > range->last;

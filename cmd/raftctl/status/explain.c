@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints on stderr why a cluster has no leader, and which nodes have trouble.
+ */
 #include "status/explain.h"
 
 #include <string.h>
@@ -34,7 +37,7 @@ raft_id explain_cause(const struct call *call)
     if (reason.more[0] != 0) {
         fprintf(stderr, "  %s\n", reason.more);
     }
-    const char *explained = "";
+    const char *explained = ""; /* Nodes in a row with the same cause get one line. */
     for (uint32_t i = 0; i < call->view->nodes_count && reason.kind == RAFT_REASON_STARTING; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, explained) != 0) {
@@ -50,9 +53,10 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
                          const struct raft_view_node *explained)
 {
     const char *failure = node->service.failure;
+    bool can_be_replaced = call->view->quorum > 1 && call->view->has_quorum &&
+                           raft_view_can(call->view, RAFT_CAN_MANAGE);
     if (raft_view_is_voter(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
-        call->view->quorum > 1 && call->view->has_quorum &&
-        raft_view_can(call->view, RAFT_CAN_MANAGE)) {
+        can_be_replaced) {
         say(call,
             "n%u cannot use its data, and must not vote without it. A new node gets the data from "
             "the leader and takes its place: raftctl member replace n%u",
@@ -81,11 +85,11 @@ void explain_status(const struct call *call, const struct raft_target *only)
         if (!status_is_wanted(only, node->id)) {
             continue;
         }
+        bool is_cause_printed = explained != NULL && reason.kind != RAFT_REASON_DOWN &&
+                                strcmp(explained->cause.text, node->cause.text) == 0;
         if (raft_view_is_down(node)) {
             explain_down(call, node, explained);
-        } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE &&
-                   (explained == NULL || reason.kind == RAFT_REASON_DOWN ||
-                    strcmp(explained->cause.text, node->cause.text) != 0)) {
+        } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE && !is_cause_printed) {
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }

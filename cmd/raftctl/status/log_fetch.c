@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Gets the log entries of a node as JSON: from the node, or from its files if it is down.
+ */
 #include "status/log_fetch.h"
 
 #include "cluster/node_program.h"

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Shows what the probes have read. A probe is a request by which raftctl asks a server such as etcd
+ * for its state; the recipe in the cluster file defines it.
+ */
 #include "status/probes_print.h"
 
 #include <string.h>
@@ -31,19 +35,25 @@ static struct raft_json *await_note(struct call *call, const struct raft_view_no
     }
 }
 
+/* Opens a cluster and reads its description. Returns false unless it runs servers with a recipe. */
+static bool open_servers(struct call *call, const char *asked, struct raft_spec *spec)
+{
+    char name[RAFT_CLUSTER_NAME_MAX + 1];
+    char message[256];
+    bool exists = raft_paths_choose(asked, name, sizeof name, message, sizeof message) == RAFT_OK &&
+                  call_choose(call, name) == EXIT_DONE && call_exists(call);
+    bool runs =
+        exists && call_open(call, true) == EXIT_DONE && call->shm != NULL && view_runs(call->view);
+    return runs && call_spec(call, spec) == EXIT_DONE && spec->recipe[0] != 0;
+}
+
 struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
                                const char *own_name)
 {
     static struct raft_spec stored;
     struct raft_json *list = raft_json_array();
-    char name[RAFT_CLUSTER_NAME_MAX + 1];
-    char message[256];
     const char *asked = options_text(&call->options, "cluster", own_name);
-    if ((spec != NULL && spec->recipe[0] == 0) ||
-        raft_paths_choose(asked, name, sizeof name, message, sizeof message) != RAFT_OK ||
-        call_choose(call, name) != EXIT_DONE || !call_exists(call) ||
-        call_open(call, true) != EXIT_DONE || call->shm == NULL || !view_runs(call->view) ||
-        call_spec(call, &stored) != EXIT_DONE || stored.recipe[0] == 0) {
+    if ((spec != NULL && spec->recipe[0] == 0) || !open_servers(call, asked, &stored)) {
         return list;
     }
     if (spec != NULL && strcmp(spec->recipe, stored.recipe) != 0) {

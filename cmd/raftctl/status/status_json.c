@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes the status of a cluster, its events and its checks as JSON for users.
+ */
 #include "status/status_json.h"
 
 #include "faults/split.h"
@@ -231,8 +234,8 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     raft_shm_event_text(event, text, sizeof text);
     raft_json_add_string(json, "text", text);
     struct raft_json *numbers = raft_json_add_array(json, "numbers");
-    bool is_refusal =
-        event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_VOTE_REFUSED; /* see shm.h */
+    /* Of a refused vote, c has the reason and more. Users get only the reason. */
+    bool is_refusal = event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_VOTE_REFUSED;
     raft_json_add_integer(numbers, NULL, (int64_t)event->a);
     raft_json_add_integer(numbers, NULL, (int64_t)event->b);
     raft_json_add_known(numbers, NULL, !is_refusal || raft_refusal_has_reason(event->c),

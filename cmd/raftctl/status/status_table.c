@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints the headline and the table of `status`. view/fields.h defines the columns.
+ */
 #include "status/status_table.h"
 
 #include "print.h"

@@ -77,7 +77,7 @@ static void pass_one(struct call *call, struct message_name message)
                  must_send_to_node(call, message.node, request, PARKED_TIMEOUT_MS));
 }
 
-/* Drops the messages of a node that a link delays; deliver and copy only tell of them. Returns
+/* Drops the messages of a node that a link delays; deliver and copy only report them. Returns
  * whether there were any. */
 static bool pass_delayed(struct call *call, raft_id id)
 {
@@ -100,7 +100,8 @@ static void pass_all(struct call *call, const char *target)
     struct raft_target nodes;
     bool is_passed = false;
     parked_find(call, target, true, &nodes);
-    /* These come first: a node that is asked sends those that are due to the other nodes. */
+    /* Delayed messages come first: a request makes a node send those that are due, and they then
+     * wait at the other nodes. */
     for (uint32_t n = 0; n < nodes.count; n++) {
         is_passed |= pass_delayed(call, nodes.ids[n]);
     }

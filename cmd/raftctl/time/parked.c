@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds frozen nodes for `step`, `held` and `poke`, and prints what a step did. A frozen node has
+ * "parked" when it has completed its present input and stopped.
+ */
 #include "time/parked.h"
 
 #include "waiting.h"

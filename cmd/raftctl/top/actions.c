@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Splits the dashboard's command lines into steps, and runs each step as a child process. A step is
+ * one command of a line such as "kill n3; start n3".
+ */
 #include "top/actions.h"
 
 #include <signal.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the terms of log entries for the dashboard, if possible without a request to the node.
+ */
 #include "top/details.h"
 
 #include "view/view.h"

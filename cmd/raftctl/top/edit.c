@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Edits the dashboard's input line. Its text is UTF-8, and positions are byte offsets.
+ */
 #include "top/edit.h"
 
 #include <stdio.h>

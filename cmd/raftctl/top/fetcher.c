@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Requests logs and held messages from the nodes for the dashboard, without waiting for the
+ * answers. A held message is one that waits at a frozen node.
+ */
 #include "top/fetcher.h"
 
 #include <errno.h>
@@ -168,8 +172,7 @@ static void store_log(struct remote *remote, const struct raft_json *answer)
 static uint32_t find_type(const char *name)
 {
     for (uint32_t type = 1; type < 32; type++) {
-        const char *known = raft_break_type_name(type);
-        if (known != NULL && strcmp(known, name) == 0) {
+        if (strcmp(raft_break_type_name(type), name) == 0) {
             return type;
         }
     }

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes text into the dashboard's grid of cells. A rune is a Unicode code point, a pen is a
+ * position for writing, and a flow is a pen that wraps words.
+ */
 #include "top/frame.h"
 
 #include <stdarg.h>

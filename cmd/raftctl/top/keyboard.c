@@ -197,7 +197,7 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
         keyboard->is_unknown = false;
         keyboard->is_mouse = false;
         keyboard->number = 0;
-        keyboard->parameters = 0;
+        keyboard->has_separator = false;
         keyboard->last = 0;
         return false;
     }
@@ -304,10 +304,10 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
         keyboard->place = 0;
         memset(keyboard->report, 0, sizeof keyboard->report);
     } else if (byte >= '0' && byte <= '9') {
-        bool is_first = keyboard->parameters == 0 && keyboard->number < 1000;
+        bool is_first = !keyboard->has_separator && keyboard->number < 1000;
         keyboard->number = is_first ? keyboard->number * 10 + byte - '0' : keyboard->number;
     } else if (byte == ';' || byte == ':') {
-        keyboard->parameters = 1;
+        keyboard->has_separator = true;
     } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
         keyboard->is_unknown = true;
     }

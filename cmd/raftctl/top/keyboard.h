@@ -60,7 +60,7 @@ struct top_keyboard {
     bool is_bare;           /* no parameter so far */
     bool is_unknown;        /* it has private or intermediate bytes: not a key */
     uint32_t number;        /* the first parameter */
-    uint32_t parameters;    /* 1 after a separator, else 0 */
+    bool has_separator;     /* the first parameter has ended */
     uint32_t skip;          /* number of characters to skip */
     bool is_mouse;          /* a report of mode 1006: CSI < BUTTON ; X ; Y M */
     uint32_t place;         /* index in report of the number that is being read */

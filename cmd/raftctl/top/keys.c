@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The dashboard's keys. A row has the key, its help and its command; %n stands for the selected or
+ * tagged nodes, %m for the selected message.
+ */
 #include "top/keys.h"
 
 static const struct top_key held_keys[] = {

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Chooses which panes the dashboard shows, and where. Sizes are in characters.
+ */
 #include "top/layout.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Connects the dashboard to a running cluster: the functions of a struct top_source (source.h).
+ */
 #include "top/live.h"
 
 #include <stdio.h>

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the dashboard's state up to date with events, the view and the results of commands. `real`
+ * is the real time in ns. A held message is one that waits at a frozen node.
+ */
 #include "top/model.h"
 
 #include <stdio.h>
@@ -68,7 +72,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     }
 }
 
-/* Keeps the same message selected, or else the one that now has its row. */
+/* Keeps the same message selected, or else the one that has taken its row. */
 static void select_held(struct top_model *model)
 {
     const struct top_details *details = &model->details;

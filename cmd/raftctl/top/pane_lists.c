@@ -10,7 +10,7 @@
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { MILLISECONDS_FROM = 100 }; /* From this pane width on, times show milliseconds. */
+enum { MILLISECONDS_WIDTH_MIN = 100 }; /* A narrower pane shows times in whole seconds. */
 
 void top_pane_events(const struct top_model *model, struct top_frame *frame,
                      const struct top_box *box)
@@ -25,7 +25,8 @@ void top_pane_events(const struct top_model *model, struct top_frame *frame,
     for (uint32_t i = 0; i < count; i++) {
         const struct top_event *event = events[count - 1 - i];
         struct top_pen pen = top_pane_row(frame, box, (int)i);
-        top_words_clock(model, event->real, box->width >= MILLISECONDS_FROM, text, sizeof text);
+        top_words_clock(model, event->real, box->width >= MILLISECONDS_WIDTH_MIN, text,
+                        sizeof text);
         top_pen_format(&pen, TOP_DIM, "%s  ", text);
         top_pen_format(&pen, TOP_PLAIN, "%-3s  ", event->who);
         top_pen_text(&pen, event->style, event->text);

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints the dashboard as plain text, if the output is no terminal.
+ */
 #include "top/plain.h"
 
 #include <limits.h>

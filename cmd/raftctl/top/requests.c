@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Turns a key of the dashboard into the text of a raftctl command. A key acts on the tagged nodes,
+ * or else on the selected one.
+ */
 #include "top/requests.h"
 
 #include <stdio.h>
@@ -33,12 +37,13 @@ static void expand(const struct top_model *model, const char *command, bool igno
     }
     name_message(model, message, sizeof message);
     text[0] = '\0';
-    while (*command) {
-        bool is_placeholder = command[0] == '%' && (command[1] == 'n' || command[1] == 'm');
-        const char *value = command[1] == 'n' ? targets : message;
-        raft_text_append(text, bytes, "%.*s", is_placeholder ? 255 : 1,
-                         is_placeholder ? value : command);
-        command += is_placeholder ? 2 : 1;
+    for (; *command != '\0'; command++) {
+        if (command[0] == '%' && (command[1] == 'n' || command[1] == 'm')) {
+            command++;
+            raft_text_append(text, bytes, "%s", *command == 'n' ? targets : message);
+        } else {
+            raft_text_append(text, bytes, "%c", *command);
+        }
     }
 }
 
@@ -101,7 +106,8 @@ static uint64_t find_target_slots(const struct top_model *model)
     return tagged != 0 ? tagged : selected;
 }
 
-/* True if each link of the fault ends at one of the slots, or if it has all links from one. */
+/* Was the fault made for the nodes in these slots? It was if each of its links begins or ends at
+ * one of them, or if it has all links from one. Bit j of row[i] is the link from slot i to j. */
 static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *fault,
                         uint64_t slots)
 {

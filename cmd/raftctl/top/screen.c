@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Draws the dashboard with curses, and restores the terminal also after a fatal signal.
+ */
 #include "top/screen.h"
 
 #include <errno.h>

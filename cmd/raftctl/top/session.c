@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Collects the commands that were run in the dashboard as a script for `raftctl run`.
+ */
 #include "top/session.h"
 
 #include <errno.h>

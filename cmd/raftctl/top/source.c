@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Copies a status table and the results of commands into the dashboard's model. It is the same for
+ * running and simulated clusters.
+ */
 #include "top/source.h"
 
 #include <stdio.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Maps the status table of a running cluster for the dashboard, and follows it across restarts.
+ */
 #include "top/table.h"
 
 #include <limits.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the newest messages between the nodes from the status table, for the dashboard.
+ */
 #include "top/tap.h"
 
 #include <limits.h>

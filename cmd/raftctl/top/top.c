@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The main loop of the dashboard: it waits for keys, signals and commands, and draws frames.
+ */
 #include "top/top.h"
 
 #include <errno.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Draws the whole dashboard into a frame: the panes, or a page that replaces them.
+ */
 #include "top/view.h"
 
 #include <stdio.h>

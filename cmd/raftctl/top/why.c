@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes the dashboard's line that explains the state of the cluster. A scene is the state of all
+ * nodes at one moment, from which recorder/scene.h makes sentences.
+ */
 #include "top/why.h"
 
 #include <stdio.h>

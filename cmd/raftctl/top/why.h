@@ -15,7 +15,7 @@
 struct top_why {
     uint8_t style; /* of the text */
     char text[2 * RAFT_SCENE_TEXT];
-    char advice[64];                /* "H heals the network."; "" = no key helps */
+    char advice[64];                /* "Press H to heal the links."; "" = no key helps */
     char more[2 * RAFT_SCENE_TEXT]; /* shown if there is room */
 };
 

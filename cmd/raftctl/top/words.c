@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * The dashboard's words for roles, for the trouble of a node, for messages and for numbers.
+ */
 #include "top/words.h"
 
 #include <inttypes.h>
@@ -76,8 +79,7 @@ static void add_peers(const struct raft_view *view, raft_id id, bool out, bool i
     }
 }
 
-/* Adds the cut links of a node. A partition into sides is noted only at nodes without a majority.
- */
+/* Adds the cut links of a node. A partition is noted only at nodes without a majority. */
 static void add_cuts(const struct top_model *model, const struct raft_view_node *node, char *text,
                      size_t bytes)
 {
