@@ -12,6 +12,10 @@ teardown() { cluster_down; }
   run -0 raftctl logs
   assert_line "n2  | a line of n2"
   assert_line "n3  | a line of n3"
+  echo "a line" | tee -a "$RAFTCTL_HOME"/data/default/{n1,supervisor}.log > /dev/null
+  assert_equal "$(raftctl logs -n 1 | cut -c 1-3 | uniq | paste -sd,)" "n1 ,n2 ,n3 ,sup"
+  assert_equal "$(raftctl logs n3 --json | sed -n 1p | json '["node"]')" n3
+  assert_equal "$(raftctl logs n2 n3 -n 99999 | cut -c 1-3 | uniq | paste -sd,)" "n2 ,n3 "
   run -0 raftctl logs n2
   refute_line --regexp "^n3 "
 }

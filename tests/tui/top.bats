@@ -69,13 +69,18 @@ leader() {
 # has_colour: does the screen have a coloured text?
 has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
 
-@test "NO_COLOR switches colours off, unless it is empty" {
+@test "-C and NO_COLOR switch colours off, unless the variable is empty" {
   up 1
   NO_COLOR='' open_top
   has_colour
   screen_close
   rm "$BATS_TEST_TMPDIR/output"
   NO_COLOR=1 open_top
+  run has_colour
+  [ "$status" -eq 1 ]
+  screen_close
+  rm "$BATS_TEST_TMPDIR/output"
+  open_top -C
   run has_colour
   [ "$status" -eq 1 ]
 }

@@ -7,11 +7,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "command.h"
+#include "unit/output_fixture.h"
 
 static void every_row_is_complete(void **state)
 {
@@ -81,10 +83,12 @@ static void a_mistyped_command_finds_the_nearest_name(void **state)
     static const struct {
         const char *typed;
         const char *meant;
-    } rows[] = {{"stats", "status"},       {"staus", "status"},  {"kil", "kill"},
-                {"parition", "partition"}, {"resmue", "resume"}, {"wiat", "wait"},
-                {"dwon", "down"},          {"lgos", "logs"},     {"xyzzy", NULL},
-                {"supervis", NULL}};
+    } rows[] = {{"stats", "status"},       {"staus", "status"},     {"kil", "kill"},
+                {"parition", "partition"}, {"resmue", "resume"},    {"wiat", "wait"},
+                {"dwon", "down"},          {"lgos", "logs"},        {"xyzzy", NULL},
+                {"supervis", NULL},        {"compl", "completion"}, {"fr", NULL},
+                {"atach", "attach"},       {"qqt", NULL},           {"tmelne", "timeline"},
+                {"tmlne", NULL},           {"write", "put"}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *nearest = command_nearest(rows[i].typed);
         if (rows[i].meant == NULL) {
@@ -102,6 +106,7 @@ static void each_error_has_its_exit_code(void **state)
     (void)state;
     assert_int_equal(exit_of(RAFT_OK), 0);
     assert_int_equal(exit_of(RAFT_INVALID), 2);
+    assert_int_equal(exit_of(RAFT_TOO_LARGE), 2);
     assert_int_equal(exit_of(RAFT_NOT_FOUND), 4);
     assert_int_equal(exit_of(RAFT_TIMEOUT), 124);
     assert_int_equal(exit_of(RAFT_PERMISSION), 126);
@@ -115,6 +120,57 @@ static void an_exit_code_outside_the_table_is_a_signal_or_unknown(void **state)
     assert_string_equal(exit_text(99), "unknown");
 }
 
+/* Checks that a shell is offered something for this kind of value. */
+static void expect_names(const char *kind)
+{
+    static struct call call;
+    if (kind == NULL || strchr(kind, '|') != NULL || strcmp(kind, "files") == 0 ||
+        strcmp(kind, "folders") == 0) {
+        return;
+    }
+    call = (struct call){.command = &command_names, .argc = 1, .argv = &kind};
+    options_add(&call.options, global_options);
+    output_begin();
+    int code = command_names.run(&call);
+    output_end();
+    if (code != EXIT_DONE) {
+        fail_msg("there are no names of the kind %s", kind);
+    }
+}
+
+static void each_kind_of_completion_exists(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv("RAFTCTL_HOME", "/nonexistent", 1), 0);
+    for (uint32_t i = 0; i < commands_count; i++) {
+        expect_names(commands[i]->completes);
+        expect_names(commands[i]->completes_rest);
+        for (const struct option_row *row = commands[i]->options;
+             row != NULL && row->kind != OPTION_END; row++) {
+            expect_names(row->completes);
+        }
+    }
+}
+
+static void a_timeout_fits_its_request(void **state)
+{
+    static const uint64_t rows[][3] = {/* typed, for a node, for the supervisor */
+                                       {0, 0, 1},
+                                       {86399999, 86399999, 86399999},
+                                       {UINT64_C(1) << 32, UINT32_MAX, 86400000}};
+    static struct call call;
+    (void)state;
+    options_add(&call.options, command_wait.options);
+    assert_string_equal(call.options.values[0].row->name, "timeout");
+    assert_int_equal(request_timeout(&call, 7), 7);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        call.options.values[0].given = true;
+        call.options.values[0].number = rows[i][0];
+        assert_int_equal(call_timeout(&call, 7), rows[i][1]);
+        assert_int_equal(request_timeout(&call, 7), rows[i][2]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +180,8 @@ int main(void)
         cmocka_unit_test(scripts_find_every_published_command),
         cmocka_unit_test(a_mistyped_command_finds_the_nearest_name),
         cmocka_unit_test(each_error_has_its_exit_code),
+        cmocka_unit_test(each_kind_of_completion_exists),
+        cmocka_unit_test(a_timeout_fits_its_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,6 +82,7 @@ static void each_answer_is_recorded_with_its_meaning(void **state)
         {RAFT_QUEUE_PUT, "0", "'verb':'push','key':'q','value':'m'}", "'ok'"},
         {RAFT_QUEUE_PUT, "2", "'push'", "'failed'"},
         {RAFT_QUEUE_GET, "0m", "'verb':'pop','key':'q'}", "'ok','value':'m'"},
+        {RAFT_QUEUE_GET, "2", "'pop'", "'failed'"},
         {RAFT_QUEUE_GET, "3", "'pop'", "'not_found'"},
         {RAFT_QUEUE_GET, "4", "'pop'", "'failed'"},
         {RAFT_QUEUE_GET, "5", "'pop'", "'unknown'"},
@@ -340,6 +341,25 @@ static void a_correct_app_with_earlier_data_is_never_accused(void **state)
     }
 }
 
+/* Both forms of a value are the same value, and an answer belongs to the last call of its name. */
+static void base64_and_text_are_compared(void **state)
+{
+    (void)state;
+    for (int is_old = 0; is_old < 2; is_old++) {
+        assert_int_equal(judge("put a 1 ok -; put a 2 ok -"), 0);
+        dprintf(file,
+                "{\"call\":\"c\",\"verb\":\"del\",\"key\":\"b\"}\n"
+                "{\"call\":\"c\",\"verb\":\"get\",\"key_base64\":\"YQ==\"}\n"
+                "{\"answer\":\"c\",\"status\":\"ok\",\"value_base64\":\"%s\"}\n",
+                is_old ? "MQ==" : "Mg==");
+        output_begin();
+        int code = history_judge(&call, path);
+        output_end();
+        assert_int_equal(code, is_old ? EXIT_VIOLATED : EXIT_DONE);
+        expect_output("'operations':4,'unknown_outcomes':1,'objects':2,");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -349,6 +369,7 @@ int main(void)
         cmocka_unit_test(histories_get_their_verdicts),
         cmocka_unit_test(a_wrong_key_counts_more_than_an_undecided_one),
         cmocka_unit_test(a_correct_app_with_earlier_data_is_never_accused),
+        cmocka_unit_test(base64_and_text_are_compared),
     };
     return cmocka_run_group_tests(tests, set_up, NULL);
 }

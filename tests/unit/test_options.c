@@ -235,6 +235,47 @@ static void a_very_long_duration_fits_in_nanoseconds(void **state)
     assert_int_equal(ms, UINT64_C(1000000000000));
 }
 
+static void both_limits_of_a_count_are_allowed(void **state)
+{
+    struct options options;
+    char message[200] = "";
+    (void)state;
+    assert_true(
+        parse(&options, "-n 1 -n 63 --seed 0 --color never", false, message, sizeof message));
+    assert_int_equal(options_number(&options, "lines", 0), 63);
+    assert_int_equal(options_number(&options, "seed", 9), 0);
+    options_free(&options);
+}
+
+static void an_empty_variable_is_not_given_and_no_variable_is_typed(void **state)
+{
+    struct options options;
+    char message[200] = "";
+    (void)state;
+    setenv("TEST_OPTIONS_LINES", "", 1);
+    setenv("TEST_OPTIONS_CLUSTER", "demo", 1);
+    assert_true(parse(&options, "-d a -- b", false, message, sizeof message));
+    assert_true(options_environment(&options, message, sizeof message));
+    assert_false(options_given(&options, "lines"));
+    assert_true(options_given(&options, "cluster") && !options_typed(&options, "cluster"));
+    assert_true(options_typed(&options, "detach"));
+    assert_true(options.argc == 2 && options.plain == 1);
+    options_free(&options);
+    unsetenv("TEST_OPTIONS_LINES");
+    unsetenv("TEST_OPTIONS_CLUSTER");
+}
+
+/* A cut list would name other nodes. */
+static void targets_are_joined_if_they_fit(void **state)
+{
+    static const char *const targets[] = {"n1,", "n2", "n12,"};
+    char text[sizeof "n1,n2,n12,"];
+    (void)state;
+    assert_true(arguments_join(3, targets, text, sizeof text));
+    assert_string_equal(text, "n1,n2,n12,");
+    assert_false(arguments_join(3, targets, text, sizeof text - 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -246,6 +287,9 @@ int main(void)
         cmocka_unit_test(a_repeated_option_replaces_the_first_or_joins_a_list),
         cmocka_unit_test(durations_have_units),
         cmocka_unit_test(options_override_the_environment_and_defaults),
+        cmocka_unit_test(both_limits_of_a_count_are_allowed),
+        cmocka_unit_test(an_empty_variable_is_not_given_and_no_variable_is_typed),
+        cmocka_unit_test(targets_are_joined_if_they_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,6 +125,7 @@ static void reads_scripts(void **state)
     script_finish(&script);
     assert_string_equal(judge("repeat 2\nrepeat 3\nup 3\nend\nend\n"), "");
     assert_string_equal(judge("'kill' n1"), "");
+    assert_string_equal(judge("repeat 1000000\nup\nexpect 'exit'\nend"), "");
 }
 
 static void explains_the_error_in_a_script(void **state)
@@ -145,6 +146,13 @@ static void explains_the_error_in_a_script(void **state)
         {"top", "file:1: top cannot be used in a script"},
         {"run x", "file:1: run cannot be used in a script"},
         {"supervise", "file:1: supervise cannot be used in a script"},
+        {"seed 1", "file:1: this is a story"},
+        {"nodes 3", "file:1: this is a story"},
+        {"replay 1", "file:1: this is a story"},
+        {"repeat 1000001\nend", "file:1: repeat takes a number"},
+        {"repeat 1 2\nend", "file:1: repeat takes a number"},
+        {"let a-b = up 3", "file:1: let is written"},
+        {"'!' up", "file:1: no command !"},
         {"let x up 3", "file:1: let is written: let NAME = COMMAND .."},
         {"let 2x = up 3", "file:1: let is written"},
         {"let x = ", "file:1: let is written"},

@@ -3,6 +3,7 @@
  * What `status` prints for a view in which all numbers differ, as JSON and as text.
  */
 #include "status/explain.h"
+#include "status/probes_print.h"
 #include "status/status_json.h"
 #include "status/status_table.h"
 #include "unit/output_fixture.h"
@@ -219,6 +220,25 @@ static void each_dead_node_gets_one_note_without_indent(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+static void a_probe_shows_its_answer_if_a_value_is_missing(void **state)
+{
+    static const char text[] =
+        "[{\"node\":\"n2\",\"line\":7,\"read\":{\"a\":\"1\",\"b\":\"\\u001b\"},\"answer\":\"x\","
+        "\"http_status\":299},{\"node\":\"n3\",\"line\":8,\"read\":{\"a\":null,\"b\":\"2\"},"
+        "\"answer\":\"y\",\"http_status\":300},"
+        "{\"node\":\"n4\",\"line\":9,\"read\":{\"a\":\"old\"},\"failure\":\"no answer\"}]";
+    char why[128];
+    struct raft_json *list = NULL;
+    (void)state;
+    assert_int_equal(raft_json_parse(text, sizeof text - 1, &list, why, sizeof why), RAFT_OK);
+    output_begin();
+    probes_print(&call, list);
+    output_end();
+    assert_string_equal(output, "n2, probe of line 7: a=1, b=\\x1b\n"
+                                "n3, probe of line 8: a not found, b=2 (HTTP 300)\n  in: y\n"
+                                "n4, probe of line 9: it fails: no answer\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -231,6 +251,7 @@ int main(void)
         TEST(a_breakpoint_has_its_own_hits),
         TEST(an_event_has_both_times_and_its_numbers),
         TEST(each_dead_node_gets_one_note_without_indent),
+        TEST(a_probe_shows_its_answer_if_a_value_is_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,6 +86,7 @@ static void test_named_keys(void **state)
     (void)state;
     EXPECT_KEYS("\033[A\033OB\033[1;5C\033[D", "<up><down><right><left>");
     EXPECT_KEYS("\033[H\033[4~\033[5;2~\033[6~\033[3~", "<home><end><page up><page down><delete>");
+    EXPECT_KEYS("\033[1~\033[7~\033[8~\033[F\033[2~", "<home><home><end><end>");
     EXPECT_KEYS("\033Oq\033OM", "1<13>"); /* the keypad */
     EXPECT_KEYS("\033[I\033[O", "<focus in><focus out>");
 }
@@ -311,6 +312,39 @@ static void test_paste_into_a_line(void **state)
     assert_non_null(strstr(tf_model.notice, "cut"));
 }
 
+static void test_limit_of_typing_ahead(void **state)
+{
+    static const char *const rows[][2] = {{"XxQyHw1Xx", "{XxQyHw1Xx}"},
+                                          {":kill n1,n2", ":{kill n1,n2}"},
+                                          {"jkjk\033[Ajkjkj", "jkjk<up>jkjkj"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char keys[64] = "";
+        memset(&keyboard, 0, sizeof keyboard);
+        send_bytes(rows[i][0], strlen(rows[i][0]), false, keys, sizeof keys);
+        wait_long(keys, sizeof keys);
+        assert_string_equal(keys, rows[i][1]);
+    }
+}
+
+static void test_paste_tells_exactly_when_it_is_cut(void **state)
+{
+    char text[TOP_EDIT_BYTES + 1] = "";
+    (void)state;
+    tf_begin(3);
+    for (size_t bytes = TOP_EDIT_BYTES - 1; bytes <= TOP_EDIT_BYTES; bytes++) {
+        tf_type("\033:");
+        memset(text, 'x', bytes);
+        paste(text);
+        assert_int_equal(tf_model.notice[0] != '\0', bytes == TOP_EDIT_BYTES);
+    }
+    tf_type("\b\b");
+    paste("abc");
+    assert_string_equal(tf_model.notice, "pasted text was cut: the line had room for 2 bytes");
+    paste("\n");
+    assert_string_equal(tf_model.notice, "the pasted text is blank");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +361,8 @@ int main(void)
         cmocka_unit_test(test_fast_input_counts_as_pasted),
         cmocka_unit_test(test_paste_needs_a_line),
         cmocka_unit_test(test_paste_into_a_line),
+        cmocka_unit_test(test_limit_of_typing_ahead),
+        cmocka_unit_test(test_paste_tells_exactly_when_it_is_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -268,6 +268,130 @@ static void test_save_reports_a_failed_write(void **state)
     assert_int_equal(code, 1);
 }
 
+static void test_keys_of_a_simulated_cluster(void **state)
+{
+    static const struct {
+        uint32_t key;
+        const char *command;
+    } rows[] = {{',', "step --back"},   {'n', "next comment"},      {'N', "previous comment"},
+                {'e', "next election"}, {'E', "previous election"}, {'C', "next commit"},
+                {'B', "branch"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        tf_model.simulated = false;
+        expect_nothing(rows[i].key);
+        tf_model.simulated = true;
+        expect_run(rows[i].key, rows[i].command);
+    }
+    expect_nothing('S');
+    expect_run(TOP_KEY_ENTER, "save session.story");
+    tf_model.simulated = false;
+    expect_nothing('S');
+    expect_run(TOP_KEY_ENTER, "save session.raft");
+}
+
+/* It does not trust the table: no key may open a way to run a command. */
+static void test_readonly_has_no_way_to_a_command(void **state)
+{
+    (void)state;
+    tf_freeze();
+    tf_model.readonly = tf_model.simulated = true;
+    for (uint32_t i = 0; i < 2 * 128; i++) {
+        tf_model.mode = i < 128 ? TOP_MODE_NODES : TOP_MODE_HELD;
+        enum top_want want = tf_press(i % 128).want;
+        assert_true(want != TOP_WANT_RUN && want != TOP_WANT_LOAD);
+        assert_true(tf_model.mode != TOP_MODE_PROMPT && tf_model.mode != TOP_MODE_CUT &&
+                    tf_model.mode != TOP_MODE_DIALOG);
+    }
+}
+
+static void test_keys_for_the_main_loop(void **state)
+{
+    enum { CTRL_L = 12, CTRL_Z = 26 };
+    (void)state;
+    struct top_request request = tf_press('W');
+    assert_int_equal(request.want, TOP_WANT_LOAD);
+    assert_string_equal(request.text, "load");
+    assert_true(tf_press('o').want == TOP_WANT_MOUSE && tf_model.has_mouse);
+    assert_true(tf_press('o').want == TOP_WANT_MOUSE && !tf_model.has_mouse);
+    tf_type("/up\r\033:");
+    assert_string_equal(tf_model.filter, "");
+    assert_int_equal(tf_press(CTRL_L).want, TOP_WANT_REPAINT);
+    assert_int_equal(tf_press(CTRL_Z).want, TOP_WANT_SUSPEND);
+    tf_type("\003Q");
+    expect_nothing(TOP_KEY_DOWN);
+    expect_run('Y', "down");
+}
+
+static void test_other_end_of_a_cut_is_never_the_selected_node(void **state)
+{
+    (void)state;
+    tf_type("1c");
+    expect_run(TOP_KEY_ENTER, "partition cut n1-n2 --add");
+    tf_type("ck");
+    expect_run(TOP_KEY_ENTER, "partition cut n1-n2 --add");
+    tf_type("cjjk");
+    expect_run(TOP_KEY_ENTER, "partition cut n1-n3 --add");
+}
+
+static void test_completion_is_only_at_the_end(void **state)
+{
+    (void)state;
+    tf_type(":heal lea");
+    expect_nothing(TOP_KEY_LEFT);
+    expect_nothing(TOP_KEY_TAB);
+    expect_nothing(TOP_KEY_END);
+    assert_string_equal(tf_model.edit.text, "heal lea");
+    tf_type("d\t");
+    assert_string_equal(tf_model.edit.text, "heal leader ");
+}
+
+/* n3 cannot send to any node, and has a slow link too. */
+static void test_rejoin_leaves_a_slow_link(void **state)
+{
+    struct raft_faults *faults = &tf_model.view.faults;
+    (void)state;
+    faults->list[0] = (struct raft_fault){.id = 8, .row = {[2] = 0x1b}};
+    faults->list[1] = (struct raft_fault){.id = 9, .row = {[2] = 1}, .link.quality = {5}};
+    faults->used = 3;
+    faults->shaping = 2;
+    expect_run('i', "heal f8");
+    assert_false(top_model_is_cut_off(&tf_model.view, 3, true));
+}
+
+/* The freeze of a single node does not stop the time. */
+static void test_freezes_are_left_out_of_the_timeline(void **state)
+{
+    static const struct {
+        uint64_t a, b, second;
+    } events[] = {{1, 4, 1}, {1, 0, 2}, {0, 0, 5}, {1, 0, 6}, {0, 0, 10}, {1, 0, 12}};
+    (void)state;
+    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
+        top_model_event(&tf_model,
+                        &(struct raft_shm_event){.seq = ++tf_seq,
+                                                 .type = RAFT_SHM_EVENT_FREEZE,
+                                                 .a = events[i].a,
+                                                 .b = events[i].b,
+                                                 .real = TF_NOW + events[i].second * TF_SECOND});
+    }
+    top_model_tick(&tf_model, TF_NOW + 20 * TF_SECOND);
+    assert_int_equal(tf_model.timeline.end, TF_NOW + (12 - 3 - 4) * TF_SECOND);
+    top_model_forget(&tf_model);
+    top_model_tick(&tf_model, TF_NOW + 20 * TF_SECOND);
+    assert_int_equal(tf_model.timeline.end, TF_NOW + 20 * TF_SECOND);
+    assert_true(tf_model.log.order == 0 && tf_model.rates.column == 0);
+}
+
+static void test_script_waits_only_for_a_leader_that_was_there(void **state)
+{
+    static struct top_session session = {.count = 1, .term = 6};
+    (void)state;
+    tf_model.view.leader = 0;
+    top_session_add(&session, &(struct top_outcome){.command = "start n1"}, &tf_model);
+    top_session_add(&session, &(struct top_outcome){"get a", true, .is_beside = true}, &tf_model);
+    assert_string_equal(session.text, "# In the frozen cluster, beside the steps: get a\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +408,14 @@ int main(void)
         cmocka_unit_test_setup(test_only_the_healed_newest_fault_is_renamed, set_up),
         cmocka_unit_test_setup(test_save_replaces_no_file, set_up),
         cmocka_unit_test_setup(test_save_reports_a_failed_write, set_up),
+        cmocka_unit_test_setup(test_keys_of_a_simulated_cluster, set_up),
+        cmocka_unit_test_setup(test_readonly_has_no_way_to_a_command, set_up),
+        cmocka_unit_test_setup(test_keys_for_the_main_loop, set_up),
+        cmocka_unit_test_setup(test_other_end_of_a_cut_is_never_the_selected_node, set_up),
+        cmocka_unit_test_setup(test_completion_is_only_at_the_end, set_up),
+        cmocka_unit_test_setup(test_rejoin_leaves_a_slow_link, set_up),
+        cmocka_unit_test_setup(test_freezes_are_left_out_of_the_timeline, set_up),
+        cmocka_unit_test_setup(test_script_waits_only_for_a_leader_that_was_there, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

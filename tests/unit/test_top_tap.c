@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "clock_fixture.h"
 #include "shm/messages.h"
 #include "top/tap.h"
 
@@ -48,10 +49,34 @@ static void sent_messages_are_listed_also_if_they_are_lost(void **state)
     top_tap_close(&tap);
 }
 
+static void messages_of_all_nodes_are_in_the_order_of_time(void **state)
+{
+    static struct top_model model;
+    static struct raft_paths paths;
+    struct top_tap tap = {.shm = raft_shm_private(1)};
+    (void)state;
+    model.view.nodes_count = 2;
+    model.view.nodes[0].slot = 5;
+    model.view.nodes[1].slot = 3;
+    standing = 1000000000;
+    for (raft_id to = 1; to <= 4; to++, standing++) {
+        const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .to = to};
+        raft_shm_message_write(tap.shm, to % 2 == 0 ? 5 : 3, true, &vote);
+    }
+    top_tap_read(&tap, &paths, &model);
+    standing = 0;
+    assert_int_equal(model.details.held_count, 4);
+    for (uint32_t i = 0; i < 4; i++) {
+        assert_int_equal(model.details.held[i].node, i + 1);
+    }
+    top_tap_close(&tap);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sent_messages_are_listed_also_if_they_are_lost),
+        cmocka_unit_test(messages_of_all_nodes_are_in_the_order_of_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -289,6 +289,25 @@ static void test_session(void **state)
     assert_true(session.is_full && strlen(session.text) + 1 < sizeof session.text);
 }
 
+/* The known part has the entries 11 to 14, and a snapshot has replaced those before 12. */
+static void test_log_that_does_not_begin_at_1(void **state)
+{
+    const struct top_log known = {.first = 11, .count = 4, .terms = {1, 1, 2, 2, 9}};
+    const struct raft_shm_node node = {.id = 7, .first = 12, .last = 16, .last_term = 2};
+    const raft_term wanted[] = {0, 0, 1, 2, 2, 2};
+    struct top_log log = {.first = 10};
+    (void)state;
+    assert_true(top_log_term(&known, 10) == 0 && top_log_term(&known, 15) == 0);
+    assert_true(top_log_find(&known, &node, 6, &log));
+    assert_int_equal(log.count, 6);
+    assert_memory_equal(log.terms, wanted, sizeof wanted);
+
+    tf_begin(3);
+    tf_node(3)->has_record = false;
+    assert_int_equal(top_log_first(&tf_model.view, 10), 48204);
+    assert_int_equal(top_log_first(&tf_model.view, 48213), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +321,7 @@ int main(void)
         cmocka_unit_test(test_mouse),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_session),
+        cmocka_unit_test(test_log_that_does_not_begin_at_1),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * The requests of load and bench, and the percentiles of their latencies.
+ * The requests of load and bench, the percentiles of their latencies, and the ids of clients.
  */
 #include "app/bank.h"
 #include "app/kv.h"
 #include "app/queue.h"
 #include "data/ask.h"
+#include "data/bench_clients.h"
 #include "data/latency.h"
 #include "data/workload.h"
+#include "supervisor/spawn.h"
 #include "unit/output_fixture.h"
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static struct raft_span encode(const char *app, uint64_t number)
 {
@@ -112,6 +118,107 @@ static void a_percentile_is_never_too_low_and_the_maximum_is_exact(void **state)
     }
 }
 
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t has_sent = PTHREAD_COND_INITIALIZER;
+static uint64_t sent[2][BENCH_KINDS]; /* by the digit of the key */
+static bool has_wrong_request;
+
+/* These two replace the functions of ask.c. The reads of the second client fail. */
+int ask_open_client(struct call *call, const struct client_id *id, struct raft_client **client)
+{
+    (void)call, (void)id, (void)client;
+    return EXIT_DONE;
+}
+
+void ask_send(struct raft_client *client, struct raft_span command, enum raft_read_kind kind,
+              const struct raft_client_target *target, struct raft_client_answer *answer)
+{
+    struct raft_kv_command kv;
+    (void)client;
+    bool is_good = raft_kv_decode(command, &kv) && kv.key.bytes == 7 && target->only == 4 &&
+                   kind == (kv.op == RAFT_KV_GET ? RAFT_READ_INDEX : RAFT_READ_NOT) &&
+                   kv.value.bytes == (kv.op == RAFT_KV_GET ? 0 : 5);
+    bool is_second = is_good && memcmp(kv.key.data, "bench-2", 7) == 0;
+    *answer = (struct raft_client_answer){.result = {"", 1}, .why = "no leader"};
+    answer->outcome = is_second && kind != RAFT_READ_NOT ? RAFT_CLIENT_NO_LEADER : RAFT_CLIENT_OK;
+    pthread_mutex_lock(&lock);
+    has_wrong_request |= !is_good;
+    sent[is_second][kind == RAFT_READ_NOT ? BENCH_WRITE : BENCH_READ]++;
+    pthread_cond_signal(&has_sent);
+    pthread_mutex_unlock(&lock);
+}
+
+static void bench_counts_each_request_but_the_first_writes_once(void **state)
+{
+    static struct raft_view view = {.cluster.app = "kv"};
+    static struct call call = {.view = &view};
+    static struct bench_stats stats;
+    const struct bench_plan plan = {.clients = 2,
+                                    .outstanding = 2,
+                                    .value_bytes = 5,
+                                    .reads_percent = 50,
+                                    .for_ms = 3600000,
+                                    .target.only = 4};
+    (void)state;
+    struct bench *bench = bench_start(&call, &plan);
+    pthread_mutex_lock(&lock);
+    while ((sent[0][BENCH_READ] == 0 || sent[1][BENCH_READ] == 0) && !has_wrong_request) {
+        pthread_cond_wait(&has_sent, &lock);
+    }
+    pthread_mutex_unlock(&lock);
+    assert_int_equal(bench_stop(bench), 0);
+    bench_take(bench, &stats);
+    assert_false(has_wrong_request);
+    assert_int_equal(stats.latencies[BENCH_WRITE].count,
+                     sent[0][BENCH_WRITE] + sent[1][BENCH_WRITE] - 2);
+    assert_int_equal(stats.latencies[BENCH_READ].count, sent[0][BENCH_READ]);
+    assert_int_equal(stats.failed, sent[1][BENCH_READ]);
+    assert_string_equal(stats.why, "no leader");
+    bench_take(bench, &stats);
+    assert_true(stats.failed == 0 && stats.latencies[BENCH_WRITE].count == 0);
+    bench_free(&bench);
+}
+
+/* Takes an identity in another process, because a process does not see its own locks. */
+static struct client_id take_elsewhere(const struct call *call)
+{
+    struct client_id id;
+    int fd = -1;
+    pid_t pid = raft_spawn_worker(&fd);
+    if (pid == 0) {
+        client_id_take(call, &id);
+        _exit(write(fd, &id, sizeof id) < 0);
+    }
+    assert_int_equal(read(fd, &id, sizeof id), sizeof id);
+    assert_true(close(fd) == 0 && waitpid(pid, NULL, 0) == pid);
+    return id;
+}
+
+/* A number that is used twice would make the cluster skip a command. `load` uses many numbers. */
+static void a_client_is_used_again_with_much_higher_numbers(void **state)
+{
+    static struct call call;
+    const char *folder = getenv("TMPDIR");
+    struct client_id first;
+    char path[PATH_MAX];
+    (void)state;
+    snprintf(call.paths.data, PATH_MAX, "%s/clients.XXXXXX", folder != NULL ? folder : "/tmp");
+    assert_non_null(mkdtemp(call.paths.data));
+    client_id_take(&call, &first);
+    struct client_id second = take_elsewhere(&call);
+    struct client_id second_again = take_elsewhere(&call);
+    client_id_release(&first);
+    struct client_id first_again = take_elsewhere(&call);
+    raft_paths_clients(&call.paths, path, sizeof path);
+    assert_true(unlink(path) == 0 && rmdir(call.paths.data) == 0);
+
+    assert_memory_not_equal(second.client, first.client, sizeof first.client);
+    assert_memory_equal(first_again.client, first.client, sizeof first.client);
+    assert_memory_equal(second_again.client, second.client, sizeof first.client);
+    assert_true(first.seq == 1 && second.seq == 1);
+    assert_true(first_again.seq > UINT32_MAX && second_again.seq == first_again.seq);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +227,8 @@ int main(void)
         cmocka_unit_test(a_failure_has_the_text_of_the_node),
         cmocka_unit_test(a_percentile_is_the_latency_of_its_rank),
         cmocka_unit_test(a_percentile_is_never_too_low_and_the_maximum_is_exact),
+        cmocka_unit_test(bench_counts_each_request_but_the_first_writes_once),
+        cmocka_unit_test(a_client_is_used_again_with_much_higher_numbers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

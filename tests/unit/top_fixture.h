@@ -395,14 +395,12 @@ static inline char *tf_draw(int width, int height)
     return text;
 }
 
-/* Compares a frame with golden/NAME.txt. */
-static inline void tf_golden(const char *name, int width, int height)
+/* Compares the result of tf_draw() with golden/NAME.txt, and frees it. */
+static inline void tf_compare(const char *name, char *drawn)
 {
     char path[1024];
     const char *end = strrchr(__FILE__, '/');
     snprintf(path, sizeof path, "%.*s/golden/%s.txt", (int)(end - __FILE__), __FILE__, name);
-    tf_logs(width, height);
-    char *drawn = tf_draw(width, height);
     if (getenv("PICTURES")) {
         top_picture_write(&tf_frame, getenv("PICTURES"), name);
     }
@@ -425,6 +423,12 @@ static inline void tf_golden(const char *name, int width, int height)
     assert_string_equal(drawn, golden);
     free(golden);
     free(drawn);
+}
+
+static inline void tf_golden(const char *name, int width, int height)
+{
+    tf_logs(width, height);
+    tf_compare(name, tf_draw(width, height));
 }
 
 /* Returns the letter of a node in a column of the roles; age 0 is the newest. */
