@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Starts the program with pipes, and moves bytes through them without blocking: a queue for its
+ * stdin, a buffer for its stdout, and the end of its stderr. lines.h has the rules.
+ */
 #include "lines.h"
 
 #include <errno.h>

@@ -16,8 +16,8 @@
  * before it has been idle for INIT_MS, or for WRONG_MS if it has written a wrong answer. */
 enum { INIT_MS = 10000, WRONG_MS = 1000, POLL_MS = 100, INIT_ID = RAFT_ADAPTER_INIT_ID };
 
-/* The ids of a process begin at random, so that they differ from those of others. They fit into 31
- * bits for a long time. */
+/* The first id of a process is a random number below FIRST_IDS. So its ids differ from those of
+ * other processes, and fit into 31 bits for a long time. */
 enum { FIRST_IDS = 1000000000 };
 
 #define FOLDER_HINT "if it must run in the current folder, use up --folder ."

@@ -55,7 +55,7 @@ static struct kv_request requests[REQUESTS_MAX];
 static uint32_t next_place;
 static uint32_t open_count;
 static bool is_setting_up;
-static uint64_t setup_event_ms; /* 0 = `setup` was not tried yet */
+static uint64_t setup_event_ms; /* when a failure is reported; 0 = `setup` was not tried yet */
 
 enum raft_error clients_open(struct parts *parts)
 {
@@ -150,7 +150,8 @@ static void take_setup(void *context, struct raft_probe_answer *answer)
     (void)context;
     is_setting_up = false;
     probes.is_set_up |= is_done;
-    if (is_done ? !answer->is_success : !probes.is_set_up && raft_clock_ms() >= setup_event_ms) {
+    bool is_overdue = !probes.is_set_up && raft_clock_ms() >= setup_event_ms;
+    if (is_overdue || (is_done && !answer->is_success)) {
         setup_event_ms = UINT64_MAX;
         describe_answer(SETUP, answer, false, is_done ? text + strlen(text) : text);
         adapter_tell(&adapter.common, 0, text);
@@ -319,7 +320,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
     if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
-    } else if (step == REST && answer->failure == NULL) {
+    } else if (step == REST && answer->failure == NULL) { /* A long body is dropped. */
         answer->text.bytes.bytes =
             answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes.bytes : 0;
         finish_with(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD, answer->text.bytes);

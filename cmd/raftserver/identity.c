@@ -30,7 +30,7 @@ struct values {
 static struct values shown;  /* in the last answer of the probe for `cluster` */
 static struct values pinned; /* in the last answer with the right cluster */
 static uint64_t shown_ms;    /* since when the server shows shown.cluster */
-static bool is_unbroken;     /* it has shown the right cluster, and answered ever since */
+static bool is_unbroken;     /* it has shown the right cluster, and has always answered since */
 static bool is_asked;        /* the probe for `cluster` has answered or failed */
 static bool has_failed;      /* the last request of that probe has failed */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
@@ -95,10 +95,10 @@ void identity_add_to_note(struct raft_json *note)
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    uint32_t asked = 1;
-    uint32_t equal = 1;
-    uint32_t backing = has_former_self();
-    bool is_first = pinned.cluster == 0;
+    uint32_t asked = 1;                   /* nodes whose probe has answered or failed */
+    uint32_t equal = 1;                   /* nodes that show the value */
+    uint32_t backing = has_former_self(); /* nodes that confirm it as a changed value */
+    bool is_first = pinned.cluster == 0;  /* no node has pinned another value */
     for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -122,7 +122,7 @@ static const char *compare_with_others(void)
     }
     if (is_first ? asked < spec->nodes_count
                  : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS) {
-        return "";
+        return ""; /* The other nodes may still confirm it. */
     }
     return is_first ? "it answers, but no majority has shown the same value for cluster yet"
                     : "the rule for cluster finds another value than the majority had (if that is "

@@ -21,7 +21,7 @@ static bool has_other_founding; /* when the last note was written */
 static char warning[160];
 static struct raft_status known; /* only its configuration; config.count 0 = none was read */
 
-/* The nodes that are watched, by slot. A founding stays while the node's note is being written. */
+/* The watched nodes, by slot. An entry keeps its old value while the node's note cannot be read. */
 static struct {
     raft_id id;
     char founding[sizeof probes.founding]; /* "" = none */

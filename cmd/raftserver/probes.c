@@ -94,15 +94,14 @@ static bool has_loose_terms(void)
 /* Reports what has changed. A role or leader that becomes unknown is no change. */
 static void tell_observers(void)
 {
-    static bool had_role; /* A role after an unknown one is no change from an earlier one. */
+    static bool had_role; /* After an unknown role, an event names no former role. */
     struct raft_node_status now = {.unknown = 0};
     if (adapter.common.base.observers == NULL) { /* The node has not started yet. */
         return;
     }
     probes_status(&now);
     if (raft_spec_is_watched(reading->spec)) {
-        uint32_t index = raft_probe_find(reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
-        watch_terms(&now, runs[index].read_ms);
+        watch_terms(&now, runs[probes_find_role()].read_ms);
     }
     const struct raft_status *core = &now.core;
     bool has_old_term = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
@@ -174,7 +173,7 @@ void probes_write_note(void)
     struct raft_json *note = raft_json_object();
     struct raft_json *list = raft_json_add_array(note, "probes");
     const char *cause = "";
-    uint64_t read_ms = raft_clock_ms(); /* No reading is older. Without probes it is null. */
+    uint64_t read_ms = raft_clock_ms(); /* becomes the time of the oldest reading */
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     identity_add_to_note(note);
     members_add_to_note(note);
@@ -209,7 +208,7 @@ void probes_write_note(void)
     watch_leaders(note);
     note_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
-    (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`. A later ring does so too. */
+    (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
 }
 
 /* Learns from the notes of all nodes their `self`, and whether `setup` has succeeded. */

@@ -37,6 +37,13 @@ void probes_take_output(struct raft_span text);
 /* Sets the fields that probes can read, and `unknown`. */
 void probes_status(struct raft_node_status *status);
 
+/* Returns the index of the probe that gives the role; without one, that of the first probe. */
+static inline uint32_t probes_find_role(void)
+{
+    uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE);
+    return index != RAFT_RECIPE_STEPS_MAX ? index : 0;
+}
+
 /* Publishes what the probes have read. */
 void probes_write_note(void);
 /* Tells the safety checks what they cannot compare, although the fields may be known. */

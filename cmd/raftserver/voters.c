@@ -49,8 +49,8 @@ void voters_status(struct raft_node_status *status)
     const struct raft_probe_source *source = find_source();
     struct raft_status *core = &status->core;
     if (has_others(source)) {
-        /* The leader may be an outside voter, which no probe reads. Hiding the role keeps open that
-         * there is a leader, because a node with an unknown role may lead. */
+        /* The leader may be an outside voter, which no probe reads. With an unknown role at this
+         * node, readers do not conclude that there is no leader. */
         bool may_follow_other =
             core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
         status->unknown |= RAFT_SHM_OTHER_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
@@ -117,7 +117,7 @@ void voters_report(void)
     had_other_leader = source != NULL && !has_list &&
                        (had_other_leader || raft_probe_other_leader(&probes.reading) != NULL);
     if (source != NULL && (has_list ? source->voters.may_be_nodes : !had_other_leader)) {
-        return;
+        return; /* Nothing certain is known of the voters. */
     }
     if (source != NULL &&
         !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {

@@ -353,8 +353,8 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
 static uint64_t find_patience(const struct raft_node_status *probed)
 {
     struct raft_node_status shown;
-    uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) % RAFT_RECIPE_STEPS_MAX;
-    if (adapter_is_frozen() && probes.recipe.probes[index].source == RAFT_RECIPE_FILE) {
+    if (adapter_is_frozen() &&
+        probes.recipe.probes[probes_find_role()].source == RAFT_RECIPE_FILE) {
         return 0;
     }
     raft_facts_status(adapter.common.facts, &shown);

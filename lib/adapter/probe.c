@@ -22,7 +22,8 @@
 enum { PROBE_ID = 1000000007 }; /* the first probe; larger than any msg_id of a program */
 enum { SECOND_PROBE_ID = PROBE_ID + 1 };
 enum { UNCLEAR_ID = PROBE_ID + 2 }; /* marks an answer that may be for a real request */
-enum { ANSWER_US = 1000000, REQUEST_BYTES = 4096, LONGEST_LOG = 1000000000 };
+enum { ANSWER_US = 1000000 };       /* the time for an answer to the second probe */
+enum { REQUEST_BYTES = 4096, LONGEST_LOG = 1000000000 };
 
 struct raft_adapter_probe {
     struct request {

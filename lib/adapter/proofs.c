@@ -21,8 +21,9 @@ enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES
 enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
 enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
-enum { ANSWERS_MAX = 4, TOLD = 1024, ENTRY_BYTES = 150 };
-enum { SPARE_BYTES = 4 }; /* the status table keeps so much less of a text */
+enum { ANSWERS_MAX = 4 };   /* the most answers to one request that it quotes */
+enum { TOLD = 1024, ENTRY_BYTES = 150 }; /* entries whose hash is kept; bytes of a quoted command */
+enum { SPARE_BYTES = 4 };                /* the status table cuts so many bytes off a full text */
 
 struct seen {
     raft_id from;
@@ -79,25 +80,13 @@ static bool note_vote_keys(struct raft_adapter *adapter, const struct raft_progr
     return true;
 }
 
-void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
-                           struct raft_span line)
+/* Notes which fields of a message were read, and tells the host if that changes a check. */
+static void note_unread(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_proofs *proofs = adapter->proofs;
     uint32_t *found = proofs->found;
     enum raft_message_type type = message->meaning.type;
-    if (message->dest[0] == 'c' || message->src[0] == 'c') {
-        return;
-    }
-    struct seen *kept = &proofs->seen[proofs->count++ % LINES];
-    const char *text = line.data;
-    bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
-    *kept = (struct seen){message->from,         message->to, message->id, message->reply_to,
-                          message->meaning.term, type,        ""};
-    (void)snprintf(kept->text, sizeof kept->text, "%.*s%s%.*s",
-                   is_long ? HEAD_BYTES : (int)line.bytes, text, is_long ? " ... " : "",
-                   is_long ? TAIL_BYTES : 0, is_long ? text + line.bytes - TAIL_BYTES : "");
-    /* Tells the host when the set of unread fields changes. An empty list does not show that
-     * entries can be read. */
+    /* An empty list does not show that entries can be read. */
     proofs->has_entries |= type == RAFT_MESSAGE_APPEND && message->meaning.append.count > 0;
     uint32_t entries = proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
     if (type == 0 || type > RAFT_MESSAGE_APPEND_REPLY) {
@@ -123,6 +112,28 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
             adapter->host->unread(adapter);
         }
     }
+}
+
+void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
+                           struct raft_span line)
+{
+    struct raft_adapter_proofs *proofs = adapter->proofs;
+    if (message->dest[0] == 'c' || message->src[0] == 'c') {
+        return;
+    }
+    struct seen *kept = &proofs->seen[proofs->count++ % LINES];
+    const char *text = line.data;
+    bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
+    *kept = (struct seen){.from = message->from,
+                          .to = message->to,
+                          .id = message->id,
+                          .reply_to = message->reply_to,
+                          .term = message->meaning.term,
+                          .type = message->meaning.type};
+    (void)snprintf(kept->text, sizeof kept->text, "%.*s%s%.*s",
+                   is_long ? HEAD_BYTES : (int)line.bytes, text, is_long ? " ... " : "",
+                   is_long ? TAIL_BYTES : 0, is_long ? text + line.bytes - TAIL_BYTES : "");
+    note_unread(adapter, message);
 }
 
 bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_check check, char *why,
@@ -293,7 +304,7 @@ void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t 
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
 }
 
-/* A long line has lost its middle, so the entry's command is added to it. */
+/* The note quotes the message. A long one is kept without its middle, so the command is added. */
 void raft_adapter_tell_entries(struct raft_adapter *adapter,
                                const struct raft_program_message *message)
 {

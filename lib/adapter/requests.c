@@ -21,12 +21,11 @@
 
 enum { REQUESTS_MAX = 1024, ANSWER_MS = 10000 }; /* after this time the outcome is unknown */
 enum { STRAY_MS = 1000 };      /* the same, after a "stray" answer: one that fits no request */
-enum { RESERVED_IDS = 10000 }; /* at a time */
+enum { RESERVED_IDS = 10000 }; /* so many msg_ids need one write to disk */
 
 struct adapter_request {
     int64_t id; /* msg_id; 0 = this place is free */
     enum raft_reply_status status;
-    bool is_read;
     bool is_answered; /* the answer is kept for a repeated request */
     bool has_stray;   /* a stray answer has come while it was open */
     uint8_t op;       /* enum raft_kv_op */
@@ -99,7 +98,6 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
         request = make_request(adapter);
         memcpy(request->client, wanted->client, sizeof request->client);
         request->seq = wanted->seq;
-        request->is_read = wanted->read != RAFT_READ_NOT;
     }
     request->address = *from;
     request->packet_id = packet->id;
@@ -140,8 +138,9 @@ static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
     return NULL;
 }
 
-/* A program takes a msg_id that is not above those of former processes for a copy. So a file has a
- * limit for all ids that were used. It is beside the folder, because the folder may be lost. */
+/* Stores an upper limit of the msg_ids, so that the next process begins above it. A program may
+ * drop a request with a lower id as a duplicate. The file is beside the node's folder, because the
+ * folder may be lost. */
 static void reserve_ids(struct raft_adapter *adapter)
 {
     char path[PATH_MAX + 16];
@@ -380,9 +379,9 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
 static bool note_stray(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_requests *requests = adapter->requests;
-    if (!raft_program_matches("write_ok read_ok cas_ok error", message->type) ||
-        (message->reply_to <= adapter->request_id &&
-         message->reply_to > adapter->request_id - (int64_t)requests->next)) {
+    bool has_own_id = message->reply_to <= adapter->request_id &&
+                      message->reply_to > adapter->request_id - (int64_t)requests->next;
+    if (has_own_id || !raft_program_matches("write_ok read_ok cas_ok error", message->type)) {
         return false;
     }
     (void)snprintf(requests->stray, sizeof requests->stray,

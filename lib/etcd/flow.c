@@ -195,7 +195,7 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
         FIND("\nX-Server-Version: 3.5.") == NULL) {
         return stop_decoding(flow, "the version is not 3.4 or 3.5");
     }
-    flow->is_plain = FIND("HTTP/") == data && !is_stream;
+    flow->is_plain = FIND("HTTP/") == data && !is_stream; /* any other response */
     if (flow->is_plain || body > bytes - head) {
         return 0;
     }

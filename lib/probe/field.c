@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Applies one rule of a recipe to an answer: read_path() for a JSON path, find_last() for a regular
+ * expression. field.h explains the rules.
+ */
 #include "probe/field.h"
 
 #include <stdlib.h>

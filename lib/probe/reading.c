@@ -258,6 +258,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         return false;
     }
     bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
+    /* After a change, the term is current only if it came with the role in this answer. */
     if (is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
         is_changed(reading, index, &next, RAFT_RECIPE_LEADER)) {
         reading->is_term_old = !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == NO_PROBE;
@@ -359,8 +360,10 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
 static bool may_be_other(const struct raft_probe_reading *reading, raft_id leader)
 {
     uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VOTERS);
-    const struct raft_probe_voters *voters =
-        &reading->sources[index % RAFT_RECIPE_STEPS_MAX].voters;
+    if (index == NO_PROBE) {
+        return false;
+    }
+    const struct raft_probe_voters *voters = &reading->sources[index].voters;
     return leader != 0 && leader != reading->id && voters->count > voters->nodes.count &&
            raft_config_flags(&voters->nodes, leader) == 0;
 }

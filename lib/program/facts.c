@@ -105,8 +105,8 @@ static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote,
 {
     struct raft_program_promise *promised = &facts->promised;
     bool is_new = term > promised->term;
-    bool is_known = !is_new && (vote == 0 || vote == promised->vote) && acked <= promised->last;
-    if (term == 0 || term < promised->term || is_known) {
+    bool is_repeated = !is_new && (vote == 0 || vote == promised->vote) && acked <= promised->last;
+    if (term == 0 || term < promised->term || is_repeated) {
         return;
     }
     if (is_new) {
@@ -182,7 +182,7 @@ static void note_new_leader(struct raft_facts *facts, raft_id vote, raft_id rece
     bool is_count_unknown =
         votes <= facts->options.config.count / 2 &&
         (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
-    /* If the trace names a peer, its text says that no election was seen. */
+    /* For a leader without a seen election, the trace has the receiver of its first append. */
     NOTIFY(facts, trace, RAFT_TRACE_WON, is_count_unknown && vote == 0 ? receiver : 0,
            is_count_unknown ? 0 : votes, facts->options.config.count);
     enum raft_role from = facts->role;
@@ -221,7 +221,7 @@ static void note_append(struct raft_facts *facts, const struct raft_program_mess
     }
     /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
     note_promise(facts, meaning->term, vote, 0);
-    peer->refused = append->prev_index < peer->refused ? 0 : peer->refused;
+    peer->refused = append->prev_index < peer->refused ? 0 : peer->refused; /* sent again */
     raft_rules_judge_append(facts, message, is_new_leader);
     facts->is_commit_doubted |=
         is_new_leader && facts->rules.process == 1 && append->commit < facts->commit;

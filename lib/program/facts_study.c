@@ -96,6 +96,8 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
     if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
         study->told |= BIT(REQUEST_VOTE); /* It is understood, so it needs no report. */
     }
+    /* Four cases: a known type lacks fields; a snapshot has an unknown type; the program leads, but
+     * no request for votes was understood; many messages are unknown, and so are its appends. */
     if (message->others[0] != '\0' && (message->unnamed & ~study->told) != 0) {
         lesson->unread = message->unnamed & ~study->told;
         raft_text_append(lesson->text, sizeof lesson->text,
@@ -123,10 +125,11 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
     study->told |= lesson->unread;
 }
 
-/* Keeps an index of -1 from being learnt as "the log counts from 0" if it has another cause. In a
- * program that has counted from 1, it is a mistake of one message, such as a nextIndex that was
- * lowered too often. Without entries after it, -1 may mark a heartbeat. Such messages say nothing
- * about the log. A commit index may begin at -1 in any log. */
+/* An index of -1 usually shows that the log counts from 0. Clears message->from_zero in three cases
+ * where it does not:
+ * - The program has counted from 1 before. It may have lowered nextIndex too often.
+ * - No entries follow. Then -1 may only mark a heartbeat.
+ * - Only the commit index is -1. It may begin there in any log. */
 static void reject_false_from_zero(struct raft_facts *facts, const struct raft_program_names *names,
                                    struct raft_program_message *message)
 {
@@ -155,9 +158,11 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     uint64_t ends = peer->ends;
     raft_index last =
         facts->claimed_last != 0 ? facts->claimed_last : raft_program_log_last(&facts->log);
-    if (append->prev_term == 0 && facts->role == RAFT_ROLE_CANDIDATE && append->commit > prev &&
-        facts->shown_last == facts->term && last == prev) {
-        return true; /* Its log is empty, so its commit index counts in another way. */
+    bool has_won_with_empty_log = facts->role == RAFT_ROLE_CANDIDATE &&
+                                  facts->shown_last == facts->term && append->prev_term == 0 &&
+                                  last == prev;
+    if (has_won_with_empty_log && append->commit > prev) {
+        return true; /* Nothing can be committed, so its commit index counts in another way. */
     }
     if (append->count == 0) {
         return false;
@@ -205,6 +210,7 @@ static bool contradicts_itself(const struct raft_program_message *message,
                                const struct raft_program_request *request)
 {
     const struct raft_append_reply *reply = &message->meaning.append_reply;
+    /* The lowest index that a follower can name if it has accepted the request. */
     raft_index least = request->prev.index + (request->last.index > request->prev.index ? 1 : 0);
     bool is_short = ((message->missing & BIT(MATCH_INDEX)) == 0 && reply->index < least) ||
                     (message->rest.conflict != 0 && message->rest.conflict < least) ||

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prepares a traced program after execve(); begin with raft_inject() at the end. It maps memory in
+ * the program and copies the code of inside.c there. Then it changes the symbols of the vDSO, the
+ * kernel's library for reading the clock, so that they point to that code.
+ */
 #include "program/inject.h"
 
 #ifdef __x86_64__

@@ -109,7 +109,7 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
             keys->list[keys->count++] = key;
         }
     }
-    if (outer != NULL) {
+    if (outer != NULL) { /* An object with data stays unread if none of its keys is listed. */
         outer->is_read = !is_data || keys->list[keys->count - 1].object == object;
     }
 }
@@ -315,13 +315,13 @@ size_t raft_program_find_term_place(const struct raft_json *list,
     enum { PLACES = 8 };
     const struct raft_message *meaning = &message->meaning;
     bool is_named = names->list[RAFT_PROGRAM_ENTRY_TERM][0] != '\0';
-    bool is_only = !is_named;
+    bool is_only = !is_named; /* Only one place fits, so it can be learnt. */
     size_t found = SIZE_MAX;
     for (size_t place = 0; place < PLACES; place++) {
         int64_t least = (int64_t)meaning->append.prev_term;
         const char name[] = {(char)('1' + place), '\0'}; /* entry_term counts from 1 */
         bool fits = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
-        bool is_same = true;
+        bool is_same = true; /* It has the same numbers as the place `found`. */
         for (size_t i = 0; fits && i < raft_json_count(list); i++) {
             const struct raft_json *entry = raft_json_at(list, i);
             int64_t term = raft_json_integer_at(entry, place, -1);

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the newest entries of a program in an array. The oldest ones leave at the front.
+ */
 #include "program/log.h"
 
 #include <stdlib.h>

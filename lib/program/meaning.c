@@ -65,8 +65,9 @@ static raft_index read_index(struct reader *reader, enum raft_program_field fiel
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
     bool was_negative = raft_program_from_zero(reader->names, raft_program_field_name(field));
     message->from_zero |= number == -1 && !was_negative ? shows_base & 1U << field : 0;
-    if (raft_program_from_zero(reader->names, "unknown") ||
-        (field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_negative)) {
+    bool may_be_length =
+        field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_negative;
+    if (may_be_length || raft_program_from_zero(reader->names, "unknown")) {
         message->missing |= 1U << field;
         return 0;
     }
@@ -210,8 +211,8 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
     return term_place != SIZE_MAX;
 }
 
-/* Returns false if the entry has no term, or names another index than its place gives. Removes the
- * keys that may differ from node to node. */
+/* Reads an entry that is an object, without the `notes`: keys that may differ from node to node.
+ * Returns false if the entry has no term, or names another index than its place gives. */
 static bool read_object_entry(const struct reader *outer, struct raft_json *json,
                               struct raft_entry *entry, struct payloads *payloads)
 {
@@ -314,7 +315,7 @@ static void read_append(struct reader *reader)
     raft_program_simplify(message->type, strlen(message->type), type);
     message->has_entries =
         key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
-    if (key == NULL) { /* An empty list is often left out. */
+    if (key == NULL) { /* An empty list is often left out. But an unread key may have entries. */
         list_unread_keys(reader);
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
         if (is_heartbeat || message->others[0] != '\0') {

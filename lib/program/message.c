@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks that a line of a program is a message, and reads its sender, receiver, type and ids.
+ * meaning.c reads the fields of Raft.
+ */
 #include "program/message.h"
 
 #include <stdio.h>

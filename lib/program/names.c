@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Stores and compares the names of program_fields. A list is text, such as "epoch,status:ok".
+ */
 #include "program/names.h"
 
 #include <stdio.h>

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the newest requests in a ring, and finds the request of a reply. A request is "unsure" if
+ * a different one has the same id; no reply finds it then.
+ */
 #include "program/requests.h"
 
 #include <stdlib.h>

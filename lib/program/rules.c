@@ -146,10 +146,10 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
     }
     bool is_leader_already =
         vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
-    if (is_leader_already) {
+    if (is_leader_already) { /* A late vote changes no election, so it is not judged. */
         return facts->term == vote.term && (facts->vote == 0 || facts->vote == vote.candidate);
     }
-    if (vote.may_be_pre && facts->rules.campaign == vote.term) {
+    if (vote.may_be_pre && facts->rules.campaign == vote.term) { /* It has its own vote too. */
         facts->rules.has_unread_votes = true;
         return false;
     }
@@ -162,8 +162,8 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
                           VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
                                   {message->meaning.to, request->id}),
                           "n%u voted for n%u in term %llu (its answer to message %lld), whose log "
-                          "ends with entry "
-                          "%llu of term %llu, although it had entry %llu of term %llu%s",
+                          "ends with entry %llu of term %llu, although it had entry %llu of term "
+                          "%llu%s",
                           facts->options.self, message->meaning.to, (ull)request->term,
                           (long long)request->id, (ull)request->last.index, (ull)request->last.term,
                           (ull)had->last.index, (ull)had->last.term,
@@ -249,13 +249,13 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
     }
     bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
     /* The program may count the end of its log one higher. */
-    raft_index least = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
-    least = least < had->last.index ? least : had->last.index;
+    raft_index certain_last = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
+    certain_last = certain_last < had->last.index ? certain_last : had->last.index;
     /* After a pre-vote, a leader of an older term may still shorten the log. */
     if (meaning->term > rules->campaign ||
-        (meaning->term == rules->campaign && least < rules->campaign_last)) {
+        (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {
         rules->campaign = meaning->term;
-        rules->campaign_last = least;
+        rules->campaign_last = certain_last;
         rules->campaign_id = message->id;
     }
     if (last.index < had->last.index &&
@@ -274,11 +274,12 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
 {
     const struct raft_program_had *had = &facts->rules.had;
     const struct raft_program_requests *received = &raft_facts_peer(facts, meaning->to)->received;
-    bool is_next =
-        facts->rules.is_exact && had->term == request->term && had->term == meaning->term &&
-        had->leader != facts->options.self && request->seq > had->seq && had->last.index > 0 &&
-        request->prev.index == had->last.index && request->last.index > had->last.index &&
-        (had->leader == 0 || had->last.term == request->prev.term);
+    bool is_same_term = had->term == request->term && had->term == meaning->term;
+    bool came_after_ack = had->leader != facts->options.self && request->seq > had->seq;
+    bool continues_log = had->last.index > 0 && request->prev.index == had->last.index &&
+                         request->last.index > had->last.index &&
+                         (had->leader == 0 || had->last.term == request->prev.term);
+    bool is_next = facts->rules.is_exact && is_same_term && came_after_ack && continues_log;
     /* The refusal proves nothing if it may answer another request for these entries. */
     for (uint32_t i = 0; is_next && i < RAFT_PROGRAM_REQUESTS; i++) {
         const struct raft_program_request *other = &received->list[i];

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Sets the seccomp filter of sockets.h on a new thread, which starts the program. The second half
+ * takes the calls that the filter has stopped, and answers them.
+ */
 #include "program/sockets.h"
 
 #include <errno.h>

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Converts timerfds from the program's clock to real time. `shown` is a time of the program's
+ * clock, `real` one of CLOCK_BOOTTIME, and `ticks` the number of unread expirations.
+ */
 #include "program/timers.h"
 
 #ifdef __x86_64__

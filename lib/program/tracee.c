@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: MIT */
+/* SPDX-License-Identifier: MIT
+ *
+ * Wraps ptrace and the calls that access the memory of another process.
+ */
 #include "program/tracee.h"
 
 #ifdef __x86_64__

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks that a serializer is complete. */
+/* Names the statuses of a reply, and checks that a serializer is complete. */
 #include "serializer/serializer.h"
 
 #include "base/port.h"
