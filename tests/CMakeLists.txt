@@ -46,6 +46,13 @@ if(CMOCKA_FOUND)
         target_link_libraries(${name} PRIVATE raft_all PkgConfig::CMOCKA)
         raft_test(${folder}/${name} ${label} ${name})
     endforeach()
+    # These test the code of two programs that is not in raft_all.
+    foreach(name test_raftadapter test_raftserver_clients test_raftserver_state)
+        target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts> $<TARGET_OBJECTS:raftadapter_parts>
+            $<TARGET_OBJECTS:raftserver_parts>)
+        target_include_directories(${name} BEFORE PRIVATE
+            $<TARGET_PROPERTY:raftserver_parts,INTERFACE_INCLUDE_DIRECTORIES>)
+    endforeach()
     target_compile_definitions(test_former_datagrams PRIVATE
         FORMER_DATA="${CMAKE_CURRENT_SOURCE_DIR}/compat/data")
     target_compile_definitions(test_installed_recipes PRIVATE
