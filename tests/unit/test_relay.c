@@ -1,123 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * The parts of a relay that need no program: addresses, owners of ports, and faults on datagrams.
- * The test has the relays and the sockets of n1 and n2. The cluster's clock moves only by pass().
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdlib.h>
+#include "relay_fixture.h"
 
-#include <cmocka.h>
-
-#include <arpa/inet.h>
-#include <poll.h>
-#include <stdio.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
-
-#include "base/file.h"
-#include "relay/internal.h"
-
-enum { NODES = 2, DELAY_US = 1000, ARRIVAL_MS = 60000 };
-
-static struct raft_shm *shm;
-static struct raft_relay *relays[NODES];
-static int sockets[NODES];
-static struct raft_shm_port ports[NODES];
-static int reports;
-
-static void count_report(uint32_t kind, const char *text)
-{
-    (void)kind;
-    (void)text;
-    reports++;
-}
-
-static void pass(raft_time us)
-{
-    struct raft_shm_clock clock;
-    raft_shm_clock_read(shm, &clock);
-    clock.epoch++;
-    clock.rate = 0;
-    clock.base_virtual += us;
-    raft_shm_clock_write(shm, &clock);
-}
-
-static int set_up(void **state)
-{
-    char folder[256];
-    char path[300];
-    char message[512];
-    const char *temporary = getenv("TMPDIR");
-    const struct raft_shm_port loopback = raft_relay_loopback(true, RAFT_SHM_UDP);
-    uint64_t cluster = raft_random_system();
-    (void)state;
-    snprintf(folder, sizeof folder, "%s/relay-XXXXXX", temporary != NULL ? temporary : "/tmp");
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof path, "%s/table", folder);
-    assert_int_equal(raft_shm_create(path, cluster, &shm, message, sizeof message), RAFT_OK);
-    assert_true(unlink(path) == 0 && rmdir(folder) == 0);
-    pass(DELAY_US);
-    for (uint32_t i = 0; i < NODES; i++) {
-        const struct raft_relay_options options = {.self = i + 1,
-                                                   .slot = i,
-                                                   .slots_count = NODES,
-                                                   .cluster = cluster,
-                                                   .shm = shm,
-                                                   .report = count_report};
-        assert_int_equal(raft_relay_open(&options, eventfd(0, EFD_CLOEXEC), &relays[i]), RAFT_OK);
-        sockets[i] = raft_relay_open_socket(&loopback);
-        ports[i] = raft_relay_own_port(sockets[i], RAFT_SHM_UDP);
-        assert_int_not_equal(ports[i].port, 0);
-        raft_relay_claim(relays[i], &ports[i], false);
-    }
-    reports = 0;
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    for (uint32_t i = 0; i < NODES; i++) {
-        raft_relay_close(&relays[i]);
-        raft_file_close(&sockets[i]);
-    }
-    raft_shm_close(&shm);
-    return 0;
-}
-
-/* Replaces all faults by one on the link from n1 to n2, or by none. The amount 0 is a cut. */
-static void set_fault(bool has_fault, enum raft_link_quality quality, uint32_t amount)
-{
-    static struct raft_faults faults;
-    struct raft_fault fault = {.kind = "link", .row = {2}};
-    uint64_t id = 0;
-    raft_faults_init(&faults);
-    faults.ids[0] = 1;
-    faults.ids[1] = 2;
-    fault.link.quality[quality] = amount;
-    assert_true(!has_fault || raft_faults_add(&faults, &fault, false, &id) == RAFT_OK);
-    raft_shm_faults_write(shm, &faults);
-}
+#include "shm/gate.h"
 
 static void send_from(uint32_t slot, char letter)
 {
     const struct msghdr message = {.msg_iov = &(struct iovec){&letter, 1}, .msg_iovlen = 1};
     assert_int_equal(
         raft_relay_send_datagram(relays[slot], sockets[slot], &ports[1 - slot], &message), 0);
-}
-
-/* The next datagram has this letter, and the other node's own port as its source. */
-static void expect_at(uint32_t slot, char expected)
-{
-    struct raft_relay_name from = {.bytes = sizeof from.ipv6};
-    char letter = 0;
-    assert_int_equal(poll(&(struct pollfd){sockets[slot], POLLIN, 0}, 1, ARRIVAL_MS), 1);
-    assert_int_equal(recvfrom(sockets[slot], &letter, 1, 0, &from.any, &from.bytes), 1);
-    assert_int_equal(letter, expected);
-    assert_int_equal(ntohs(from.ipv4.sin_port), ports[1 - slot].port);
 }
 
 static void an_address_needs_its_family_and_its_length(void **state)
@@ -271,6 +164,94 @@ static void a_full_queue_is_reported_once(void **state)
         send_from(0, 'a');
     }
     assert_int_equal(reports, 1);
+    assert_int_equal(reported, RAFT_RELAY_FULL);
+}
+
+static void datagrams_are_doubled_corrupted_and_reordered(void **state)
+{
+    (void)state;
+    set_fault(true, RAFT_LINK_DUP, RAFT_LINK_SHARE_MAX);
+    send_from(0, 'a');
+    set_fault(true, RAFT_LINK_CORRUPT, RAFT_LINK_SHARE_MAX);
+    send_from(0, 'x');
+    set_fault(true, RAFT_LINK_REORDER, RAFT_LINK_SHARE_MAX);
+    send_from(0, 'c');
+    set_fault(false, RAFT_LINK_LOSS, 0);
+    send_from(0, 'b');
+    raft_relay_run_datagrams(relays[0]);
+    set_fault(true, RAFT_LINK_REORDER, RAFT_LINK_SHARE_MAX);
+    send_from(0, 'd'); /* Nothing overtakes it. */
+    pass(100000 - 1);
+    raft_relay_run_datagrams(relays[0]);
+    assert_non_null(relays[0]->datagrams);
+    pass(1);
+    raft_relay_run_datagrams(relays[0]);
+    for (const char *letter = "aabcd"; *letter != 0; letter++) {
+        expect_at(1, *letter);
+    }
+}
+
+static void jitter_moves_the_delay_both_ways(void **state)
+{
+    const struct raft_link link = {.quality = {[RAFT_LINK_DELAY] = 30, [RAFT_LINK_JITTER] = 10}};
+    (void)state;
+    for (uint64_t draw = 0; draw <= 21; draw++) {
+        relays[0]->now = 100 + 20 + draw % 21;
+        assert_true(raft_relay_is_due(relays[0], &link, 100, draw));
+        relays[0]->now--;
+        assert_false(raft_relay_is_due(relays[0], &link, 100, draw));
+    }
+}
+
+static void a_datagram_does_not_overtake_those_for_a_frozen_node(void **state)
+{
+    (void)state;
+    raft_shm_freeze_slots(shm, 2);
+    send_from(0, 'a');
+    raft_shm_freeze_slots(shm, 0);
+    send_from(0, 'b');
+    assert_int_equal(relays[0]->newest_sent[1], 0);
+    raft_relay_read_notes(relays[1]);
+    raft_relay_read_notes(relays[0]);
+    expect_at(1, 'a');
+    expect_at(1, 'b');
+    raft_shm_freeze_slots(shm, 2);
+    send_from(0, 'c');
+    raft_relay_close(&relays[1]); /* It will not answer. */
+    (void)raft_relay_poll(relays[0]);
+    assert_null(relays[0]->datagrams);
+}
+
+/* Nothing is sent here. */
+static void traffic_that_faults_miss_is_reported(void **state)
+{
+    static const struct {
+        int family, protocol;
+        bool is_carried, is_reported;
+    } kinds[] = {{AF_INET, IPPROTO_TCP, true, false},
+                 {AF_INET6, IPPROTO_UDP, true, false},
+                 {AF_INET, 262 /* MPTCP */, true, false},
+                 {AF_INET, IPPROTO_SCTP, false, true},
+                 {AF_UNIX, 0, false, false},
+                 {AF_NETLINK, 0, false, false},
+                 {AF_PACKET, IPPROTO_TCP, false, true},
+                 {-1, -1, false, false}};
+    static const char *const groups[] = {"::ffff:224.0.0.1", "::ffff:255.255.255.255", "ff02::1",
+                                         "::1"};
+    struct raft_relay_call call = {.relay = relays[0], .fd = sockets[0]};
+    (void)state;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        relays[0]->reported = 0;
+        assert_int_equal(raft_relay_check_kind(&call, kinds[i].family, kinds[i].protocol),
+                         kinds[i].is_carried);
+        assert_int_equal(relays[0]->reported, kinds[i].is_reported ? 1U << RAFT_RELAY_PROTOCOL : 0);
+    }
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++) {
+        relays[0]->reported = 0;
+        assert_int_equal(inet_pton(AF_INET6, groups[i], &call.port.ip), 1);
+        assert_int_equal(raft_relay_check_group(&call), i < 3);
+        assert_int_equal(relays[0]->reported, i < 3 ? 1U << RAFT_RELAY_GROUP : 0);
+    }
 }
 
 int main(void)
@@ -292,6 +273,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_delayed_datagram_is_lost_if_another_node_has_its_port,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_full_queue_is_reported_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(datagrams_are_doubled_corrupted_and_reordered, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(jitter_moves_the_delay_both_ways, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_datagram_does_not_overtake_those_for_a_frozen_node,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(traffic_that_faults_miss_is_reported, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
