@@ -28,6 +28,8 @@ static struct {
     char written[1024]; /* the last line for the program, with single quotes */
     int writes;
     int notices;
+    char told[1024]; /* one word for each other call of the host */
+    int unread;      /* calls that say that the unread fields have changed */
     int packets;
     struct raft_packet packet; /* the last one */
     char result[256];          /* in the last reply */
@@ -67,24 +69,63 @@ static void keep_packet(void *context, const struct raft_packet *packet,
 
 static void count_notice(struct raft_adapter *from, uint32_t kind, const char *text)
 {
-    (void)from, (void)kind, (void)text;
+    (void)from, (void)text;
     host.notices++;
+    raft_text_append(host.told, sizeof host.told, "notice:%u ", kind);
 }
 
-static void drop_lesson(struct raft_adapter *from, const struct raft_program_lesson *lesson)
+static void note_lesson(struct raft_adapter *from, const struct raft_program_lesson *lesson)
 {
-    (void)from, (void)lesson;
+    (void)from;
+    raft_text_append(host.told, sizeof host.told, "lesson:%#x%s ", lesson->unread, lesson->learnt);
 }
 
-static void drop_leader(struct raft_adapter *from, int64_t id)
+static void note_leader(struct raft_adapter *from, int64_t id)
 {
-    (void)from, (void)id;
+    raft_text_append(host.told, sizeof host.told, "leads:%d,%d ", (int)from->led, (int)id);
+}
+
+static void note_entry(struct raft_adapter *from, uint64_t hash, const char *note)
+{
+    const char *command = strstr(note, " (entry ");
+    (void)from, (void)hash;
+    raft_text_append(host.told, sizeof host.told, "entry:%.5s%.20s ", note,
+                     command != NULL ? command : "");
+}
+
+static void note_log(struct raft_adapter *from, struct raft_span line)
+{
+    (void)from;
+    raft_text_append(host.told, sizeof host.told, "log:%zu ", line.bytes);
+}
+
+static void note_applied(struct raft_adapter *from, const struct raft_program_message *message)
+{
+    (void)from;
+    raft_text_append(host.told, sizeof host.told, "%s ", message->type);
+}
+
+static void count_unread(struct raft_adapter *from)
+{
+    (void)from;
+    host.unread++;
+}
+
+static inline void expect_told(const char *wanted)
+{
+    assert_string_equal(host.told, wanted);
+    host.told[0] = 0;
 }
 
 static void note_broken(void *from, const struct raft_program_verdict *verdict, const char *text)
 {
     struct raft_json *note = raft_adapter_describe(from, verdict, 1, text, NULL);
     const struct raft_json *messages = raft_json_get(note, "messages");
+    assert_string_equal(raft_json_string(note, "text", ""), text);
+    assert_string_equal(raft_json_string(note, "rule", ""), raft_adapter_rule(verdict->rule)->rule);
+    assert_string_equal(raft_json_string(note, "causes", ""),
+                        raft_adapter_rule(verdict->rule)->causes);
+    assert_int_equal(raft_json_integer(note, "cluster_time_ms", -1), adapter.now / 1000);
     host.verdict = *verdict;
     host.proofs[0] = 0;
     for (size_t i = 0; i < raft_json_count(messages); i++) {
@@ -98,8 +139,8 @@ static void note_broken(void *from, const struct raft_program_verdict *verdict, 
 __attribute__((format(printf, 3, 4))) static inline void pass(const char *from, const char *to,
                                                               const char *format, ...)
 {
-    char body[512];
-    char text[600];
+    char body[900];
+    char text[1000];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(body, sizeof body, format, arguments);
@@ -125,8 +166,12 @@ static inline void begin(void)
 {
     static const struct raft_adapter_host functions = {.write = write_line,
                                                        .notice = count_notice,
-                                                       .lesson = drop_lesson,
-                                                       .leads = drop_leader,
+                                                       .lesson = note_lesson,
+                                                       .entry = note_entry,
+                                                       .log = note_log,
+                                                       .applied = note_applied,
+                                                       .unread = count_unread,
+                                                       .leads = note_leader,
                                                        .broken = note_broken};
     static const struct raft_node_kind kind = {.receive = raft_adapter_receive,
                                                .status = raft_adapter_status};

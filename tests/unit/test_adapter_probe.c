@@ -5,6 +5,11 @@
  */
 #include "adapter_fixture.h"
 
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "adapter/internal.h"
+
 #define CHECK(name) (1U << RAFT_LIVE_##name)
 
 enum { PROBE = 1000000007, SECOND_PROBE };
@@ -68,6 +73,8 @@ static void a_probe_is_sent_only_if_it_names_another_candidate(void **state)
         {"'CandidateId':1", "", "'CandidateId':2"},
         {"'CandidateId':7", "", NULL},
         {"'clock':7", "", NULL},
+        {"'force':false", "", "'force':false"},
+        {"'transfer':true", "", NULL},
         {"'clock':7", "ignore=clock", "'clock':7"},
         {"'clock':2", "ignore=clock", NULL},
         {"'clock':'1'", "ignore=clock", NULL},
@@ -184,6 +191,13 @@ static void the_cause_of_an_end_is_found(void **state)
         {"fatal error: deadlock\nexit status 2\n", ": fatal error: deadlock"},
         {"thread 'a' panicked:\nno index\nnote\n", ": thread 'a' panicked: no index"},
         {"Error: bad\n    at f\n\tat g\n}\nNode.js v20\n", ": Error: bad"},
+        {"bad flag\nUsage: x\n", ": bad flag"},
+        {"Usage: x\n", ": Usage: x"},
+        {"  indented\n", ":   indented"},
+        {"Exception in thread \"main\" a:\nb\n", ": Exception in thread \"main\" a:"},
+        {"thread 'a' panicked at b\nnote\n", ": thread 'a' panicked at b"},
+        {"[a] ERROR first\n[a] ERROR second\n", ": [a] ERROR second"},
+        {"[a] ERROR Exiting JVM\n", ": [a] ERROR Exiting JVM"},
         {"bad flag\nUsage of x:\nflags\n", ": bad flag"},
         {"[a] ERROR no port\n[a] ERROR Exiting JVM\n", ": [a] ERROR no port"}};
     char text[256];
@@ -198,6 +212,199 @@ static void the_cause_of_an_end_is_found(void **state)
     assert_string_equal(text, "signal 9 ended its program");
 }
 
+static void a_granted_probe_is_reported_without_a_second_answer(void **state)
+{
+    (void)state;
+    begin();
+    ask("n2", 5, "'candidate_id':'n2'");
+    ask("n2", 6, "'pre_vote':true");
+    answer("n2", 5, true);
+    for (int process = 0; process < 2; process++) { /* The second one has a fresh probe. */
+        restart();
+        answer("n3", PROBE, true);
+        adapter.now += 1000000;
+        pass("n1", "n2", "'type':'ping'");
+        assert_string_equal(host.verdicts, "");
+    }
+    adapter.now++;
+    pass("n1", "n2", "'type':'ping'");
+    pass("n1", "n2", "'type':'ping'");
+    assert_string_equal(
+        host.verdicts,
+        "n1 forgot its vote for n2 in term 5, or checks it wrongly: after a restart "
+        "it granted another vote in that term, for n3 (raftctl made up this request)\n");
+    end();
+}
+
+static void the_stored_request_must_be_that_of_the_promise(void **state)
+{
+    static const struct raft_program_promise rows[] = {{6, 2, 0}, {5, 3, 0}, {5, 0, 0}, {5, 2, 0}};
+    char folder[] = "vote.XXXXXX";
+    char path[64];
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    begin();
+    adapter.folder = folder;
+    ask("n2", 5, "'candidate_id':'n2'");
+    answer("n2", 5, true);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        end();
+        begin();
+        adapter.folder = folder;
+        raft_adapter_stop(&adapter);
+        assert_int_equal(raft_adapter_start(&adapter, &rows[i], 1000), RAFT_OK);
+        assert_int_equal(host.writes, i == 3);
+    }
+    answer("n3", PROBE, true);
+    answer("n2", SECOND_PROBE, false);
+    assert_int_equal(count_proofs(), 6); /* Two are from the file. */
+    end();
+    raft_text_format(path, sizeof path, "%s/.raftctl-vote", folder);
+    assert_true(unlink(path) == 0 && rmdir(folder) == 0);
+}
+
+/* Returns the mark 'm' of each message that a verdict of term 5 quotes. */
+static const char *quote(enum raft_program_rule rule, raft_id from, int64_t id)
+{
+    static char marks[32];
+    note_broken(&adapter, &(struct raft_program_verdict){rule, 5, {{from, id}}}, "");
+    marks[0] = 0;
+    for (const char *at = host.proofs; (at = strstr(at, "\"m\":\"")) != NULL; at++) {
+        raft_text_append(marks, sizeof marks, "%c", at[5]);
+    }
+    return marks;
+}
+
+static void a_verdict_quotes_a_request_its_answers_and_the_newest_message(void **state)
+{
+#define REQUEST "'type':'append_entries','entries':[],'msg_id':%d,'term':%d,'m':'%c'"
+#define REPLY   "'type':'append_entries_res','msg_id':7,'in_reply_to':%d,'term':5,'m':'%c'"
+    (void)state;
+    begin();
+    for (int i = 0; i < 4090; i++) { /* The ring of messages wraps around. */
+        raft_adapter_remember(&adapter, &(struct raft_program_message){.id = -1},
+                              (struct raft_span){"", 0});
+    }
+    pass("n2", "n1", REQUEST, 7, 4, 'a');
+    pass("n3", "n1", REQUEST, 7, 5, 'b');
+    pass("n2", "n1", REQUEST, 7, 5, 'c');
+    pass("n1", "n2", REPLY, 7, 'd');
+    pass("n1", "n3", REPLY, 7, 'e');
+    pass("n1", "n2", REPLY, 8, 'f');
+    pass("n2", "n1", REQUEST, 7, 5, 'c'); /* a duplicate */
+    pass("n1", "n2", REPLY, 7, 'g');
+    pass("n2", "n1", REQUEST, 7, 6, 'h'); /* The id is used again. */
+    pass("n1", "n2", REPLY, 7, 'i');
+    for (int id = 1; id <= 3; id++) {
+        pass("n1", id == 1 ? "n3" : "n2", REQUEST, id, 5, '0' + id);
+        pass(id == 1 ? "n3" : "n2", "n1", REPLY, id, 'w' + id);
+    }
+    pass("n1", "n2", "'type':'ping','pad':'%0500d','m':'!'", 0);
+    pass("n1", "c2", "'type':'read_ok','m':'?'");
+    assert_string_equal(quote(RAFT_PROGRAM_RULE_LOG_CUT, 2, 7), "cdg!");
+    assert_string_equal(quote(RAFT_PROGRAM_RULE_LOG_CUT, 2, -1), "!");
+    assert_true(strstr(host.proofs, "0 ... 0") != NULL && strlen(host.proofs) == 456);
+    assert_string_equal(quote(RAFT_PROGRAM_RULE_COMMIT_MAJORITY, 0, 0), "1x3z!");
+    end();
+}
+
+static void the_host_learns_when_the_unread_fields_change(void **state)
+{
+#define APPEND                                                                                     \
+    "'type':'append_entries','term':1,'prev_log_index':0,'prev_log_term':0,'leader_commit':0"
+#define GRANT "'type':'request_vote_res','term':1,'vote_granted':true,'round':%d"
+    char why[RAFT_LIVE_WHY_BYTES];
+    (void)state;
+    begin();
+    pass("n2", "n1", GRANT, 0);
+    pass("n1", "n2", GRANT, 1);
+    pass("n1", "n2", GRANT, 1);
+    assert_true(host.unread == 1 && find_unchecked() == 0);
+    pass("n1", "n2", GRANT, 2); /* Only a field that changes may mark a pre-vote. */
+    pass("n1", "n2", GRANT, 3);
+    assert_true(host.unread == 2 &&
+                raft_adapter_unread(&adapter, RAFT_LIVE_VOTES, why, sizeof why));
+    assert_non_null(strstr(why, "round in the answer to request_vote is not understood"));
+    end();
+
+    begin();
+    pass("n2", "n1", APPEND ",'entries':[]");
+    pass("n2", "n1", "'type':'gossip'");
+    pass("n2", "n1", APPEND ",'entries':[]");
+    pass("n2", "n1", APPEND ",'entries':[]");
+    assert_true(host.unread == 2 && find_unchecked() == CHECK(COMPLETENESS));
+    pass("n2", "n1", APPEND ",'entries':['a']");
+    pass("n2", "n1", APPEND ",'entries':[]"); /* It does not show that entries can be read. */
+    assert_true(host.unread == 3 && (find_unchecked() & CHECK(LOG_MATCHING)) != 0);
+    pass("n2", "n1", APPEND ",'entries':[{'term':1}]");
+    assert_true(host.unread == 4 && find_unchecked() == CHECK(COMPLETENESS));
+    end();
+}
+
+static void the_host_gets_each_term_of_a_leader_and_each_entry_once(void **state)
+{
+#define ENTRY                                                                                      \
+    "'type':'append_entries','msg_id':%d,'term':%d,'prev_log_index':6,'prev_log_term':1,"          \
+    "'leader_commit':0,'entries':[{'term':2,'op':'%s'}],'pad':'%0*d'"
+    (void)state;
+    begin();
+    pass("n1", "n2", "'type':'request_vote','term':2");
+    assert_true(adapter.has_sent);
+    pass("n1", "n2", ENTRY, 8, 2, "a", 1, 0);
+    pass("n1", "n3", ENTRY, 9, 2, "a", 1, 0);
+    expect_told("entry:7 2 { leads:2,8 ");
+    pass("n1", "n3", ENTRY, 10, 3, "b", 500, 0);
+    expect_told("entry:7 2 { (entry 7: \"b\") leads:3,10 ");
+    pass("n1", "n2", "'type':'save_snapshot'");
+    pass("n2", "n1", "'type':'request_vote','term':2,'last_log_index':-1");
+    expect_told("lesson:0x2000 lesson:0 from_zero=last_log_index ");
+    pass("n1", "raftctl", "'type':'applied','index':1,'command':7");
+    pass("n1", "raftctl", "'type':'hello'");
+    pass("n1", "raftctl", "'type':'applied','command':7");
+    expect_told("applied hello notice:4 applied ");
+    for (int i = 0; i < 2; i++) {
+        assert_false(raft_adapter_take(&adapter, (struct raft_span){"hi", 2}));
+        assert_false(raft_adapter_take(&adapter, (struct raft_span){"{ }", 3}));
+        expect_told(i == 0 ? "log:2 notice:1 log:3 notice:2 " : "log:2 log:3 ");
+    }
+    end();
+    assert_true(adapter.led == 0 && adapter.promised.term == 0 && adapter.facts == NULL);
+}
+
+static size_t count_parsed(void)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < RAFT_ADAPTER_PARSED; i++) {
+        count += adapter.parsed->hashes[i] != 0;
+    }
+    return count;
+}
+
+static void a_parsed_message_is_reused_until_names_are_learnt(void **state)
+{
+    static struct raft_adapter_parsed parsed;
+    static const char line[] =
+        "{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"request_vote\",\"term\":4}}";
+    struct raft_packet packet = {.kind = RAFT_PACKET_LINE, .line.text = {line, sizeof line - 1}};
+    (void)state;
+    begin();
+    adapter.parsed = &parsed;
+    pass("n1", "n2", "'type':'ping'"); /* Its receiver may find another meaning. */
+    for (int i = 0; i < 2; i++) {
+        assert_false(raft_adapter_take(&adapter, packet.line.text));
+        assert_int_equal(count_parsed(), 1);
+    }
+    for (int i = 0; i < 2; i++) {
+        packet.line.meaning.term = 0;
+        raft_adapter_explain(&adapter.base, &packet);
+        assert_true(packet.line.meaning.term == 4 && count_parsed() == 0);
+    }
+    assert_false(raft_adapter_take(&adapter, packet.line.text));
+    pass("n1", "n2", "'type':'request_vote','term':5,'last_log_index':-1");
+    assert_int_equal(count_parsed(), 0);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +414,12 @@ int main(void)
         cmocka_unit_test(a_verdict_about_an_election_quotes_its_votes),
         cmocka_unit_test(a_check_is_not_made_without_its_fields),
         cmocka_unit_test(the_cause_of_an_end_is_found),
+        cmocka_unit_test(a_granted_probe_is_reported_without_a_second_answer),
+        cmocka_unit_test(the_stored_request_must_be_that_of_the_promise),
+        cmocka_unit_test(a_verdict_quotes_a_request_its_answers_and_the_newest_message),
+        cmocka_unit_test(the_host_learns_when_the_unread_fields_change),
+        cmocka_unit_test(the_host_gets_each_term_of_a_leader_and_each_entry_once),
+        cmocka_unit_test(a_parsed_message_is_reused_until_names_are_learnt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,8 @@
 
 #include "adapter_fixture.h"
 #include "app/kv.h"
+#include "base/clock.h"
+#include "raft/known.h"
 
 #define TEXT(literal)                                                                              \
     {                                                                                              \
@@ -156,6 +158,8 @@ static void commands_that_the_program_does_not_get(void **state)
     assert_true(host.writes == 0 && host.result[0] == RAFT_KV_BAD);
     submit(2, 1, &(struct raft_kv_command){RAFT_KV_PUT, TEXT("k"), .value = TEXT("7\0x")});
     assert_true(host.writes == 0 && host.packets == 2 && host.result[0] == RAFT_KV_BAD);
+    submit(2, 2, &(struct raft_kv_command){RAFT_KV_CAS, TEXT("k"), TEXT("\xff"), TEXT("v")});
+    assert_non_null(strstr(host.result, "the expected value is not UTF-8"));
     submit(1, 0, NULL);
     assert_true(host.writes == 0 && reply->status == RAFT_REPLY_OK && reply->index != 0);
     host.is_full = true;
@@ -230,6 +234,101 @@ static void ids_rise_across_restarts(void **state)
     assert_true(unlink(path) == 0 && rmdir(folder) == 0);
 }
 
+static uint64_t now_ms;
+
+/* It replaces the function of the library. */
+uint64_t raft_clock_ms(void)
+{
+    return now_ms;
+}
+
+static void a_request_without_an_answer_ends_as_unknown(void **state)
+{
+    static const struct {
+        const char *answer; /* before the request with msg_id 7 has its own */
+        uint64_t limit_ms;
+        const char *text;
+    } rows[] = {
+        {"'type':'write_ok','in_reply_to':6", 10000, ""},
+        {"'type':'hello','in_reply_to':99", 10000, ""},
+        {"'type':'write_ok','in_reply_to':5", 1000,
+         "n1 has not answered write with msg_id 7, but has sent write_ok with in_reply_to 5"},
+        {"'type':'error','in_reply_to':8", 1000,
+         "n1 has not answered write with msg_id 7, but has sent error with in_reply_to 8"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        begin();
+        adapter.request_id = 5;
+        submit(1, 1, &put);
+        assert_non_null(strstr(host.written, "{'type':'write','value':'v','key':'k','msg_id':6}"));
+        answer("'type':'write_ok','extra':1");
+        assert_int_equal(reply->status, RAFT_REPLY_OK);
+        submit(1, 2, &put);
+        pass("n1", "c1", "%s", rows[i].answer);
+        now_ms += rows[i].limit_ms;
+        raft_adapter_expire(&adapter);
+        assert_int_equal(host.packets, 1);
+        now_ms++;
+        raft_adapter_expire(&adapter);
+        assert_true(host.packets == 2 && reply->seq == 2);
+        submit(1, 2, &put);
+        assert_true(host.writes == 2 && reply->status == RAFT_REPLY_UNKNOWN);
+        assert_string_equal(host.result, rows[i].text);
+        end();
+    }
+}
+
+static void a_node_that_is_alone_leads(void **state)
+{
+    struct raft_node_status status;
+    (void)state;
+    begin();
+    adapter.options.config.count = 1;
+    raft_adapter_status(&adapter.base, &status);
+    assert_true(status.core.role == RAFT_ROLE_LEADER && status.core.leader == 1);
+    assert_int_equal(RAFT_KNOWN_ALL & ~status.unknown, RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER);
+    submit(1, 0, NULL);
+    assert_int_equal(reply->status, RAFT_REPLY_OK);
+    end();
+}
+
+static void the_names_of_clients_are_above_all_node_ids(void **state)
+{
+    (void)state;
+    begin();
+    adapter.options.config.members[2].id = 100;
+    submit(1, 1, &put);
+    submit(2, 1, &put);
+    assert_non_null(strstr(host.written, "'src':'c1001'"));
+    pass("n1", "c1100", "'type':'write_ok','in_reply_to':9");
+    assert_int_equal(host.packet.to, 100);
+    pass("n1", "x1", "'type':'write_ok','in_reply_to':1");
+    assert_int_equal(host.packets, 1);
+    end();
+}
+
+static void init_has_the_members_and_the_timing(void **state)
+{
+    const struct raft_node_options options = {
+        .core = {.election_timeout = 500000, .heartbeat_interval = 50000},
+        .config = {.count = 2, .members = {{.id = 4}, {.id = 7}}},
+        .snapshot_every = 9};
+    (void)state;
+    begin();
+    for (int has_extras = 0; has_extras < 2; has_extras++) {
+        struct raft_json *body = raft_adapter_init(7, &options, has_extras ? "/d" : NULL);
+        assert_true(raft_adapter_send(&adapter, 0, &body));
+        assert_non_null(
+            strstr(host.written, "'type':'init','msg_id':1,'node_id':'n7','node_ids':['n4','n7']"));
+        assert_string_equal(strchr(host.written, ']'),
+                            has_extras ? "],'data_dir':'/d','election_timeout_ms':500,"
+                                         "'heartbeat_ms':50,'snapshot_every':9}}"
+                                       : "]}}");
+    }
+    pass("n1", "c1", "'type':'init_ok','in_reply_to':2"); /* It is not the answer. */
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +341,10 @@ int main(void)
         cmocka_unit_test(the_oldest_of_too_many_requests_is_unknown),
         cmocka_unit_test(a_client_has_one_open_request),
         cmocka_unit_test(ids_rise_across_restarts),
+        cmocka_unit_test(a_request_without_an_answer_ends_as_unknown),
+        cmocka_unit_test(a_node_that_is_alone_leads),
+        cmocka_unit_test(the_names_of_clients_are_above_all_node_ids),
+        cmocka_unit_test(init_has_the_members_and_the_timing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

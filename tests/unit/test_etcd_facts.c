@@ -323,6 +323,68 @@ static void a_late_or_old_acknowledgement_changes_no_match_index(void **state)
     assert_int_equal(read_status().core.peers[0].next, 7);
 }
 
+/* Returns which of the received messages, counted from 0, the reply answers; -1 = none. */
+static int64_t find_request(int64_t first_id, uint8_t type, uint8_t term, uint8_t index,
+                            uint8_t reject)
+{
+    const uint8_t bytes[] = {8, type, 32, term, 48, index, 80, reject};
+    struct raft_etcd_message message;
+    assert_true(raft_etcd_read((struct raft_span){bytes, sizeof bytes}, &message));
+    raft_etcd_address(&message, 1, 2, 99, -1);
+    raft_etcd_find_request(node.facts, &message);
+    int64_t id = message.common.reply_to;
+    assert_int_equal(message.common.meaning.id, id < 0 ? 99 : id);
+    raft_program_message_finish(&message.common);
+    return id < 0 ? -1 : id - first_id;
+}
+
+static void a_reply_fits_the_type_term_and_index_of_its_request(void **state)
+{
+    int64_t first = node.id + 1;
+    (void)state;
+    GETS(2, VOTE, .term = 2, .index = 5, .log_term = 1);
+    GETS(2, APP, .term = 2, .index = 5, .log_term = 1, .entry_term = 2);
+    GETS(2, BEAT, .term = 2);
+    GETS(2, BEAT, .term = 2);
+    GETS(2, APP, .term = 2);
+    GETS(2, APP, .term = 3, .index = 5, .log_term = 1, .entry_term = 3);
+    GETS(2, VOTE, .term = 3, .index = 6, .log_term = 2);
+    assert_int_equal(find_request(first, VOTE_RESP, 2, 0, 0), 0);
+    assert_int_equal(find_request(first, PRE_VOTE_RESP, 2, 0, 0), -1);
+    assert_int_equal(find_request(first, BEAT_RESP, 2, 0, 0), 3);
+    assert_int_equal(find_request(first, APP_RESP, 3, 6, 0), 5);
+    assert_int_equal(find_request(first, APP_RESP, 2, 5, 1), 1);
+    assert_int_equal(find_request(first, APP_RESP, 2, 5, 0), -1);
+    assert_int_equal(find_request(first, APP_RESP, 3, 0, 0), 4); /* to a leader of an older term */
+    assert_int_equal(find_request(first, APP, 3, 0, 0), -1);
+}
+
+static void a_probe_gives_what_no_message_has_shown(void **state)
+{
+    (void)state;
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 0, false));
+    assert_int_equal(read_status().unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM), 0);
+    follow_term_2();
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 2, false));
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_CANDIDATE, 2, true)); /* a pre-vote */
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 2, true));
+    assert_false(node.facts->asks_pre_votes);
+    assert_int_equal(read_status().unknown & RAFT_KNOWN_VOTE, 0);
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_LEADER, 2, true));
+    assert_true(raft_etcd_follow(node.facts, RAFT_ROLE_FOLLOWER, 3, true));
+    assert_int_equal(node.traces[RAFT_TRACE_ELECTION_STARTED] + node.traces[RAFT_TRACE_WON], 0);
+}
+
+static void only_a_new_acknowledgement_without_a_request_shows_a_snapshot(void **state)
+{
+    (void)state;
+    follow_term_2();
+    SENDS(2, APP_RESP, .term = 2, .index = 90, .reject = 1);
+    SENDS(3, APP_RESP, .term = 2, .index = 6);
+    SENDS(3, VOTE_RESP, .term = 9);
+    assert_true((read_status().unknown & RAFT_KNOWN_LOG) == 0 && read_status().core.term == 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -343,6 +405,9 @@ int main(void)
         TEST(a_candidate_without_a_new_term_asks_for_pre_votes),
         TEST(only_the_log_of_a_silent_leader_is_unknown),
         TEST(a_late_or_old_acknowledgement_changes_no_match_index),
+        TEST(a_reply_fits_the_type_term_and_index_of_its_request),
+        TEST(a_probe_gives_what_no_message_has_shown),
+        TEST(only_a_new_acknowledgement_without_a_request_shows_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,6 +25,7 @@ struct seen {
     struct raft_etcd_flow flow;
     char messages[8192];
     struct raft_http_text plain;
+    struct raft_http_text all; /* with the bytes of the messages */
 };
 
 static void note(void *context, struct raft_span bytes, struct raft_etcd_message *message,
@@ -33,6 +34,7 @@ static void note(void *context, struct raft_span bytes, struct raft_etcd_message
     struct seen *seen = context;
     char text[RAFT_GATE_TEXT];
     (void)buffer;
+    raft_http_text_add(&seen->all, bytes.data, bytes.bytes);
     if (message == NULL) {
         raft_http_text_add(&seen->plain, bytes.data, bytes.bytes);
         return;
@@ -59,6 +61,7 @@ static int end(void **state)
     struct seen *seen = *state;
     raft_etcd_flow_finish(&seen->flow);
     free(seen->plain.data);
+    free(seen->all.data);
     free(seen);
     return 0;
 }
@@ -197,6 +200,8 @@ static void malformed_messages_are_refused(void **state)
         {SPAN(APPEND "\x3a\x02\x18\x05"), false},                 /* no term */
         {SPAN(APPEND "\x20\xff\xff\xff\xff\xff\xff\xff\xff\x3f"), true}, /* term 2^62 - 1 */
         {SPAN(APPEND "\x20\x80\x80\x80\x80\x80\x80\x80\x80\x40"), false},
+        {SPAN(APPEND "\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"), true}, /* id 2^64 - 1 */
+        {SPAN(APPEND "\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"), false},
         {SPAN(APPEND "\x21\x01"), false},    /* wire type 1 */
         {SPAN(APPEND "\x80\x02\x01"), true}, /* an unknown field */
         {SPAN("\x08\x12"), true},
@@ -236,6 +241,56 @@ static void each_field_of_a_message_is_read(void **state)
     assert_true(meaning->vote_reply.pre && !meaning->vote_reply.granted);
 }
 
+static void write_bytewise(struct seen *seen, struct raft_span bytes, struct raft_span wanted)
+{
+    for (size_t i = 0; i < bytes.bytes; i++) {
+        raft_etcd_flow_write(&seen->flow, (struct raft_span){(const char *)bytes.data + i, 1});
+    }
+    assert_null(seen->flow.problem);
+    assert_int_equal(seen->all.bytes, wanted.bytes);
+    assert_memory_equal(seen->all.data, wanted.data, wanted.bytes);
+}
+
+static void each_message_of_a_stream_becomes_one_chunk(void **state)
+{
+#define ZEROS "\0\0\0\0\0\0\0"
+#define LONG  "\x08\x03\x10\x02\x18\x01\x20\x07\x28\x07\x30\x04" /* after entry 4 of term 7 */
+    struct seen *seen = *state;
+    raft_etcd_flow_read(&seen->flow, SPAN("GET /raft/stream/msgapp/1 HTTP/1.1"));
+    write_bytewise(seen,
+                   SPAN(STREAM "4\r\n\0\2\0\0\r\n"                  /* "alive", and a beginning */
+                               "12\r\n\0\0\0\0\0\x0c" LONG "\r\n"   /* its rest */
+                               "11\r\n\1" ZEROS "\0" ZEROS "\3\r\n" /* the short form */
+                               "0\r\n\r\n"),
+                   SPAN(STREAM "1\r\n\0\r\n"
+                               "15\r\n\2" ZEROS "\x0c" LONG "\r\n"
+                               "17\r\n\2" ZEROS "\x0e" LONG "\x40\x03\r\n"
+                               "0\r\n\r\n"));
+}
+
+static void a_refused_stream_passes_as_bytes(void **state)
+{
+#define REFUSAL "HTTP/1.1 404 No\r\nContent-Length: 1\r\n\r\nxy"
+    struct seen *seen = *state;
+    raft_etcd_flow_read(&seen->flow, SPAN("GET /raft/stream/message/1 HTTP/1.1"));
+    write_bytewise(seen, SPAN(REFUSAL), SPAN(REFUSAL));
+}
+
+static void the_response_to_another_request_passes_as_bytes(void **state)
+{
+    struct seen *seen = *state;
+    raft_etcd_flow_read(&seen->flow, SPAN("GET /members HTTP/1.1"));
+    write_bytewise(seen, SPAN(STREAM "1\r\n\1\r\n"), SPAN(STREAM "1\r\n\1\r\n"));
+}
+
+static void a_stream_of_another_version_passes_as_bytes(void **state)
+{
+    struct seen *seen = *state;
+    raft_etcd_flow_read(&seen->flow, SPAN("GET /raft/stream/message/1 HTTP/1.1"));
+    expect_plain(seen, SPAN("HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.0\r\n\r\n"),
+                 "the version is not 3.4 or 3.5");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -251,6 +306,10 @@ int main(void)
         TEST(a_bad_chunk_breaks_the_stream),
         TEST(malformed_messages_are_refused),
         TEST(each_field_of_a_message_is_read),
+        TEST(each_message_of_a_stream_becomes_one_chunk),
+        TEST(a_refused_stream_passes_as_bytes),
+        TEST(the_response_to_another_request_passes_as_bytes),
+        TEST(a_stream_of_another_version_passes_as_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

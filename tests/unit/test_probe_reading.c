@@ -390,6 +390,46 @@ static void test_an_answer_is_examined_before_it_is_taken(void **state)
     assert_int_not_equal(raft_probe_hash_change(&reading, 0, TEXT("term=2")), 0);
 }
 
+static void test_voters_of_a_file_stay_until_a_line_has_others(void **state)
+{
+    (void)state;
+    add_fields(RAFT_RECIPE_FILE, "term voters");
+    assert_true(give(0, "voters=n1,n2"));
+    give(0, "term=2");
+    assert_int_equal(reading.sources[0].voters.count, 2);
+    give(0, "voters=n2");
+    assert_int_equal(reading.sources[0].voters.count, 1);
+}
+
+static void test_a_raftnode_may_name_a_leader_that_is_not_listed(void **state)
+{
+    (void)state;
+    add_fields(RAFT_RECIPE_HTTP, "role leader commit");
+    shows(0, "role=follower", "follower - - - -");
+    recipe.has_rest = true;
+    assert_true(give(0, "nothing"));
+    expect_state("- - - - -");
+    shows(0, "role=follower", "follower - 0 - -");
+    shows(0, "role=follower leader=n9", "follower - 9 - -");
+}
+
+static void test_only_a_file_may_leave_out_the_role_of_a_follower(void **state)
+{
+    (void)state;
+    for (int is_file = 0; is_file < 2; is_file++) {
+        add_fields(is_file ? RAFT_RECIPE_FILE : RAFT_RECIPE_HTTP, "role");
+        add_fields(RAFT_RECIPE_HTTP, "leader");
+        shows(1, "leader=0", "- - 0 - -");
+        shows(1, "leader=n2", is_file ? "follower - 2 - -" : "- - 2 - -");
+        reading.sources[0].has_failed = true;
+        expect_state("- - 2 - -");
+        reading.is_term_old = false;
+        give(0, "role=candidate");
+        assert_true(reading.is_term_old);
+        remove_probes(NULL);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, remove_probes)
@@ -410,6 +450,9 @@ int main(void)
         TEST(test_a_name_is_foreign_only_if_each_self_is_known),
         TEST(test_each_voter_counts_once),
         TEST(test_an_answer_is_examined_before_it_is_taken),
+        TEST(test_voters_of_a_file_stay_until_a_line_has_others),
+        TEST(test_a_raftnode_may_name_a_leader_that_is_not_listed),
+        TEST(test_only_a_file_may_leave_out_the_role_of_a_follower),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,8 +11,7 @@
 
 #include <cmocka.h>
 
-#include "facts_fixture.h"
-#include "program/facts_state.h"
+#include "facts_cases.h"
 
 static void leader_is_seen(void **state)
 {
@@ -208,9 +207,18 @@ static void the_bytes_of_open_requests_come_back(void **state)
     program_end(&p, "");
 }
 
+static void the_cases_have_their_results(void **state)
+{
+    (void)state;
+    play_cases("program_fields.txt");
+    play_cases("program_state.txt");
+    play_cases("program_rules.txt");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_cases_have_their_results),
         cmocka_unit_test(leader_is_seen),
         cmocka_unit_test(the_bytes_of_open_requests_come_back),
         cmocka_unit_test(follower_is_seen),

@@ -12,6 +12,7 @@
 
 #include "program/log.h"
 #include "program/requests.h"
+#include "program/timers.h"
 
 static void append(struct raft_program_log *log, uint32_t bytes)
 {
@@ -151,6 +152,65 @@ static void two_requests_with_one_id_must_be_equal(void **state)
     }
 }
 
+/* Its answer may belong to a pre-vote, or to an unknown request with the same id. */
+static void a_request_for_a_vote_may_be_uncertain(void **state)
+{
+    struct raft_program_requests requests = {0};
+    struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .term = 3};
+    (void)state;
+    (void)add(&requests, 1, vote);
+    (void)add(&requests, 2, vote);
+    (void)add(&requests, 3, (struct raft_message){.type = RAFT_MESSAGE_APPEND});
+    assert_int_equal(find(&requests, -1, RAFT_MESSAGE_VOTE_REPLY, 3)->id, 2);
+    vote.vote.pre = true;
+    (void)add(&requests, -1, vote);
+    assert_null(find(&requests, -1, RAFT_MESSAGE_VOTE_REPLY, 3));
+    assert_int_equal(raft_program_requests_type(&requests, -1), 0);
+    for (int64_t id = 1; id <= 3; id++) {
+        const struct raft_program_message unknown = {.id = id, .reply_to = id == 1 ? 9 : -1};
+        raft_program_requests_note_unknown(&requests, &unknown);
+    }
+    assert_non_null(find(&requests, 1, RAFT_MESSAGE_VOTE_REPLY, 3)); /* That was a reply. */
+    assert_null(find(&requests, 2, RAFT_MESSAGE_VOTE_REPLY, 3));
+    assert_non_null(find(&requests, 3, RAFT_MESSAGE_APPEND_REPLY, 3));
+    raft_program_requests_finish(&requests);
+}
+
+#ifdef __x86_64__
+static void the_real_time_until_a_deadline_follows_the_rate(void **state)
+{
+#define RATE(times) ((uint64_t)((times)*4294967296.0))
+    static const uint64_t rows[][3] = {
+        /* The clock shows 1000 at the real time 100. At 120: its rate, a deadline, the result. */
+        {RATE(1), 1020, 0},           {RATE(1), 1021, 1},
+        {RATE(2), 1100, 30},          {RATE(2), 1101, 31},
+        {RATE(0.5), 1020, 20},        {0, 1000, 0},
+        {0, 1001, RAFT_TIMERS_NEVER}, {1, UINT64_MAX, RAFT_TIMERS_NEVER}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct raft_inside clock = {.real = 100, .shown = 1000, .rate = rows[i][0]};
+        assert_int_equal(raft_timers_left(&clock, 120, rows[i][1]), rows[i][2]);
+    }
+}
+
+static void each_timer_of_each_process_has_one_place(void **state)
+{
+    static struct raft_timer_fds timers;
+    const struct raft_inside clock = {.rate = RATE(2)};
+    const struct raft_timer_fd set[] = {{7, 3, 0, 0}, {8, 3, 0, 0}, {8, 4, 0, 0}, {8, 3, 0, 600}};
+    struct itimerspec value = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof set / sizeof *set; i++) {
+        raft_timers_forget(&timers, i == 3 ? 7 : 9);
+        value = raft_timers_set(&timers, &set[i], &clock, -1);
+    }
+    assert_true(timers.all[0].pid == 0 && timers.all[1].interval == 600);
+    assert_true(timers.all[2].fd == 4 && timers.all[3].pid == 0);
+    assert_int_equal(value.it_interval.tv_nsec, 300);
+    assert_true(value.it_value.tv_sec == 0 && value.it_value.tv_nsec == 1); /* 0 would stop it. */
+}
+#endif
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +218,11 @@ int main(void)
         cmocka_unit_test(the_bytes_of_the_log_come_back),
         cmocka_unit_test(a_reply_finds_the_newest_requests_only),
         cmocka_unit_test(two_requests_with_one_id_must_be_equal),
+        cmocka_unit_test(a_request_for_a_vote_may_be_uncertain),
+#ifdef __x86_64__
+        cmocka_unit_test(the_real_time_until_a_deadline_follows_the_rate),
+        cmocka_unit_test(each_timer_of_each_process_has_one_place),
+#endif
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

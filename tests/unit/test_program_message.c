@@ -397,6 +397,40 @@ static void long_lines_are_refused(void **state)
     free(line);
 }
 
+static void a_delivered_message_has_one_id(void **state)
+{
+    static const char *const rows[][2] = {{" {\"a\":1}", "{\"id\":7,\"a\":1}"},
+                                          {"{\"a\":{\"id\":2}}", "{\"id\":7,\"a\":{\"id\":2}}"},
+                                          {"{\"a\":1,\"id\":2}", "{\"a\":1,\"id\":2}"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char *line = raft_program_add_id((struct raft_span){rows[i][0], strlen(rows[i][0])}, 7);
+        assert_string_equal(line, rows[i][1]);
+        free(line);
+    }
+}
+
+static void names_are_normalized_and_learnt_once(void **state)
+{
+    static struct raft_program_names learnt;
+    char simple[RAFT_PROGRAM_TYPE_BYTES];
+    char why[128];
+    (void)state;
+    raft_program_simplify("@AZ[`az{/09:", 12, simple);
+    assert_string_equal(simple, "azaz09");
+    for (int i = 0; i < 2; i++) {
+        assert_true(raft_program_names_add(
+            &learnt, "entry_term=2 ignore=a from_zero=unknown request_vote=ask term=ask", why,
+            sizeof why));
+    }
+    assert_string_equal(learnt.list[RAFT_PROGRAM_ENTRY_TERM], "2");
+    assert_string_equal(learnt.list[RAFT_PROGRAM_IGNORE], "a");
+    assert_string_equal(learnt.list[RAFT_PROGRAM_FROM_ZERO], "unknown");
+    assert_false(raft_program_names_add(&learnt, "install_snapshot=ask term=x", why, sizeof why));
+    assert_true(raft_program_names_add(&learnt, "install_snapshot=save", why, sizeof why));
+    assert_false(raft_program_names_add(&learnt, "request_vote=save", why, sizeof why));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +449,8 @@ int main(void)
         cmocka_unit_test(wrong_lines_are_explained),
         cmocka_unit_test(half_a_message_is_refused),
         cmocka_unit_test(long_lines_are_refused),
+        cmocka_unit_test(a_delivered_message_has_one_id),
+        cmocka_unit_test(names_are_normalized_and_learnt_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

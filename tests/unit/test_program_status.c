@@ -412,6 +412,38 @@ static void the_verdict_is_about_the_node_that_its_text_names(void **state)
     }
 }
 
+/* n1 has the entries 1 to 3, and n2 has allowed it to commit entry 1. */
+static void an_entry_is_uncompared_if_no_append_has_reached_it(void **state)
+{
+    static const struct {
+        int index;
+        const char *fields;
+        bool is_uncompared;
+    } rows[] = {
+        {2, "command", false}, {3, "command", true}, {3, "digest", false}, {4, "command", false}};
+    struct raft_program_message message;
+    struct raft_program_applied applied;
+    char line[128];
+    char why[128];
+    (void)state;
+    follow(&p, 3);
+    append(-3, (struct append){1, 4, 2, 2, 0, 9});
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        raft_text_format(line, sizeof line,
+                         "{\"src\":\"n1\",\"dest\":\"raftctl\",\"body\":{\"type\":\"applied\","
+                         "\"index\":%d,\"%s\":7}}",
+                         rows[i].index, rows[i].fields);
+        assert_int_equal(raft_program_read(line, strlen(line), &p.names, &message, why, sizeof why),
+                         0);
+        assert_true(raft_rules_read_applied(p.facts, &message, &applied));
+        assert_int_equal(applied.is_uncompared, rows[i].is_uncompared);
+        message.type[0] = 'A';
+        assert_false(raft_rules_read_applied(p.facts, &message, &applied));
+        raft_program_message_finish(&message);
+    }
+    end_with(NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -427,6 +459,7 @@ int main(void)
         cmocka_unit_test(a_restart_keeps_term_and_vote),
         cmocka_unit_test(a_rule_is_reported_once_in_each_term),
         cmocka_unit_test(the_verdict_is_about_the_node_that_its_text_names),
+        cmocka_unit_test(an_entry_is_uncompared_if_no_append_has_reached_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
