@@ -99,7 +99,7 @@ static void applied_commands_are_compared_by_their_index(void **state)
     char why[200];
     (void)state;
     open_guest(":", "if [ $me$n = n32 ]; then applied 2 b; else applied $n a; fi");
-    assert_string_equal(play(ASK("n3") ASK("n3")), "");
+    assert_string_equal(play(ASK("n3") "restart n3\nrun for 20ms\n" ASK("n3") ASK("n3")), "");
     raft_guest_unchecked(guest, RAFT_LIVE_STATE_MACHINE, why, sizeof why);
     assert_string_equal(why, "no message of a leader was understood");
     assert_string_equal(play(ASK("all") ASK("n1,n2")), "");

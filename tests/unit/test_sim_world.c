@@ -290,6 +290,74 @@ static void a_minority_begins_with_a_log(void **state)
     assert_int_equal(seen, 6);
 }
 
+/* Makes the follower n1 report something that a correct node never does. */
+static void report_wrongly(const struct raft_node_observer *node, size_t how)
+{
+    const struct raft_entry entry = {.index = 5, .term = 1, .type = RAFT_ENTRY_NOOP};
+    struct raft_message message = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 3, .term = 1};
+    switch (how) {
+    case 0:
+        node->role(node->context, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, 1);
+        break;
+    case 1:
+        node->leader(node->context, 0, 0);
+        break;
+    case 2:
+        node->promise(node->context, 2, 0, 0);
+        break;
+    case 3:
+        node->promise(node->context, 1, 3, 0);
+        break;
+    case 4:
+        node->promise(node->context, 1, 2, 2);
+        break;
+    case 5:
+        node->message(node->context, true, &message);
+        break;
+    case 6:
+        node->truncated(node->context, 1);
+        break;
+    case 7:
+        node->commit(node->context, 2, 1);
+        break;
+    case 8:
+        node->applied(node->context, &entry, 0);
+        break;
+    case 9:
+        node->failed(node->context, RAFT_FULL, "why");
+        break;
+    case 10:
+        node->removed(node->context, 0);
+        break;
+    default:
+        node->waits(node->context, &(struct raft_node_wait){.kind = RAFT_WAIT_FOREIGN});
+        break;
+    }
+}
+
+static void each_report_of_a_node_reaches_its_checker(void **state)
+{
+    static const char *const checkers[] = {"election safety",
+                                           "monotone",
+                                           "durable promises",
+                                           "one vote",
+                                           "durable promises",
+                                           "one vote",
+                                           "commitment",
+                                           "commitment",
+                                           "state-machine safety",
+                                           "world",
+                                           "world",
+                                           "world"};
+    (void)state;
+    for (size_t i = 0; i < sizeof checkers / sizeof checkers[0]; i++) {
+        elect();
+        report_wrongly(&raft_sim_process(sim, 1)->observer, i);
+        assert_non_null(raft_sim_failure(sim));
+        assert_string_equal(raft_sim_failure_check(sim), checkers[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +372,7 @@ int main(void)
         TEST(empty_disks_have_no_vote_and_may_not_found_a_second_cluster),
         TEST(a_process_knows_only_the_addresses_that_it_has_learnt),
         TEST(a_minority_begins_with_a_log),
+        TEST(each_report_of_a_node_reaches_its_checker),
     };
     return cmocka_run_group_tests(tests, reset, NULL);
 }
