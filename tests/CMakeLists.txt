@@ -46,7 +46,9 @@ if(CMOCKA_FOUND)
         target_link_libraries(${name} PRIVATE raft_all PkgConfig::CMOCKA)
         raft_test(${folder}/${name} ${label} ${name})
     endforeach()
-    # These test the code of two programs that is not in raft_all.
+    # These test the code of three programs that is not in raft_all.
+    target_sources(test_raftnode PRIVATE $<TARGET_OBJECTS:raftnode_parts>)
+    target_include_directories(test_raftnode BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/cmd/raftnode)
     foreach(name test_raftadapter test_raftserver_clients test_raftserver_state)
         target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts> $<TARGET_OBJECTS:raftadapter_parts>
             $<TARGET_OBJECTS:raftserver_parts>)
