@@ -188,6 +188,32 @@ static void every_reply_status_has_a_name(void **state)
     assert_string_equal(raft_reply_status_name((enum raft_reply_status)99), "unknown status");
 }
 
+/* The encoder copies the head of an entry if the next one has the same. */
+static void neighbours_may_differ_in_one_field(void **state)
+{
+    static const char data[] = "seventeen letters";
+    static const struct raft_entry entries[] = {
+        {.index = 1, .term = 1, .type = RAFT_ENTRY_COMMAND, .bytes = 17, .data = data},
+        {.index = 2, .term = 2, .type = RAFT_ENTRY_COMMAND, .bytes = 17, .data = data},
+        {.index = 3, .term = 2, .type = RAFT_ENTRY_CONFIG, .bytes = 17, .data = data},
+        {.index = 4, .term = 2, .type = RAFT_ENTRY_CONFIG, .bytes = 16, .data = data},
+        {.index = 5, .term = 2, .type = RAFT_ENTRY_CONFIG, .bytes = 16, .data = &data[1]}};
+    struct raft_packet packet = make_sample(3);
+    uint8_t body[ROOM];
+    (void)state;
+    packet.message.append = (struct raft_append){.count = 5, .entries = entries};
+    size_t bytes = serializer->ops->encode(serializer, &packet, body, ROOM);
+    assert_int_equal(serializer->ops->decode(serializer, (struct raft_span){body, bytes}, &packet,
+                                             decoded_entries, 5),
+                     RAFT_OK);
+    for (size_t i = 0; i < 5; i++) {
+        const struct raft_entry *got = &packet.message.append.entries[i];
+        assert_true(got->term == entries[i].term && got->type == entries[i].type &&
+                    got->bytes == entries[i].bytes);
+        assert_memory_equal(got->data, entries[i].data, got->bytes);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest both[] = {
@@ -196,6 +222,7 @@ int main(void)
         cmocka_unit_test(snapshots_round_trip),
         cmocka_unit_test(too_small_a_buffer_gives_nothing),
         cmocka_unit_test(entry_bytes_is_a_bound),
+        cmocka_unit_test(neighbours_may_differ_in_one_field),
     };
     const struct CMUnitTest msgpack[] = {
         cmocka_unit_test(payloads_borrow_from_the_body),

@@ -2,6 +2,7 @@
  *
  * Tests of every serializer with invalid bodies. Tests of single bytes apply to msgpack only.
  */
+#include "serializer/cursor.h"
 #include "serializer_bodies.h"
 
 static void a_truncated_body_is_malformed(void **state)
@@ -169,6 +170,18 @@ static void impossible_values_are_malformed(void **state)
         {"append: entry of term 0", 3, 11, {0x95, 6, 0, 0, 0, 0x91, 0x93, 0, 2, 0xc4, 0}},
         {"append: entry older than prev", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x93, 3, 2, 0xc4, 0}},
         {"append: entry above the term", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x93, 7, 2, 0xc4, 0}},
+        {"append: falling terms",
+         3,
+         16,
+         {0x95, 6, 3, 4, 0, 0x92, 0x93, 6, 2, 0xc4, 0, 0x93, 5, 2, 0xc4, 0}},
+        {"append: an entry of two fields", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x92, 5, 2, 0xc4, 0}},
+        {"append of term 0", 3, 6, {0x95, 0, 0, 0, 0, 0x90}},
+        {"vote of term 0", 0, 6, {0x95, 0, 0xc2, 0xc2, 0, 0}},
+        {"snapshot of index 0", 12, 6, {0x95, 6, 0, 0, 1, 1}},
+        {"snapshot without bytes", 12, 6, {0x95, 6, 3, 4, 0, 1}},
+        {"snapshot above the term", 12, 6, {0x95, 6, 3, 7, 1, 1}},
+        {"a stamp without a folder", 7, 6, {0x95, 6, 0, 1, 0xc2, 0}},
+        {"a part of a stamp", 7, 3, {0x92, 6, 1}},
         {"append: unknown entry type", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x93, 5, 4, 0xc4, 0}},
         {"append: entry type 0", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x93, 5, 0, 0xc4, 0}},
         {"append: payload is a string", 3, 11, {0x95, 6, 3, 4, 0, 0x91, 0x93, 5, 2, 0xa0, 0}},
@@ -260,6 +273,52 @@ static void more_entries_than_room_is_malformed(void **state)
                      RAFT_MALFORMED);
 }
 
+/* Zeros follow the first byte, so each length is 0. */
+static void each_first_byte_has_one_type(void **state)
+{
+    (void)state;
+    for (unsigned lead = 0; lead < 256; lead++) {
+        const uint8_t bytes[17] = {(uint8_t)lead};
+        struct raft_reader readers[5];
+        for (size_t i = 0; i < 5; i++) {
+            raft_reader_init(&readers[i], (struct raft_span){bytes, sizeof bytes});
+        }
+        (void)raft_cursor_uint(&readers[0], UINT64_MAX);
+        (void)raft_cursor_bool(&readers[1]);
+        (void)raft_cursor_array(&readers[2], UINT32_MAX);
+        (void)raft_cursor_bytes(&readers[3], UINT32_MAX);
+        raft_cursor_skip(&readers[4], 1);
+        const bool is_type[] = {
+            lead <= 0x7f || (lead >= 0xcc && lead <= 0xd3), lead == 0xc2 || lead == 0xc3,
+            lead >> 4 == 9 || lead == 0xdc || lead == 0xdd, lead >= 0xc4 && lead <= 0xc6};
+        for (size_t i = 0; i < 4; i++) {
+            assert_int_equal(!readers[i].bad, is_type[i]);
+        }
+        assert_int_equal(!readers[4].bad, is_type[0] || is_type[1] || is_type[2] || is_type[3]);
+    }
+}
+
+static void json_has_limits_for_numbers_and_depth(void **state)
+{
+    static const struct {
+        const char *text;
+        enum raft_error error;
+    } rows[] = {{"[18446744073709551615]", RAFT_OK},
+                {"[18446744073709551616]", RAFT_MALFORMED},
+                {"[1,]", RAFT_MALFORMED},
+                {"[1]]", RAFT_MALFORMED},
+#define KNOWN_FIELDS "[5,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,false,0,0,0,false,0,0,0,"
+                {KNOWN_FIELDS "[[[]]]]", RAFT_OK},
+                {KNOWN_FIELDS "[[[[]]]]]", RAFT_MALFORMED},
+                {KNOWN_FIELDS "trie]", RAFT_MALFORMED}};
+    struct raft_packet got;
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(decode_as(18, (const uint8_t *)rows[i].text, strlen(rows[i].text), &got),
+                         rows[i].error);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest both[] = {
@@ -276,8 +335,11 @@ int main(void)
         cmocka_unit_test(huge_counts_allocate_nothing),
         cmocka_unit_test(impossible_values_are_malformed),
         cmocka_unit_test(integers_may_be_wider_than_needed),
+        cmocka_unit_test(each_first_byte_has_one_type),
     };
+    const struct CMUnitTest text[] = {cmocka_unit_test(json_has_limits_for_numbers_and_depth)};
     int failed = cmocka_run_group_tests_name("msgpack", both, setup, NULL);
     failed += cmocka_run_group_tests_name("json", both, setup_json, teardown_json);
+    failed += cmocka_run_group_tests_name("json alone", text, setup_json, teardown_json);
     return failed + cmocka_run_group_tests_name("msgpack alone", msgpack, setup, NULL);
 }

@@ -405,6 +405,30 @@ static void a_parsed_message_is_reused_until_names_are_learnt(void **state)
     end();
 }
 
+static void an_answer_without_an_id_is_for_the_probe_only_once(void **state)
+{
+#define GRANT_5 "'type':'request_vote_res','term':5,'vote_granted':true"
+    (void)state;
+    begin();
+    ask("n2", 5, "'candidate_id':'n2'");
+    answer("n2", 5, true);
+    restart();
+    pass("n1", "n2", GRANT_5); /* The probe names n3. */
+    pass("n3", "n1", "'type':'append_entries','term':4");
+    pass("n2", "n1", "'type':'ping'");
+    pass("n1", "n3", "'type':'request_vote_res','in_reply_to':%d,'term':5,'vote_granted':false",
+         PROBE + 3);
+    assert_int_equal(host.packets, 3);
+    pass("n1", "n3", GRANT_5);
+    assert_true(host.packets == 3 && strstr(host.written, "'msg_id':1000000008") != NULL);
+    pass("n1", "n2", GRANT_5);
+    assert_int_equal(host.verdict.rule, RAFT_PROGRAM_RULE_ONE_VOTE);
+    assert_non_null(strstr(host.verdicts, "n1 voted twice in term 5: for n3 and for n2"));
+    pass("n1", "n2", GRANT_5);
+    assert_int_equal(host.packets, 4);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -420,6 +444,7 @@ int main(void)
         cmocka_unit_test(the_host_learns_when_the_unread_fields_change),
         cmocka_unit_test(the_host_gets_each_term_of_a_leader_and_each_entry_once),
         cmocka_unit_test(a_parsed_message_is_reused_until_names_are_learnt),
+        cmocka_unit_test(an_answer_without_an_id_is_for_the_probe_only_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

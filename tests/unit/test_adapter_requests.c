@@ -329,6 +329,31 @@ static void init_has_the_members_and_the_timing(void **state)
     end();
 }
 
+static void count_done(void *calls, enum raft_reply_status status, raft_index index,
+                       struct raft_span result)
+{
+    assert_true(status == RAFT_REPLY_OK && index == 0 && result.bytes == 2);
+    ++*(int *)calls;
+}
+
+static void a_request_over_http_is_answered_once(void **state)
+{
+    uint8_t bytes[32];
+    int calls = 0;
+    (void)state;
+    begin();
+    raft_adapter_submit(&adapter.base, NULL,
+                        (struct raft_span){bytes, raft_kv_encode(&get, bytes, sizeof bytes)},
+                        count_done, &calls);
+    answer("'type':'read_ok','value':'a'");
+    assert_true(calls == 1 && host.packets == 0);
+    for (uint64_t seq = 1; seq <= 1024; seq++) { /* The last one takes its place. */
+        submit(1, seq, &put);
+    }
+    assert_true(calls == 1 && host.packets == 0);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -345,6 +370,7 @@ int main(void)
         cmocka_unit_test(a_node_that_is_alone_leads),
         cmocka_unit_test(the_names_of_clients_are_above_all_node_ids),
         cmocka_unit_test(init_has_the_members_and_the_timing),
+        cmocka_unit_test(a_request_over_http_is_answered_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -188,6 +188,65 @@ static void only_a_result_above_the_limit_is_reported(void **state)
     }
 }
 
+static void note_leadership(struct raft_app *app, raft_id leader, raft_term term)
+{
+    (void)app;
+    (void)snprintf(calls, sizeof calls, "n%u@%d ", leader, (int)term);
+}
+
+static void note_unrecoverable(struct raft_app *app, enum raft_error error, const char *text)
+{
+    (void)app;
+    (void)snprintf(calls, sizeof calls, "%s", error == RAFT_CORRUPT ? text : "");
+}
+
+static void optional_functions_are_called_if_they_exist(void **state)
+{
+    struct raft_app_ops ops = {.version = RAFT_APP_VERSION};
+    struct raft_app inner = {&ops};
+    struct raft_watched_app app = raft_watched_app(&inner, &watch, calls);
+    uint64_t number = 0;
+    (void)state;
+    assert_false(raft_app_freeze(&inner) || raft_app_applied(&inner, &number) ||
+                 raft_app_load(&inner, (struct raft_span){"", 0}, &number, 1));
+    for (int exist = 0; exist < 2; exist++) {
+        calls[0] = '\0';
+        app.base.ops->leadership(&app.base, 2, 7);
+        assert_string_equal(calls, exist ? "n2@7 app.leadership " : "");
+        app.base.ops->unrecoverable(&app.base, RAFT_CORRUPT, "why");
+        assert_string_equal(calls, exist ? "why" : "");
+        ops.leadership = note_leadership;
+        ops.unrecoverable = note_unrecoverable;
+    }
+}
+
+/* A node may give up one snapshot for another, at any point. */
+static void restore_reads_what_load_has_not_read(void **state)
+{
+    static const char pairs[] = "\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\2" /* the header */
+                                "\0\1\0\0\0\1ax\0\1\0\0\0\1by";
+    const struct raft_span image = {pairs, sizeof pairs - 1};
+    char other[sizeof pairs];
+    uint8_t get[16];
+    (void)state;
+    memcpy(other, pairs, sizeof other);
+    other[image.bytes - 1] = 'z';
+    struct raft_app *app = raft_app_kv_create();
+    size_t bytes =
+        raft_kv_encode(&(struct raft_kv_command){RAFT_KV_GET, .key = {"b", 1}}, get, sizeof get);
+    for (int is_other = 0; is_other < 2; is_other++) {
+        uint64_t cursor = 0;
+        assert_int_equal(raft_app_load(app, image, &cursor, is_other ? 99 : 1), !is_other);
+        assert_true(
+            app->ops->restore(app, (struct raft_span){is_other ? other : pairs, image.bytes}));
+        assert_int_equal(app->ops->query(app, (struct raft_span){get, bytes}, result), 2);
+        assert_int_equal(result[1], is_other ? 'z' : 'y');
+    }
+    assert_false(raft_app_load(app, image, &(uint64_t){0}, 99));
+    assert_false(app->ops->restore(app, (struct raft_span){pairs, image.bytes - 1}));
+    raft_app_destroy(&app);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +254,8 @@ int main(void)
         cmocka_unit_test(no_function_of_a_later_version_is_called),
         cmocka_unit_test(the_watch_gets_the_name_of_each_call),
         cmocka_unit_test(only_a_result_above_the_limit_is_reported),
+        cmocka_unit_test(optional_functions_are_called_if_they_exist),
+        cmocka_unit_test(restore_reads_what_load_has_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
