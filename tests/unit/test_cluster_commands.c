@@ -29,7 +29,8 @@ static void each_change_of_members_has_its_steps(void **state)
     expect(0, "member promote n4 --force",
            "n1.sock {'verb':'change','members':[{'id':4,'as':'joining'}]} 2000\n" SETTLE(
                "4", "voter") "n4 is a voter");
-    shell("cd data/demo && mkdir n3 n4 && touch n3/a n3.log n4/a n4.log");
+    shell("cd data/demo && mkdir n3 n4 && touch n3/a n3.log n4/a n4.log && "
+          "touch n3.log.1 n3.ended n3.ids n3.ids.new n3.mine n33.log");
     expect(0, "member remove n4", CHANGE("{'id':4,'as':'none'}") SETTLE("4", "gone") "n4 removed");
     expect(5, "member remove n4 --wipe", "Delete all data of n4?");
     expect_part("'verb'", false);
@@ -42,7 +43,7 @@ static void each_change_of_members_has_its_steps(void **state)
     expect(0, "member replace n3 --wipe --yes",
            CHANGE("{'id':5,'as':'learner'}") CHANGE("{'id':3,'as':'none'},{'id':5,'as':'voter'}")
                SETTLE("3", "gone") SETTLE("5", "voter") "n5 replaces n3");
-    shell("test \"$(cd data/demo && echo n*)\" = 'n4 n4.log'");
+    shell("test \"$(cd data/demo && echo n*)\" = 'n3.mine n33.log n4 n4.log'");
     records[1].peers[1].match = 9;
     ANSWERS("!" REFUSAL("already"));
     expect(124, "member replace n3",

@@ -166,15 +166,19 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
     return remove(path);
 }
 
-/* Deletes the store and the log of a removed node, if --wipe is given. */
+/* Deletes the store, the logs and the other files of a removed node, if --wipe is given. */
 static int wipe(struct call *call, raft_id id)
 {
+    static const char *const endings[] = {".log", ".log.1", ".ended", ".ids", ".ids.new"};
     char path[PATH_MAX];
     if (!options_given(&call->options, "wipe")) {
         return EXIT_DONE;
     }
-    raft_paths_node_log(&call->paths, id, path, sizeof path);
-    (void)remove(path); /* There may be none. */
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        raft_paths_node_data(&call->paths, id, path, sizeof path);
+        append(path, sizeof path, "%s", endings[i]);
+        (void)remove(path); /* There may be none. */
+    }
     raft_paths_node_data(&call->paths, id, path, sizeof path);
     if (nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT) {
         return complain(call, exit_of_errno(errno), "cannot remove %s: %s", path, strerror(errno));
