@@ -139,15 +139,13 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
                                  struct raft_cluster_process *process)
 {
     char words[WORDS_BYTES];
-    const char *id;
-    const char *spec;
     if (!belongs_to(pid, data->st_uid) || !raft_process_words(pid, words, WORDS_BYTES)) {
         return false;
     }
     process->pid = (uint32_t)pid;
     process->id = 0;
-    id = find_option(words, "--id");
-    spec = find_option(words, "--spec");
+    const char *id = find_option(words, "--id");
+    const char *spec = find_option(words, "--spec");
     const char *incarnation = find_option(words, "--incarnation");
     if (strcmp(words, "raftnode") == 0 && id != NULL && spec != NULL && incarnation != NULL &&
         (is_in_folder(pid, spec, data) || logs_to_folder(pid, data)) &&
@@ -216,12 +214,11 @@ uint32_t raft_processes_end(const struct raft_paths *paths, uint32_t grace_ms)
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     uint32_t count = raft_processes_find(paths, list);
     uint32_t supervisors = 0;
-    uint32_t left;
     while (supervisors < count && list[supervisors].id == 0) {
         supervisors++;
     }
     /* The supervisor waits for its nodes, so it gets more time than they do. */
-    left = end_processes(list, supervisors, grace_ms + KILLED_MS);
+    uint32_t left = end_processes(list, supervisors, grace_ms + KILLED_MS);
     return left + end_processes(list + supervisors, count - supervisors, grace_ms);
 }
 

@@ -116,7 +116,8 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
             ((is_send || strcmp(at->key, "until") == 0) && !is_tcp)) {
             raft_fields_complain(fields, at, "it needs %stcp", is_body ? "http or " : "");
         }
-        if (is_body || is_send || strcmp(at->text, step->target) == 0) {
+        bool is_target = strcmp(at->text, step->target) == 0; /* http, tcp, command or file */
+        if (is_body || is_send || is_target) {
             bool has_client = needed_rule != NULL && strcmp(map->key, "setup") != 0;
             check_words(fields, at,
                         (has_client ? RAFT_RECIPE_IN_CLIENT : 0) |
@@ -419,18 +420,18 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
         const char *key;
         unsigned requests;
         const char *names;
-    } users[] = {{"ok", IN_PUT | IN_CAS | IN_SETUP, "put, cas and setup have"},
-                 {"value", IN_GET, "get has"},
-                 {"base64", IN_GET, "get has"},
-                 {"differs", IN_CAS, "cas has"},
-                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"},
-                 {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"}};
+    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SETUP, "put, cas and setup have"},
+                {"value", IN_GET, "get has"},
+                {"base64", IN_GET, "get has"},
+                {"differs", IN_CAS, "cas has"},
+                {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"},
+                {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"}};
     for (size_t i = 0; !fields->failed && i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i]);
-        for (size_t k = 0; step != NULL && k < sizeof users / sizeof users[0]; k++) {
-            const struct raft_tree *key = raft_tree_find(step, users[k].key);
-            if (key != NULL && (users[k].requests >> i & 1) == 0) {
-                raft_fields_complain(fields, key, "only %s it", users[k].names);
+        for (size_t k = 0; step != NULL && k < sizeof keys / sizeof keys[0]; k++) {
+            const struct raft_tree *key = raft_tree_find(step, keys[k].key);
+            if (key != NULL && (keys[k].requests >> i & 1) == 0) {
+                raft_fields_complain(fields, key, "only %s it", keys[k].names);
             }
         }
         const struct raft_tree *body = step != NULL ? raft_tree_find(step, "body") : NULL;

@@ -378,6 +378,7 @@ static bool find_default_table(struct raft_running *running, uint32_t pid)
     return is_of_supervisor;
 }
 
+/* Finds the table through a process of the cluster. Without a record, also sets the sockets. */
 static bool find_by_processes(const struct raft_paths *paths, struct raft_running *running)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];

@@ -13,7 +13,8 @@
 /* -- nodes and their addresses ---------------------------------------------------------------- */
 
 /* Returns the field of node i to which an error points, or the node if the field is missing. The
- * field is called course_name in a config.json, and `name` in a cluster file. */
+ * field is called `name` in a cluster file. The config.json of a course calls it course_name; that
+ * file has no ids and names, so their errors point to "ip". */
 static const struct raft_tree *find_node_field(const struct raft_spec_reading *reading, uint32_t i,
                                                const char *course_name, const char *name)
 {

@@ -204,7 +204,7 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
                                      "make a cluster with other ports",
                                      node->id, given);
     }
-    *port = *port != 0 ? *port : (uint16_t)given;
+    *port = *port != 0 ? *port : (uint16_t)given; /* Also after an error: `up` tries again. */
     return error;
 }
 
@@ -321,7 +321,6 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                               size_t message_bytes)
 {
     struct raft_spec_node node;
-    enum raft_error error;
     if (spec->nodes_count == RAFT_NODES_MAX || spec->next_id == UINT32_MAX) {
         snprintf(message, message_bytes, "cluster %s has %u nodes, and there is room for no more",
                  spec->name, spec->nodes_count);
@@ -329,8 +328,7 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
     }
     raft_spec_node_init(&node, spec->next_id, raft_spec_free_slot(spec));
     node.member = RAFT_SPEC_NEW;
-    error = choose_ports(spec, &node, true, sockets, message, message_bytes);
-    if (error != RAFT_OK) {
+    if (choose_ports(spec, &node, true, sockets, message, message_bytes) != RAFT_OK) {
         snprintf(message, message_bytes, "no free port on 127.0.0.1 was found");
         return RAFT_LIMIT;
     }

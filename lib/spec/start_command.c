@@ -153,9 +153,6 @@ static size_t take_http_request(struct raft_fields *fields, const struct raft_tr
     struct raft_queue_command queue = {.op = RAFT_QUEUE_CREATE};
     bool is_message = has_word(value, "endpoint", "message");
     const struct raft_tree *body = raft_tree_find(value, "body");
-    const struct raft_tree *topic;
-    const struct raft_tree *message = NULL;
-    size_t bytes = 0;
     if (is_message) {
         queue.op = has_word(value, "method", "GET") ? RAFT_QUEUE_GET : RAFT_QUEUE_PUT;
     }
@@ -166,15 +163,16 @@ static size_t take_http_request(struct raft_fields *fields, const struct raft_tr
                              "with its endpoint, method and body");
         return 0;
     }
-    topic = find_text(fields, body, "topic");
-    message = queue.op == RAFT_QUEUE_PUT ? find_text(fields, body, "message") : NULL;
+    const struct raft_tree *topic = find_text(fields, body, "topic");
+    const struct raft_tree *message =
+        queue.op == RAFT_QUEUE_PUT ? find_text(fields, body, "message") : NULL;
     if (fields->failed) {
         return 0;
     }
     queue.topic = (struct raft_span){topic->text, topic->bytes};
     queue.message = message != NULL ? (struct raft_span){message->text, message->bytes}
                                     : (struct raft_span){NULL, 0};
-    bytes = raft_queue_encode(&queue, command, RAFT_SPEC_COMMAND_BYTES_MAX);
+    size_t bytes = raft_queue_encode(&queue, command, RAFT_SPEC_COMMAND_BYTES_MAX);
     if (bytes == 0) {
         raft_fields_complain(fields, value, "a topic has 1..%d bytes and a message at most %d",
                              RAFT_QUEUE_TOPIC_BYTES_MAX, RAFT_QUEUE_MESSAGE_BYTES_MAX);

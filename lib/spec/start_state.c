@@ -20,13 +20,12 @@ bool raft_start_is_given(const struct raft_start_state *state)
 bool raft_start_append(struct raft_start_state *state, raft_term term, const void *command,
                        size_t bytes)
 {
-    struct raft_start_entry *entry;
     if (state->entries_count == RAFT_START_ENTRIES_MAX) {
         return false;
     }
     state->entries = raft_array_reserve(state->entries, &state->entries_room,
                                         state->entries_count + 1, sizeof *state->entries);
-    entry = &state->entries[state->entries_count++];
+    struct raft_start_entry *entry = &state->entries[state->entries_count++];
     *entry = (struct raft_start_entry){.term = term, .bytes = bytes};
     if (bytes > 0) {
         entry->command = raft_malloc(bytes);

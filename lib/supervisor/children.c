@@ -351,7 +351,8 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
     /* The adapter exits with this code if the program did not start; `failure` says why. */
     bool is_adapter_code =
         supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
-    if (child->process.pid == 0 || (is_adapter_code && child->failure[0] != 0)) {
+    bool was_spawned = child->process.pid != 0;
+    if (!was_spawned || (is_adapter_code && child->failure[0] != 0)) {
         snprintf(text, sizeof text, "did not start: %s", child->failure);
     } else {
         char exit[RAFT_CHILD_TEXT];
@@ -396,7 +397,7 @@ static void arm_backoff(struct raft_supervisor *supervisor, struct raft_child *c
 static void terminate(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     child->end_asked = true;
-    if (child->deadline == 0 || child->process.ready >= 0) {
+    if (child->deadline == 0 || child->process.ready >= 0) { /* Replaces that of a start. */
         child->deadline = raft_clock_ms() + RAFT_STOP_MS;
     }
     /* SIGCONT comes first. After SIGTERM it would resume a node that LeakSanitizer or a debugger
@@ -489,8 +490,7 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
         bool may_build =
             supervisor->spec.program[0] != 0 && (child->process.ready >= 0 || !child->ours);
         if (may_build || raft_process_works(child->process.pid, &child->used_ms)) {
-            child->deadline =
-                now + RAFT_CHILD_START_MS; /* It has a large state, or the machine is busy. */
+            child->deadline = now + RAFT_CHILD_START_MS; /* A large state takes longer. */
             return;
         }
         snprintf(child->failure, sizeof child->failure, "not ready after %d s",

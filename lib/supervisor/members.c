@@ -65,8 +65,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
-    /* raft_spec_add() takes next_id. A watched member may have a lower id, but next_id never falls.
-     */
+    /* raft_spec_add() uses next_id. A watched member may have a lower id; next_id never falls. */
     spec.next_id = watched != NULL ? *id : spec.next_id;
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id =
@@ -356,7 +355,7 @@ void raft_members_copy(struct raft_supervisor *supervisor)
 
 void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
 {
-    raft_members_copy(supervisor); /* Else the next poll may copy an older list that has it. */
+    raft_members_copy(supervisor); /* Else the next poll may copy an older list with this node. */
     const struct raft_spec former = supervisor->spec;
     uint32_t others = 0;
     for (uint32_t i = 0; i < former.nodes_count; i++) {

@@ -42,7 +42,6 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes);
 void raft_process_log_start(void)
 {
     struct stat about;
-    FILE *stream = NULL;
     ssize_t bytes = readlink("/proc/self/fd/2", process_log.path, sizeof process_log.path - 1);
     if (bytes <= 0 || fstat(STDERR_FILENO, &about) != 0 || !S_ISREG(about.st_mode)) {
         return;
@@ -51,7 +50,7 @@ void raft_process_log_start(void)
     process_log.bytes = (uint64_t)about.st_size;
     snprintf(process_log.former, sizeof process_log.former, "%s" RAFT_PROCESS_LOG_FORMER,
              process_log.path);
-    stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_lines});
+    FILE *stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_lines});
     if (stream != NULL && setvbuf(stream, NULL, _IOLBF, BUFSIZ) == 0) {
         stderr = stream; /* A variable in glibc, made to be set. */
     }
@@ -93,9 +92,8 @@ static bool must_omit(const char *line, size_t bytes, uint32_t *omitted)
 /* Begins a new file. If that fails, the next line tries again. */
 static void rotate(void)
 {
-    int fd;
     (void)rename(process_log.path, process_log.former); /* The file may have been removed. */
-    fd = open(process_log.path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = open(process_log.path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return;
     }

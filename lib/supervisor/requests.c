@@ -36,7 +36,7 @@ static const struct verb {
     const char *name;
     raft_request_handler *begin;
     enum raft_goal goal;
-    int signal; /* that each node gets; 0 = none */
+    int signal; /* that each node gets; 0 = none. Only `kill` has SIGKILL, as its default. */
 } verbs[] = {
     {"ping", answer_ping, RAFT_GOAL_NONE, 0},
     {"why", answer_why, RAFT_GOAL_UP, 0},
@@ -253,8 +253,8 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         request->deadline = raft_clock_ms() + (timeout != 0 ? (uint64_t)timeout : RAFT_STOP_MS);
     } else if (supervisor->spec.program[0] != 0 &&
                (request->restart || request->goal == RAFT_GOAL_UP)) {
-        request->deadline = raft_clock_ms() + (uint64_t)timeout;
-        request->deadline += request->restart || timeout == 0 ? BUILD_MS : 0;
+        uint64_t start_ms = request->restart || timeout == 0 ? BUILD_MS : 0;
+        request->deadline = raft_clock_ms() + (uint64_t)timeout + start_ms;
     }
     return NULL;
 }
@@ -305,7 +305,7 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
         return child->state == RAFT_SHM_PROCESS_PAUSED || raft_child_is_down(child);
     case RAFT_GOAL_RESUMED:
         return child->state != RAFT_SHM_PROCESS_PAUSED;
-    case RAFT_GOAL_MEMBER:
+    case RAFT_GOAL_MEMBER: /* The wait for GONE ends only when the node has no child any more. */
         return raft_members_find(supervisor, child->id) == request->want &&
                request->want != RAFT_SPEC_GONE;
     }
@@ -460,13 +460,13 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
     }
     bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
-    bool is_open = request->goal == RAFT_GOAL_MEMBER; /* The change goes on after the deadline. */
-    const char *rest = is_open ? "; the change may still be completed (see raftctl member ls)"
+    bool goes_on = request->goal == RAFT_GOAL_MEMBER; /* A change outlasts the deadline. */
+    const char *rest = goes_on ? "; the change may still be completed (see raftctl member ls)"
                        : is_partly_sent ? "; the other nodes got the signal"
                                         : "";
     struct raft_json *answer =
         is_ok ? raft_control_ok(request->seq)
-              : raft_control_error(is_open ? EXIT_UNKNOWN : EXIT_FALSE, "%s: %s%s", request->verb,
+              : raft_control_error(goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s: %s%s", request->verb,
                                    request->refused, rest);
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);

@@ -282,13 +282,12 @@ void raft_spawn_below_init(void)
 {
     sigset_t signals;
     sigset_t former;
-    pid_t program;
     if (getpid() != 1) {
         return;
     }
     sigfillset(&signals);
     sigprocmask(SIG_BLOCK, &signals, &former);
-    program = fork();
+    pid_t program = fork();
     if (program > 0) {
         raft_process_close(STDERR_FILENO + 1, INT_MAX);
         serve_as_init(program, &signals);

@@ -31,7 +31,8 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
 }
 
 /* Did the node start with an empty store, and may it not vote yet? The record of an ended process
- * is ignored if the node's folder was changed after that end. */
+ * is ignored if the node's folder was changed after that end. A node that waits as a copy does not
+ * count here: it has data, and copies can elect a leader beside an empty node (node/copies.c). */
 static bool lacks_vote(const struct raft_supervisor *supervisor, const struct raft_spec_node *node)
 {
     char folder[PATH_MAX];
@@ -56,7 +57,6 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     const struct raft_spec *spec = &supervisor->spec;
-    char path[PATH_MAX];
     uint32_t voters = 0;
     uint32_t intact = 0;    /* voters that have their store and may vote */
     raft_id with_store = 0; /* a node with a store, voter or not */
@@ -77,10 +77,9 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
         return false;
     }
     const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
-    raft_paths_node_data(&supervisor->paths, child->id, path, sizeof path);
     char shown[120]; /* The rest of the failure needs room. */
-    raft_text_format(shown, sizeof shown, "%s", path);
-    if (2 * intact > voters) {
+    raft_text_format(shown, sizeof shown, "%s/n%u", supervisor->paths.data, child->id);
+    if (2 * intact > voters) { /* a user's program */
         raft_text_format(
             child->failure, sizeof child->failure,
             "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);

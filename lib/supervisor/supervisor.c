@@ -72,6 +72,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                         ? "supervisor started: cluster created"
                                         : "supervisor started: cluster resumed");
     }
+    /* The faults of the cluster file begin with each run. A successor of running nodes has them. */
     if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {
         raft_fault_begin(&supervisor);
     }

@@ -107,7 +107,7 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
     }
     raft_faults_init(&supervisor->faults);
     raft_shm_faults_read(shm, &(uint64_t){0}, &supervisor->faults);
-    supervisor->faults.next_id += supervisor->faults.next_id == 0 ? 1 : 0;
+    supervisor->faults.next_id += supervisor->faults.next_id == 0 ? 1 : 0; /* a new table */
     raft_faults_follow(&supervisor->faults, ids);
     raft_shm_faults_write(shm, &supervisor->faults);
     raft_breaks_init(&supervisor->breaks);
@@ -376,11 +376,10 @@ void raft_supervisor_follow_rename(struct raft_supervisor *supervisor)
     struct raft_paths *paths = &supervisor->paths;
     struct raft_running *running = &supervisor->running;
     char path[PATH_MAX];
-    char *name;
     if (access(paths->data, F_OK) == 0 || !read_path(supervisor->lock, path)) {
         return;
     }
-    name = strrchr(path, '/');
+    char *name = strrchr(path, '/'); /* The open lock file shows the new path of its folder. */
     if (name == path || strcmp(name, "/lock") != 0) {
         return;
     }
@@ -463,8 +462,7 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
     }
     if (error == RAFT_OK) {
         write_running_file(supervisor);
-    }
-    if (error != RAFT_OK && supervisor->lock >= 0) {
+    } else if (supervisor->lock >= 0) {
         undo_set_up(supervisor);
     }
     return error;

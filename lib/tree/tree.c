@@ -119,13 +119,12 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
 
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
-    struct raft_tree *value;
     struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
     check_value(builder, scalar);
     if (builder->complaint[0] != 0) {
         return false;
     }
-    value = raft_calloc(1, sizeof *value);
+    struct raft_tree *value = raft_calloc(1, sizeof *value);
     value->kind = scalar->kind;
     value->is_plain = scalar->is_plain;
     value->line = scalar->line;

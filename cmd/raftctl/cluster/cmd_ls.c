@@ -53,10 +53,10 @@ static void add_cluster(struct call *listed, const struct raft_spec *spec, bool 
     const struct raft_view *view = runs ? listed->view : &stopped;
     /* The nodes of `connect` may run elsewhere. */
     bool is_unknown = !is_open || (!runs && spec != NULL && raft_spec_is_watched(spec));
-    enum raft_health health = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
-    const char *state = is_unknown ? "not watched" : "stopped";
-    health = runs ? view->health : health;
-    state = runs || !is_open ? raft_health_text(health) : state;
+    enum raft_health idle_health = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
+    enum raft_health health = runs ? view->health : idle_health;
+    const char *idle_state = is_unknown ? "not watched" : "stopped";
+    const char *state = runs || !is_open ? raft_health_text(health) : idle_state;
     /* Servers such as etcd have no app and no timing of raftctl. */
     bool has_app = spec != NULL &&
                    (spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0);

@@ -200,11 +200,11 @@ static bool is_named_by_file(const struct up *up)
 static void read_file(struct up *up)
 {
     struct call *call = up->call;
-    bool is_named = options_given(&call->options, "cluster") && call_exists(call) &&
-                    !options_given(&call->options, "fresh");
+    bool names_stored = options_given(&call->options, "cluster") && call_exists(call) &&
+                        !options_given(&call->options, "fresh");
     bool is_file_given =
         options_given(&call->options, "file") || options_given(&call->options, "like");
-    if (up->path != NULL && (is_file_given || (up->nodes == 0 && !is_named))) {
+    if (up->path != NULL && (is_file_given || (up->nodes == 0 && !names_stored))) {
         up->file = cluster_file_read(call, up->path, false);
     }
     if (up->file != NULL && up->file->spec.recipe[0] != 0 && up->file->spec.program[0] == 0 &&
@@ -219,7 +219,7 @@ static void read_file(struct up *up)
     }
 }
 
-/* Else the user would take the servers of `connect` for a cluster of this machine. */
+/* Refuses a cluster of `connect`: the user would think that its servers run on this machine. */
 static void refuse_watched(const struct call *call)
 {
     if (raft_running_is_elsewhere(&call->paths)) {

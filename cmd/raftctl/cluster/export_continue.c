@@ -26,7 +26,8 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
         return;
     }
     const char *host = old->endpoint.host;
-    if (plan->before[0] != 0 && strncmp(node->endpoint.host, host, strlen(host)) != 0) {
+    bool is_in_container = plan->before[0] != 0;
+    if (is_in_container && strncmp(node->endpoint.host, host, strlen(host)) != 0) {
         fatal(plan->call, EXIT_REFUSED,
               "n%u is %s in %s, and would be %s: give the format, --namespace and "
               "--domain of the first export, or edit the files",

@@ -17,13 +17,13 @@
 #include "cluster/export.h"
 #include "comms/endpoint.h"
 
-enum { USER = 10000 }; /* of the nodes; any number but 0 */
+enum { USER = 10000 }; /* the user id of the nodes; any number but 0 */
 
 struct names {
-    const char *name;
-    const char *set; /* also of the service that names the pods */
-    char label[96];  /* of the pods, as a map of YAML */
-    uint32_t first;  /* the lowest id of a node */
+    const char *name; /* of the cluster */
+    const char *set;  /* of the StatefulSet, and of the service that names its pods */
+    char label[96];   /* of the pods, as a map of YAML */
+    uint32_t first;   /* the lowest id of a node */
     uint32_t count;
 };
 

@@ -49,11 +49,11 @@ static struct raft_json *render(const struct call *call, const struct raft_spec 
         raft_json_add_integer(row, "slot", node->slot);
         raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
         bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
-        bool is_http = raft_spec_is_watched(spec);
-        if (is_http) {
+        bool is_watched = raft_spec_is_watched(spec);
+        if (is_watched) {
             raft_json_add_string(row, "http", endpoint);
         }
-        raft_json_add_string(row, "udp", is_tcp || is_http ? NULL : endpoint);
+        raft_json_add_string(row, "udp", is_tcp || is_watched ? NULL : endpoint);
         raft_json_add_string(row, "tcp", is_tcp ? endpoint : NULL);
     }
     raft_json_add(json, "members", members);

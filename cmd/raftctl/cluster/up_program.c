@@ -20,7 +20,7 @@ int up_read_program(struct up *up)
     int count = options->argc - options->plain; /* `plain` words are before the `--`. */
     uint64_t number = 0;
     if (count == 1 && raft_text_number(options->argv[options->plain], &number)) {
-        count = 0;
+        count = 0; /* `up -- 3` gives the number of nodes, not a program. */
     }
     if (options_given(options, "lab") &&
         (count > 0 || folder != NULL || options_given(options, "like"))) {
