@@ -333,6 +333,27 @@ static void a_reserved_port_is_taken_for_its_protocol(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+/* `up` goes on with the same description, so a server must not get another port. */
+static void a_server_keeps_a_port_that_is_taken(void **state)
+{
+    struct raft_spec_node *node = &spec.nodes[0];
+    struct raft_spec_sockets held = {.count = 0};
+    (void)state;
+    node->endpoint.port = node->http.port = 0;
+    assert_int_equal(
+        raft_spec_complete(&spec, &(struct raft_spec_ports){.sockets = &held}, message, 256),
+        RAFT_OK);
+    uint16_t port = node->server.ports[0] = node->endpoint.port;
+    node->endpoint.port = node->http.port = 0;
+    snprintf(spec.program, sizeof spec.program, "env {port}");
+    snprintf(spec.recipe, sizeof spec.recipe, "{}");
+    assert_int_equal(raft_spec_complete(&spec, &(struct raft_spec_ports){0}, message, 256),
+                     RAFT_BUSY);
+    assert_non_null(strstr(message, "is taken: end the program that has it"));
+    assert_int_equal(node->server.ports[0], port);
+    raft_spec_sockets_close(&held);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -345,6 +366,7 @@ int main(void)
         CASE(a_lock_shows_a_supervisor_that_proc_does_not),
         CASE(a_daemon_gets_its_options_and_reports_why_it_did_not_start),
         CASE(a_reserved_port_is_taken_for_its_protocol),
+        CASE(a_server_keeps_a_port_that_is_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

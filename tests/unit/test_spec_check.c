@@ -128,6 +128,51 @@ static void founders_are_ascending(void **state)
     expect("founders");
 }
 
+static void each_node_has_its_own_id_slot_port_and_name(void **state)
+{
+    static const struct {
+        raft_id id;
+        uint32_t slot;
+        uint16_t port;
+        const char *name, *field;
+    } rows[] = {{8, 62, 1, "b", ""},
+                {9, 1, 12, "b", "nodes[1].id"},
+                {1, 1, 12, "b", "nodes[1].id"},
+                {2, 63, 12, "b", "nodes[1].slot"},
+                {2, 0, 12, "b", "nodes[1].slot"},
+                {2, 1, 0, "b", "nodes[1].port"},
+                {2, 1, 11, "b", "nodes[1].port"},
+                {2, 1, 12, "a", "nodes[1].name"},
+                {2, 1, 12, "f1", "nodes[1].name"}};
+    struct raft_spec_node *node = &spec.nodes[1];
+    (void)state;
+    spec.next_id = 9;
+    spec.nodes[0].name[0] = 'a';
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        node->id = node->endpoint.id = rows[i].id;
+        node->slot = rows[i].slot;
+        node->endpoint.port = rows[i].port;
+        snprintf(node->name, sizeof node->name, "%s", rows[i].name);
+        expect(rows[i].field);
+    }
+    spec.app[0] = 'x';
+    expect("app");
+    spec.nodes_count = 0;
+    expect("nodes:");
+}
+
+/* Such a file could not be read again. */
+static void a_program_that_is_not_utf8_is_not_stored(void **state)
+{
+    char message[256];
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        snprintf(spec.program, sizeof spec.program, i == 0 ? "gr\xf6sse" : "env");
+        snprintf(spec.program_folder, sizeof spec.program_folder, i == 0 ? "/" : "/gr\xf6sse");
+        assert_int_equal(raft_spec_write("/dev/null/a", &spec, message, 256), RAFT_INVALID);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +182,8 @@ int main(void)
         cmocka_unit_test_setup(http_beyond_the_loopback_needs_a_token, make_two_nodes),
         cmocka_unit_test_setup(only_udp_shares_a_port_with_http, make_two_nodes),
         cmocka_unit_test_setup(founders_are_ascending, make_two_nodes),
+        cmocka_unit_test_setup(each_node_has_its_own_id_slot_port_and_name, make_two_nodes),
+        cmocka_unit_test_setup(a_program_that_is_not_utf8_is_not_stored, make_two_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -323,6 +323,25 @@ static void each_limit_is_exact(void **state)
     }
 }
 
+static void keys_of_servers_are_refused_where_they_mean_nothing(void **state)
+{
+    static const char *const rows[][2] = {
+        {"nodes: [{port2: 7}]", "nodes[0].port2: only a server has more ports"},
+        {"probe: {tcp: a, role: b}", "probe.tcp: expected a port"},
+        {"probe: {command: ' ', role: b}", "probe.command: it has no words"},
+        {"probe: {tcp: '1'}", "role, term, leader or commit is missing"},
+        {"get: {command: 'a {key}'}", "get: value is missing"},
+        {"get: {command: 'a {bytes}', value: b}", "{bytes} has no meaning here, only in send"},
+        {"roles: [a]", "roles: expected a map of at most 16 roles"}};
+    struct place *place = *state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (load(place, "a.yaml", rows[i][0]) != RAFT_INVALID ||
+            strstr(place->message, rows[i][1]) == NULL) {
+            fail_msg("%s: %s", rows[i][0], place->message);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -337,6 +356,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_error_names_position_and_cause, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(nodes_have_names, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(keys_of_servers_are_refused_where_they_mean_nothing,
+                                        enter_place, leave_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -146,6 +146,18 @@ static void a_program_in_the_path_comes_before_a_file_that_cannot_run(void **sta
     assert_string_equal(line, in_folder("", "v1.py"));
 }
 
+static void a_word_with_a_line_break_or_a_typographic_dash_is_refused(void **state)
+{
+    static char *const words[] = {"a\nb", "a\rb", "a\tb", "\u2013id"};
+    (void)state;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        assert_int_equal(raft_spec_program_make((char *[]){"sh", words[i]}, 2, ".", line, message,
+                                                sizeof message),
+                         RAFT_INVALID);
+        assert_non_null(strstr(message, "word 2 has"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +167,7 @@ int main(void)
         cmocka_unit_test(a_stored_path_may_have_any_character),
         cmocka_unit_test(a_stored_word_is_split_into_the_same_word),
         cmocka_unit_test(a_program_in_the_path_comes_before_a_file_that_cannot_run),
+        cmocka_unit_test(a_word_with_a_line_break_or_a_typographic_dash_is_refused),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

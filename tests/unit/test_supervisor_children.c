@@ -250,12 +250,15 @@ static void only_a_new_node_gets_a_start_state(void **state)
     }
 }
 
-/* n2 has lost its store. The letters say what n5, n7 and n8 have. */
+/* n2 has lost its store. The letters say what n5, n7 and n8 are or have: voter, learner, copy,
+ * waits for its vote, an old process waited, 0 bytes, nothing. */
 static void a_node_starts_empty_only_beside_a_majority_of_stores(void **state)
 {
     static const char *const rows[][2] = {
         {"vvv", ""},
         {"vvl", ""},
+        {"ccc", ""},
+        {"vvo", ""},
         {"vv-", "only 2 of 4 voters have theirs"},
         {"vv0", "only 2 of 4 voters have theirs"},
         {"vvw", "only 2 of 4 voters have theirs"},
@@ -267,14 +270,15 @@ static void a_node_starts_empty_only_beside_a_majority_of_stores(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char command[256] = "rm -rf n*; mkdir n5 n7 n8";
         for (int k = 1; k < NODES; k++) {
-            char has = rows[i][0][k - 1]; /* voter, learner, waits for its vote, 0 bytes, nothing */
+            char has = rows[i][0][k - 1];
             struct raft_child *child = child_of(node_ids[k]);
             supervisor.spec.nodes[k].member = has == 'l' ? RAFT_SPEC_LEARNER : RAFT_SPEC_VOTER;
-            child->incarnation = 1;
+            uint64_t waiting = has == 'w' || has == 'o' ? RAFT_SHM_WAITS_FOR_VOTE : 0;
+            child->incarnation = has == 'o' ? 2 : 1;
             raft_shm_service_write(supervisor.shm, child->slot,
                                    &(struct raft_shm_service){.pid = 1, .incarnation = 1});
-            publish(child->id,
-                    (struct raft_shm_node){.waiting = has == 'w' ? RAFT_SHM_WAITS_FOR_VOTE : 0});
+            publish(child->id, (struct raft_shm_node){.waiting = has == 'c' ? RAFT_SHM_WAITS_AS_COPY
+                                                                            : waiting});
             if (has != '-') {
                 raft_text_append(command, sizeof command, "; %s > n%u/data.mdb",
                                  has == '0' ? ":" : "echo", child->id);
@@ -386,6 +390,55 @@ static void a_restart_stops_nothing_if_the_node_could_not_start(void **state)
     assert_true(child->desired_up && !has_got(child, SIGTERM));
 }
 
+static void a_running_node_is_adopted_with_its_state_and_environment(void **state)
+{
+    static const struct {
+        uint32_t was, is;
+        bool has_published, lacks_pid;
+        uint64_t incarnation;
+    } rows[] = {{RAFT_SHM_PROCESS_STARTING, RAFT_SHM_PROCESS_DOWN, .incarnation = 0xac},
+                {RAFT_SHM_PROCESS_STARTING, RAFT_SHM_PROCESS_STARTING, .incarnation = 0xab},
+                {RAFT_SHM_PROCESS_STARTING, RAFT_SHM_PROCESS_UP, true, true, 0xab},
+                {RAFT_SHM_PROCESS_UP, RAFT_SHM_PROCESS_PAUSED, true, false, 0xab}};
+    char *argv[] = {
+        "sh", "-c", "trap '' USR1; exec 3>&-; read -r _ <&4", "--incarnation", "00000000000000ab",
+        NULL};
+    struct raft_process node;
+    int life[2];
+    (void)state;
+    assert_int_equal(pipe2(life, O_CLOEXEC) | setenv("TEST_MARK", "old", 1), 0);
+    const struct raft_spawn how = {"/bin/sh", argv, "/dev/null", life, 1};
+    assert_int_equal(raft_spawn_child(&how, &node, message, sizeof message), RAFT_OK);
+    raft_spawn_read_ready(node.ready, -1, message, sizeof message);
+    assert_int_equal(setenv("TEST_MARK", "new", 1), 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct raft_shm_service service = {7,
+                                                 rows[i].was,
+                                                 .desired_up = 1,
+                                                 .pid = rows[i].lacks_pid ? 0 : (uint32_t)node.pid,
+                                                 .start_ticks =
+                                                     rows[i].lacks_pid ? 0 : node.start_ticks,
+                                                 .incarnation = rows[i].incarnation};
+        const struct raft_shm_node record = {.id = 7,
+                                             .pid = (uint32_t)node.pid,
+                                             .incarnation = 0xab,
+                                             .written = rows[i].has_published};
+        raft_shm_service_write(supervisor.shm, 4, &service);
+        raft_shm_node_write(supervisor.shm, 4, &record);
+        if (rows[i].is == RAFT_SHM_PROCESS_PAUSED) {
+            assert_true(kill(node.pid, SIGSTOP) == 0 && waitpid(node.pid, NULL, WUNTRACED) > 0);
+        }
+        adopt();
+        const struct raft_child *child = child_of(7);
+        assert_int_equal(child->state, rows[i].is);
+        assert_int_equal(child->process.start_ticks, i > 0 ? node.start_ticks : 0);
+        assert_int_equal(child->deadline, i == 1 ? raft_clock_ms() + RAFT_CHILD_START_MS : 0);
+        assert_int_equal(child->ready_since, i > 1 ? raft_clock_ms() : 0);
+        assert_string_equal(getenv("TEST_MARK"), i > 0 ? "old" : "new");
+        shell(i > 1 ? "test ! -e n7.new" : "test -e n7.new");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +457,7 @@ int main(void)
         CASE(an_adopted_node_is_up_when_it_has_published),
         CASE(moved_ports_leave_a_node_without_http),
         CASE(a_restart_stops_nothing_if_the_node_could_not_start),
+        CASE(a_running_node_is_adopted_with_its_state_and_environment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

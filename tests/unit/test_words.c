@@ -185,6 +185,25 @@ static void a_list_says_how_many_are_left_out(void **state)
     assert_string_equal(text, "n1, and 1 more");
 }
 
+/* The message for each character names its code. */
+static void each_lookalike_is_found_and_named(void **state)
+{
+    static const uint32_t codes[] = {0xa0,   0xab,   0xbb,   0x2007, 0x200b, 0x200e, 0x2010,
+                                     0x2011, 0x2013, 0x2014, 0x2018, 0x2019, 0x201a, 0x201c,
+                                     0x201d, 0x201e, 0x202f, 0x2060, 0x2212, 0x3000, 0xfeff};
+    (void)state;
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        char text[8] = "a";
+        char name[16];
+        text[1 + raft_text_encode(codes[i], text + 1)] = 'b';
+        snprintf(name, sizeof name, "U+%04X)", codes[i]);
+        assert_null(raft_text_lookalike(text));
+        assert_non_null(raft_text_find_lookalike(text));
+        assert_non_null(strstr(raft_text_find_lookalike(text), name));
+    }
+    assert_null(raft_text_find_lookalike("gr\u00f6\u00dfe \u20ac - \"'"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -196,6 +215,7 @@ int main(void)
         cmocka_unit_test(each_hidden_character_is_escaped),
         cmocka_unit_test(each_lookalike_is_named_by_its_own_code),
         cmocka_unit_test(a_list_says_how_many_are_left_out),
+        cmocka_unit_test(each_lookalike_is_found_and_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
