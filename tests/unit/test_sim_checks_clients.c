@@ -374,6 +374,56 @@ static void a_healed_node_that_is_down(void **state)
     end(&f);
 }
 
+/* The read is answered last with an older index, which must not lower the limit for the put. */
+static void a_command_must_run_after_each_operation_that_was_answered_before(void **state)
+{
+    struct command first = make_command(1, 1, RAFT_KV_PUT, "a");
+    struct command second = make_command(2, 1, RAFT_KV_PUT, "b");
+    struct command get = make_command(3, 1, RAFT_KV_GET, "");
+    struct fixture f;
+    (void)state;
+    begin_served(&f);
+    ask(&f, &get, true);
+    ask(&f, &first, false);
+    run(&f, &second, 2, true);
+    run(&f, &first, 3, true);
+    answer(&f, &first, false, 3, done);
+    answer(&f, &get, true, 1, missing);
+    ask(&f, &second, false);
+    answer(&f, &second, false, 2, done);
+    assert_string_equal(f.audit->failure + f.audit->finding,
+                        "client 2: command 1 at 2 took effect before an operation that was "
+                        "answered earlier, though another order would explain it");
+    end(&f);
+}
+
+/* The log ends with "b", but the read gets "a". The other order of the puts would explain that. */
+static void the_search_gets_the_values_and_results_of_the_operations(void **state)
+{
+    struct command first = make_command(1, 1, RAFT_KV_PUT, "a");
+    struct command second = make_command(2, 1, RAFT_KV_PUT, "b");
+    struct command del = make_command(3, 1, RAFT_KV_DEL, "");
+    struct command get = make_command(3, 2, RAFT_KV_GET, "");
+    struct fixture f;
+    (void)state;
+    begin_served(&f);
+    ask(&f, &del, false);
+    run(&f, &del, 2, true);
+    answer(&f, &del, false, 2, missing);
+    ask(&f, &first, false);
+    ask(&f, &second, false);
+    run(&f, &first, 3, true);
+    run(&f, &second, 4, true);
+    answer(&f, &first, false, 3, done);
+    answer(&f, &second, false, 4, done);
+    ask(&f, &get, true);
+    answer(&f, &get, true, 4, "\0a");
+    assert_string_equal(f.audit->failure + f.audit->finding,
+                        "client 3: command 2 at 4 has another result than a key-value map would "
+                        "give, though another order would explain it");
+    end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +443,8 @@ int main(void)
         cmocka_unit_test(a_healed_cluster_without_a_leader),
         cmocka_unit_test(a_healed_node_that_stays_behind),
         cmocka_unit_test(a_healed_node_that_is_down),
+        cmocka_unit_test(a_command_must_run_after_each_operation_that_was_answered_before),
+        cmocka_unit_test(the_search_gets_the_values_and_results_of_the_operations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -367,6 +367,84 @@ static void a_joining_member_that_is_not_promoted(void **state)
     end(&f);
 }
 
+static void expect_finding(struct fixture *f, const char *text)
+{
+    assert_string_equal(f->audit->failure + f->audit->finding, text);
+    end(f);
+}
+
+static void only_the_same_members_may_be_the_first_entry_of_a_term(void **state)
+{
+    static const uint8_t flags[][5] = {{V, V, V}, {V, V, V, V}, {V, V, V, L}, {V | O, V | O, V}};
+    struct payload payload;
+    struct fixture f;
+    (void)state;
+    for (size_t i = 0; i < 5; i++) { /* In the last round the term has an entry already. */
+        begin(&f);
+        elect(&f, 1, 1);
+        if (i == 4) {
+            append(&f, 1, make_entry(1, 1, NULL));
+        }
+        append(&f, 1, config(&payload, 1 + i / 4, 1, flags[i % 4]));
+        assert_int_equal(strstr(f.audit->failure, "before an entry of its term") != NULL, i > 0);
+        end(&f);
+    }
+}
+
+static void a_joint_configuration_is_followed_only_by_its_new_half(void **state)
+{
+    static const uint8_t wrong[][5] = {{V | O, 0, 0, V | O, V}, {V, V, 0, V, V}, {L}};
+    struct payload payloads[2];
+    struct fixture f;
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        begin_led(&f);
+        append(&f, 2, config(&payloads[0], 2, 1, joint));
+        append(&f, 2, config(&payloads[1], 3, 1, wrong[i]));
+        expect_finding(&f, i < 2 ? "joint configuration 2 is left for another one at 3"
+                                 : "entry 3 on n2 holds no configuration");
+    }
+}
+
+/* n1 and n4 are a quorum of the newest configuration, but n2 and n3 are one of the first. */
+static void a_commit_must_meet_each_configuration_that_may_be_in_force(void **state)
+{
+    static const uint8_t three[5] = {V, V, 0, V};
+    struct payload payloads[2];
+    struct fixture f;
+    (void)state;
+    begin_led(&f);
+    show(&f, RAFT_ON_START, 4, 0);
+    store(&f, 4, make_entry(1, 1, NULL));
+    assert_true(raft_check_parse("configuration-safety", &f.audit->without, NULL, 0));
+    for (raft_id id = 1; id <= 4; id += 3) {
+        store(&f, id, config(&payloads[0], 2, 1, four));
+        store(&f, id, config(&payloads[1], 3, 1, three));
+    }
+    commit(&f, 1, 3);
+    expect_finding(&f,
+                   "n1 commits 3 on the disks of n1 n4, which a quorum of configuration 0 avoids");
+}
+
+static void the_match_index_of_a_member_outlasts_a_change(void **state)
+{
+    static const uint8_t without_n3[5] = {V, V};
+    struct payload payloads[2];
+    struct fixture f;
+    (void)state;
+    begin_led(&f);
+    assert_true(raft_check_parse("configuration-safety", &f.audit->without, NULL, 0));
+    for (raft_id peer = 2; peer <= 3; peer++) {
+        see(&f,
+            (struct raft_check_event){.kind = RAFT_ON_MATCH, .id = 1, .peer = peer, .index = 1});
+    }
+    append(&f, 1, config(&payloads[0], 2, 1, without_n3));
+    append(&f, 1, config(&payloads[1], 3, 1, four));
+    see(&f, (struct raft_check_event){.kind = RAFT_ON_MATCH, .id = 1, .peer = 3});
+    see(&f, (struct raft_check_event){.kind = RAFT_ON_MATCH, .id = 1, .peer = 2});
+    expect_finding(&f, "the match index of n2 at leader n1 goes back from 1 to 0");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +467,10 @@ int main(void)
         cmocka_unit_test(a_cluster_can_continue_or_not),
         cmocka_unit_test(the_cluster_can_continue_with_all_possible_configurations),
         cmocka_unit_test(a_joining_member_that_is_not_promoted),
+        cmocka_unit_test(only_the_same_members_may_be_the_first_entry_of_a_term),
+        cmocka_unit_test(a_joint_configuration_is_followed_only_by_its_new_half),
+        cmocka_unit_test(a_commit_must_meet_each_configuration_that_may_be_in_force),
+        cmocka_unit_test(the_match_index_of_a_member_outlasts_a_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -292,6 +292,54 @@ static void leave_out_another_checker(struct fixture *f, bool wrong)
     show(f, RAFT_ON_TRUNCATE, 2, 1);
 }
 
+static void promise_two_votes(struct fixture *f, bool wrong)
+{
+    write_vote(f, 3, 2, 1);
+    promise(f, 3, 2, 1, 0);
+    write_vote(f, 3, wrong ? 2 : 3, 2);
+    promise(f, 3, wrong ? 2 : 3, 2, 0);
+}
+
+static void tell_a_vote_of_a_term_that_is_not_stored(struct fixture *f, bool wrong)
+{
+    write_vote(f, 3, wrong ? 2 : 4, 2);
+    tell_vote(f, 3, 3, 2);
+}
+
+static void acknowledge_too_much_in_a_former_term(struct fixture *f, bool wrong)
+{
+    become(f, 2, RAFT_ROLE_FOLLOWER, 2);
+    promise(f, 2, 1, 1, wrong ? 2 : 1);
+}
+
+static void lead_with_this_disk(struct fixture *f, raft_term term, raft_id vote)
+{
+    write_vote(f, 2, term, vote);
+    write_vote(f, 3, 3, 2);
+    tell_vote(f, 3, 3, 2);
+    become(f, 2, RAFT_ROLE_LEADER, 3);
+}
+
+static void lead_with_an_old_own_vote(struct fixture *f, bool wrong)
+{
+    lead_with_this_disk(f, wrong ? 2 : 3, 2);
+}
+
+static void lead_with_the_own_vote_for_another(struct fixture *f, bool wrong)
+{
+    lead_with_this_disk(f, 3, wrong ? 1 : 2);
+}
+
+/* Each repetition follows a reply that stores the next entry, or a stale one. */
+static void repeat_after_replies(struct fixture *f, bool wrong)
+{
+    send(f, 0, 9);
+    for (raft_index i = 1; i <= 6; i++) {
+        answer(f, 1, true, wrong ? 1 : i);
+        send(f, 0, 9);
+    }
+}
+
 static void each_rule_accepts_one_history_and_refuses_the_other(void **state)
 {
     static const struct {
@@ -330,6 +378,12 @@ static void each_rule_accepts_one_history_and_refuses_the_other(void **state)
         {demand_one_entry_more, "catch-up: n1 was healed and has applied 2, not yet 3"},
         {stay_joint, "liveness: healed, and their configuration is still joint"},
         {leave_out_another_checker, "commitment: n2 removes"},
+        {promise_two_votes, "one vote: n3 votes for n1 and n2 in term 2"},
+        {tell_a_vote_of_a_term_that_is_not_stored, "in term 3, but its disk has term 2"},
+        {acknowledge_too_much_in_a_former_term, "n2 acknowledges 2, its disk has 1"},
+        {lead_with_an_old_own_vote, "n2 leads term 3 by the votes of n3,"},
+        {lead_with_the_own_vote_for_another, "n2 leads term 3 by the votes of n3,"},
+        {repeat_after_replies, "thrift: n1 sends n2 entries from 1 on again, 5 times"},
     };
     unsigned failed = 0;
     (void)state;
