@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "output_fixture.h"
 #include "raft/known.h"
 #include "record/diagram_internal.h"
 
@@ -208,6 +209,32 @@ static void rows_are_lower_only_if_the_diagram_then_fits_a_page(void **state)
     }
 }
 
+static void a_diagram_that_is_empty_or_not_written_is_an_error(void **state)
+{
+    const struct call call = {.command = command_find("trace")};
+    (void)state;
+    output_begin();
+    int empty = diagram_save(&call, diagram, "-");
+    add(1, 2, 1, 2, RAFT_MESSAGE_READ);
+    int full = diagram_save(&call, diagram, "/dev/full");
+    int written = diagram_save(&call, diagram, "-");
+    output_end();
+    assert_true(empty == EXIT_FALSE && full != EXIT_DONE && written == EXIT_DONE);
+    expect_output("cannot write /dev/full");
+    expect_output("</svg>\n");
+    expect_part("messages drawn", false);
+}
+
+/* A restarted node may send before the supervisor tells that it is up. */
+static void a_node_that_sends_is_not_drawn_as_down(void **state)
+{
+    (void)state;
+    add(1, 2, 1, 2, RAFT_MESSAGE_READ);
+    draw();
+    assert_int_equal(count("<path class=\"down\" d=\"M205 96V122\""), 1);
+    assert_int_equal(count("<path class=\"unknown\""), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +248,9 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(rows_are_lower_only_if_the_diagram_then_fits_a_page, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_diagram_that_is_empty_or_not_written_is_an_error, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_node_that_sends_is_not_drawn_as_down, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -351,6 +351,49 @@ static void test_what_is_no_failure_of_a_program(void **state)
     assert_int_equal(find_state(live, RAFT_LIVE_COMPLETENESS), RAFT_LIVE_OK);
 }
 
+static void test_these_changes_of_a_node_are_no_failure(void **state)
+{
+    static const struct raft_live_node before = {.id = 1,
+                                                 .incarnation = 1,
+                                                 .role = RAFT_ROLE_LEADER,
+                                                 .term = 5,
+                                                 .commit = 7,
+                                                 .last = 9,
+                                                 .promised_term = 5,
+                                                 .promised_vote = 1,
+                                                 .promised_index = 9};
+    static const struct raft_live_node after[] = {
+        {.id = 1, .incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 7, .commit = 7, .last = 8},
+        {.id = 1, .incarnation = 1, .term = 5, .commit = 7, .last = 8},
+        {.id = 1, .incarnation = 1, .term = 5, .unknown = RAFT_KNOWN_COMMIT},
+        {.id = 1, .incarnation = 1, .unknown = RAFT_KNOWN_TERM},
+        {.id = 1, .incarnation = 2, .term = 6, .vote = 2, .last = 8},
+        {.id = 1, .incarnation = 2, .term = 5, .last = 9, .unknown = RAFT_KNOWN_VOTE},
+        {.id = 2,
+         .incarnation = 1,
+         .role = RAFT_ROLE_LEADER,
+         .term = 5,
+         .unknown = RAFT_KNOWN_ROLE}};
+    for (size_t i = 0; i < sizeof after / sizeof after[0]; i++) {
+        raft_live_node(*state, &before);
+        raft_live_node(*state, &after[i]);
+        assert_int_equal(find_broken(*state), 0);
+        assert_int_equal(tear_down(state) + set_up(state), 0);
+    }
+}
+
+static void test_a_gap_hides_no_failure(void **state)
+{
+    struct raft_live *live = *state;
+    for (raft_id id = 1; id <= 2; id++) {
+        raft_live_node(live, &(struct raft_live_node){
+                                 .id = id, .incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 5});
+    }
+    raft_live_gap(live, 1);
+    raft_live_unread(live, RAFT_LIVE_ELECTION, "why");
+    assert_int_equal(find_state(live, RAFT_LIVE_ELECTION), RAFT_LIVE_BROKEN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +418,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_proof_is_a_message_with_one_of_the_two_entries,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_is_no_failure_of_a_program, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_these_changes_of_a_node_are_no_failure, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_gap_hides_no_failure, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -207,6 +207,52 @@ static void each_reason_to_step_down_has_its_words(void **state)
     assert_string_equal(raft_reasons_step_down(1 + sizeof words / sizeof words[0]), "");
 }
 
+static void a_candidate_is_described_by_its_present_round(void **state)
+{
+    (void)state;
+    struct raft_view_node *nodes = begin();
+    nodes[1].node = (struct raft_shm_node){.role = RAFT_ROLE_CANDIDATE,
+                                           .substate = RAFT_SUBSTATE_PRE_VOTE,
+                                           .term = 2,
+                                           .votes_granted = 6};
+    trace(2, RAFT_TRACE_PRE_VOTE_STARTED, 0, 3);
+    expect(RAFT_REASON_VOTES, "n2 asks for pre-votes in term 3: it has 2, 3 needed. Pre-vote: ");
+    campaign(2);
+    nodes[1].node.votes_granted = 0;
+    expect(RAFT_REASON_VOTES, "it has 0, 3 needed. Its own vote counts when it is on its disk.");
+    nodes[1].node.term = 2; /* Its record is older than its events. */
+    trace(4, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
+    trace(5, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
+    expect(RAFT_REASON_VOTES, "n2 has 1 of 3 votes for term 3, 2 answers not arrived.");
+    trace(2, RAFT_TRACE_VOTE_DENIED, 5, 3);
+    expect(RAFT_REASON_VOTES, ", 1 answer not arrived.");
+    nodes[1].process = RAFT_SHM_PROCESS_DOWN;
+    elections.leader = (struct raft_elected){1, 2, {.kind = RAFT_ENDING_PROCESS}};
+    expect(RAFT_REASON_TIMEOUT, "n1 led term 2 until it went down.");
+    nodes[1].process = RAFT_SHM_PROCESS_UP;
+    trace(2, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_TERM);
+    expect(RAFT_REASON_TIMEOUT, "n4 starts");
+}
+
+static void a_learner_counts_for_no_reason(void **state)
+{
+    enum { V = RAFT_MEMBER_VOTER, L = RAFT_MEMBER_LEARNER };
+    (void)state;
+    struct raft_view_node *nodes = begin();
+    nodes[0].node.config = (struct raft_config){5, {{1, V}, {2, V}, {3, V}, {4, L}, {5, L}}};
+    expect(RAFT_REASON_TIMEOUT, "n1 starts");
+    nodes[0].cause = nodes[1].cause =
+        (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_DISK_SLOW, .text = "slow"};
+    expect(RAFT_REASON_NODES, "n1, n2: slow");
+    nodes[0].cause.kind = nodes[1].cause.kind = RAFT_SHM_CAUSE_NONE;
+    nodes[0].frozen = nodes[1].frozen = true;
+    expect(RAFT_REASON_CUT,
+           "No node reaches 2 of 3 voters, as a leader must. Only 1 of 3 voters runs.");
+    nodes[0].process = RAFT_SHM_PROCESS_DOWN;
+    nodes[2].node.waiting = RAFT_SHM_WAITS_AS_COPY;
+    expect(RAFT_REASON_DOWN, "): 1 can vote, 2 needed. Start all nodes");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +263,8 @@ int main(void)
         cmocka_unit_test_teardown(a_link_counts_only_if_it_works_both_ways, tear_down),
         cmocka_unit_test_teardown(only_some_causes_keep_a_majority_from_committing, tear_down),
         cmocka_unit_test_teardown(each_reason_to_step_down_has_its_words, tear_down),
+        cmocka_unit_test_teardown(a_candidate_is_described_by_its_present_round, tear_down),
+        cmocka_unit_test_teardown(a_learner_counts_for_no_reason, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -203,6 +203,7 @@ static void write_election(void)
         {26, 27, {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 6, .term = 3, .append.count = 4}},
         {28, 29, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 2, .term = 3}},
         {30, 31, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 2, .term = 4}},
+        {32, 0, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 4, .to = 2, .term = 3}},
         {32, 33, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 4, .term = 3}},
     };
     turn(10, 2, RAFT_ROLE_CANDIDATE, 3);
@@ -228,10 +229,15 @@ static void a_trace_selects_the_messages_of_the_election(void **state)
            "01:00:00.020  n2>n4    1.00 ms  append        term 3, 1 after 0^0, commit 0\n"
            "01:00:00.026  n2>n6    1.00 ms  append        term 3, 4 after 0^0, commit 0\n"
            "01:00:00.028  n6>n2    1.00 ms  vote_reply    term 3, refused\n"
-           "01:00:00.013  n4>n6       LOST  vote          term 3, log ends with 0^0\n");
+           "01:00:00.013  n4>n6       LOST  vote          term 3, log ends with 0^0\n"
+           "01:00:00.032  n4>n2   not seen  vote_reply    term 3, refused\n");
     expect("trace -e -a --type append_reply",
            "01:00:00.016  n4>n6    1.00 ms  append_reply  term 0, has up to 0\n"
            "01:00:00.018  n4>n6    1.00 ms  append_reply  term 0, refuses 0, may agree at 0^0\n");
+    expect("trace -e --link n4:n2 --json",
+           "{'schema':'raftctl.message/"
+           "1','time':'1970-01-01T01:00:00.032Z','from':'n4','to':'n2','type':'vote_reply','term':"
+           "3,'lost':null,'ms':null,'text':'term 3, refused'}\n");
     expect("trace -e --type heartbeat",
            "01:00:00.014  n6>n4    1.00 ms  append        term 2, 0 after 0^0, commit 0\n");
     expect("trace -e --link n2:n6",

@@ -11,8 +11,10 @@
 
 #include <cmocka.h>
 
+#include "base/text.h"
 #include "raft/config.h"
 #include "raft/effect.h"
+#include "recorder/recording_internal.h"
 #include "recorder/recording_table.h"
 
 #define MS UINT64_C(1000000)
@@ -184,6 +186,183 @@ static void the_voters_are_not_guessed_while_the_nodes_start(void **state)
     assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), 3);
 }
 
+#define MESSAGE(kind, ...)                                                                         \
+    {                                                                                              \
+        .type = RAFT_MESSAGE_##kind, .from = 1, .to = 2, __VA_ARGS__                               \
+    }
+
+static void only_messages_with_news_are_recorded_and_each_has_its_label(void **state)
+{
+    static const struct {
+        struct raft_message message;
+        const char *label; /* "" = it is left out */
+    } rows[] = {{MESSAGE(VOTE, .term = 1, .vote.pre = true), "would you?"},
+                {MESSAGE(VOTE, .term = 1, .vote.pre = true), ""},
+                {MESSAGE(VOTE, .term = 1), "vote?"},
+                {MESSAGE(VOTE, .term = 2), "vote?"},
+                {MESSAGE(VOTE_REPLY, .vote_reply = {.granted = true, .pre = true}), "would"},
+                {MESSAGE(VOTE_REPLY, .vote_reply.granted = true), "yes"},
+                {MESSAGE(VOTE_REPLY, .vote_reply.pre = true), "no"},
+                {MESSAGE(VOTE_REPLY, .append_reply.hint_term = RAFT_UNREAD), "?"},
+                {MESSAGE(APPEND, .append = {.prev_index = 4, .count = 2}), "2 from 5"},
+                {MESSAGE(APPEND, .append = {.prev_index = 6}), ""},
+                {MESSAGE(APPEND, .append = {.prev_index = 4, .count = 2}), ""},
+                {MESSAGE(APPEND, .append = {.prev_index = 5, .count = 1}), "1 from 6"},
+                {MESSAGE(APPEND, .append = {.prev_index = 5, .count = 2}), "2 from 6"},
+                {MESSAGE(APPEND, .append.commit = 3), "commit 3"},
+                {MESSAGE(APPEND, .append.commit = 3), ""},
+                {MESSAGE(APPEND, .append.commit = RAFT_UNREAD), "commit ?"},
+                {MESSAGE(APPEND_REPLY, .id = 8, .append_reply = {.ok = true, .index = 9}), "has 9"},
+                {MESSAGE(APPEND_REPLY, .id = 8), "no"},
+                {MESSAGE(APPEND_REPLY, .id = 7), ""}, /* Its request is not shown. */
+                {MESSAGE(SNAPSHOT, .id = 1), "snapshot"},
+                {MESSAGE(READ, .id = 1), ""}};
+    const struct raft_message request = {
+        .type = RAFT_MESSAGE_APPEND, .from = 2, .to = 1, .id = 8, .append.count = 1};
+    struct raft_recording *recording = table.recording = raft_recording_create(false);
+    (void)state;
+    raft_recording_message(recording, true, &request, 1);
+    raft_recording_message(recording, false, &request, 1);
+    assert_null(raft_recording_in_flight(recording, 0));
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char label[40] = "";
+        size_t count = recording->count;
+        raft_recording_message(recording, true, &rows[i].message, 1);
+        const struct raft_recording_change *last = &recording->changes[recording->count - 1];
+        if (recording->count > count) {
+            snprintf(label, sizeof label, "%u from %u", last->count, (unsigned)last->c);
+        }
+        assert_string_equal(recording->count > count && last->text != NULL ? last->text : label,
+                            rows[i].label);
+    }
+}
+
+static void a_request_of_a_program_shows_an_entry_of_its_log(void **state)
+{
+    static const struct {
+        uint32_t unknown;
+        struct raft_message message;
+        struct raft_last last;
+    } rows[] = {
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(APPEND, .term = 3, .append = {.prev_index = 6, .prev_term = 2}),
+         {6, 2}},
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(SNAPSHOT, .term = 3, .snapshot = {.index = 7, .term = 3}),
+         {7, 3}},
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(APPEND, .term = 3, .append = {.prev_index = 2, .prev_term = 2}),
+         {4, 1}},
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(APPEND, .term = 2, .append = {.prev_index = 6, .prev_term = 2}),
+         {4, 1}},
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(APPEND, .term = 3, .append = {.prev_index = 6, .prev_term = RAFT_UNREAD}),
+         {4, 1}},
+        {RAFT_KNOWN_TIMER,
+         MESSAGE(VOTE, .term = 3, .vote = {.last_index = 2, .last_term = 1}),
+         {4, 1}},
+        {0, MESSAGE(APPEND, .term = 3, .append = {.prev_index = 6, .prev_term = 2}), {4, 1}}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_recording *recording = table.recording = raft_recording_create(false);
+        raft_recording_append(recording, 1, &(struct raft_entry){.index = 1, .term = 1}, 4, 1);
+        raft_recording_set_node(recording, 1, RAFT_SCENE_LEADER, 3, 1);
+        raft_recording_unknown(recording, 1, rows[i].unknown);
+        raft_recording_message(recording, true, &rows[i].message, 1);
+        assert_int_equal(recording->present.nodes[0].log.last, rows[i].last.index);
+        assert_int_equal(raft_terms_last(&recording->present.nodes[0].log), rows[i].last.term);
+        assert_int_equal(finish(state), 0);
+    }
+}
+
+static void the_newest_lines_of_a_simulated_program_are_kept(void **state)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = 7};
+    struct raft_recording *recording = table.recording = raft_recording_create(true);
+    (void)state;
+    for (unsigned i = 0; i < RAFT_RECORDING_PRINTS + 2; i++) {
+        snprintf(event.text, sizeof event.text, "line %u", i);
+        raft_recording_event(recording, &event, 1 + i * MS);
+    }
+    assert_has(recording, "\"prints\":[[2.0,\"n7\",\"line 2\"],");
+    assert_has(recording, "\"line 2000\"],[2001.0,\"n7\",\"line 2001\"]]");
+}
+
+static void the_members_are_those_of_the_leader_or_else_the_newest(void **state)
+{
+    static const struct {
+        raft_id leader, sender;
+        raft_index index;
+        uint32_t voters;
+    } rows[] = {{0, 2, 6, 2}, {0, 2, 4, 3}, {1, 2, 6, 3}, {1, 1, 4, 2}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        begin(3);
+        view.config_index = 5;
+        raft_recording_table_read(&table, &view, true);
+        if (rows[i].leader != 0) {
+            raft_recording_set_node(table.recording, 1, RAFT_SCENE_LEADER, 1, 1);
+        }
+        (void)raft_config_set(&view.config, 3, RAFT_MEMBER_LEARNER);
+        raft_recording_config(table.recording, rows[i].sender, rows[i].index, &view.config, 0);
+        assert_int_equal(raft_scene_voters(&table.recording->present), rows[i].voters);
+        assert_int_equal(finish(state), 0);
+    }
+}
+
+static void a_node_that_has_not_reported_or_has_left_is_like_the_others(void **state)
+{
+    const uint32_t probed = RAFT_KNOWN_VOTE | RAFT_SHM_POLLED;
+    (void)state;
+    begin(3);
+    view.cluster.lacks = RAFT_PROGRAM_LACKS;
+    view.nodes_count = 2;
+    view.nodes[0].has_record = true;
+    view.nodes[0].node.unknown = probed;
+    raft_shm_log_change_write(shm, 1, 2, RAFT_SHM_LOADED, &(struct raft_shm_log_change){0});
+    raft_recording_table_read(&table, &view, true);
+    const struct raft_scene_node *nodes = table.recording->present.nodes;
+    assert_int_equal(nodes[0].unknown, probed | RAFT_KNOWN_ROLE);
+    assert_int_equal(nodes[1].unknown, RAFT_KNOWN_ALL | RAFT_SHM_POLLED);
+    assert_int_equal(nodes[2].unknown, RAFT_KNOWN_ALL | RAFT_SHM_POLLED);
+    view.cluster.lacks = 0; /* The records of our own node show its state. */
+    view.nodes[0].node.unknown = 0;
+    raft_recording_table_read(&table, &view, true);
+    assert_int_equal(nodes[1].unknown & RAFT_KNOWN_LOG, 0);
+    table.messages.cursor.lost = 1;
+    raft_recording_table_read(&table, &view, true);
+    assert_int_equal(nodes[1].unknown & RAFT_KNOWN_LOG, RAFT_KNOWN_LOG);
+}
+
+static void a_voter_that_has_lost_its_data_was_a_voter_at_the_beginning(void **state)
+{
+    (void)state;
+    begin(4);
+    for (uint32_t i = 2; i < 4; i++) {
+        (void)raft_config_set(&view.config, i + 1, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
+        view.nodes[i].has_record = true;
+    }
+    view.nodes[3].node.waiting = RAFT_SHM_WAITS_FOR_VOTE;
+    raft_recording_table_read(&table, &view, true);
+    assert_has(table.recording, "\"members\",[1,2,4],[3]]");
+}
+
+static void a_message_to_a_node_that_is_down_is_lost(void **state)
+{
+    const struct raft_message message = MESSAGE(TIMEOUT_NOW, .id = 1);
+    (void)state;
+    begin(2);
+    view.supervised = true;
+    view.nodes[1].process = view.nodes[1].service.process = RAFT_SHM_PROCESS_DOWN;
+    raft_recording_message(table.recording, true, &message, 1);
+    raft_recording_table_read(&table, &view, true);
+    assert_null(raft_recording_in_flight(table.recording, 0));
+    const struct raft_recording_change *change = table.recording->changes;
+    while (change->kind != RAFT_RECORDING_GONE) {
+        change++;
+    }
+    assert_int_equal(change->b, 0); /* It is not only overdue. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +373,16 @@ int main(void)
         cmocka_unit_test_teardown(a_new_leader_ends_a_change_of_members_that_it_lacks, finish),
         cmocka_unit_test_teardown(the_beginning_has_its_own_quorum, finish),
         cmocka_unit_test_teardown(the_voters_are_not_guessed_while_the_nodes_start, finish),
+        cmocka_unit_test_teardown(only_messages_with_news_are_recorded_and_each_has_its_label,
+                                  finish),
+        cmocka_unit_test_teardown(a_request_of_a_program_shows_an_entry_of_its_log, finish),
+        cmocka_unit_test_teardown(the_newest_lines_of_a_simulated_program_are_kept, finish),
+        cmocka_unit_test_teardown(the_members_are_those_of_the_leader_or_else_the_newest, finish),
+        cmocka_unit_test_teardown(a_node_that_has_not_reported_or_has_left_is_like_the_others,
+                                  finish),
+        cmocka_unit_test_teardown(a_voter_that_has_lost_its_data_was_a_voter_at_the_beginning,
+                                  finish),
+        cmocka_unit_test_teardown(a_message_to_a_node_that_is_down_is_lost, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -385,6 +385,52 @@ static void an_explanation_has_the_breakpoints_and_the_frozen_nodes(void **state
     expect_explanation("stable", ": none (term 3, 2 of 3 up, n1 paused) for 0 ms\n");
 }
 
+static void the_timeout_of_a_program_is_the_measured_one(void **state)
+{
+    static const raft_time rows[][4] = {/* the estimates of n1 to n3, and the patience */
+                                        {0, 0, 0, 4 * TIMEOUT},
+                                        {0, 900, 700, 700},
+                                        {0, 700, 900, 700},
+                                        {0, 700, 0, 700},
+                                        {800, 700, 0, 800}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_view_node *nodes = begin(3);
+        for (uint32_t n = 0; n < 3; n++) {
+            nodes[n].node.unknown = RAFT_KNOWN_TIMER;
+            nodes[n].node.election_timeout = rows[i][n];
+        }
+        assert_int_equal(judge()->patience, rows[i][3]);
+    }
+}
+
+static void a_vote_is_a_contact_only_while_time_stands_still(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 5; i++) {
+        begin(2)[1].node = (struct raft_shm_node){
+            .term = i == 1 ? 2 : 3, .vote = i == 2 ? 2 : 1, .leader = i == 3 ? 2 : 0};
+        view.frozen = i != 4;
+        assert_int_equal(judge()->leader, i == 0);
+    }
+}
+
+static void a_node_that_is_behind_makes_a_reader_look_again(void **state)
+{
+    (void)state;
+    (void)begin(3);
+    assert_int_equal(judge()->changes_at, NOW + TIMEOUT + 1);
+    begin(3)[2].node.applied = 9;
+    assert_int_equal(judge()->changes_at, NOW + TIMEOUT / 10);
+    begin(3)[2].node.applied = 9;
+    view.nodes[2].node.commit = 9;
+    assert_int_equal(judge()->changes_at, NOW + TIMEOUT / 10);
+    begin(3)[2].cause.kind = RAFT_SHM_CAUSE_FOREIGN; /* Its log is not that of this cluster. */
+    view.nodes[2].node.commit = 50;
+    assert_int_equal(judge()->commit, 10);
+    assert_int_equal(view.nodes[2].lag, -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -403,6 +449,9 @@ int main(void)
         cmocka_unit_test(a_condition_knows_whether_it_expects_an_exit),
         cmocka_unit_test(a_true_condition_names_the_node_that_does_not_exist),
         cmocka_unit_test(an_explanation_has_the_breakpoints_and_the_frozen_nodes),
+        cmocka_unit_test(the_timeout_of_a_program_is_the_measured_one),
+        cmocka_unit_test(a_vote_is_a_contact_only_while_time_stands_still),
+        cmocka_unit_test(a_node_that_is_behind_makes_a_reader_look_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,8 @@ static const char *read_node(const char *at, struct raft_view_node *node)
  * `flags`; and last :123 = its voters (else all). All other fields are unknown. */
 static struct raft_view_node *build(uint32_t lacks, const char *words)
 {
-    view = (struct raft_view){.now = NOW, .cluster = {.election_timeout = 500000, .lacks = lacks}};
+    view = (struct raft_view){
+        .name = "demo", .now = NOW, .cluster = {.election_timeout = 500000, .lacks = lacks}};
     raft_faults_init(&view.faults);
     for (uint32_t i = 0; *words != '\0'; i++) {
         view.nodes[view.nodes_count++] = (struct raft_view_node){
@@ -140,6 +141,8 @@ static void without_sure_terms_only_the_followers_decide(void **state)
 {
     (void)state;
     expect(LOCAL, "L F F", "healthy, n11 leads");
+    expect(LOCAL, "L F3 F4", "healthy, n11 leads");
+    expect(LOCAL, "L3 F F", "healthy, n11 leads");
     expect(LOCAL, "L L F",
            "unknown. It is not known who leads: several nodes say that they lead. (more)");
     expect(LOCAL, "L3~ L2~ F",
@@ -171,6 +174,9 @@ static void a_watched_server_may_be_of_another_cluster(void **state)
     expect(WATCHED, "L3 L9 F3",
            "degraded, n11 leads, n12 is stale. n12: not seen to follow the leader");
     assert_int_equal(view.term, 3);
+    expect(WATCHED, "L9 L3 F3",
+           "degraded, n11 is stale, n12 leads. n11: not seen to follow the leader");
+    assert_int_equal(view.nodes[0].lag, -1);
     expect(WATCHED, "L3 L3 F3",
            "unknown. It is not known who leads: several nodes say that they lead. (more)");
     expect(WATCHED, "L3 F3s F3s", "degraded, n11 leads. n12, n13: silent");
@@ -196,6 +202,11 @@ static void servers_may_disagree_about_the_voters(void **state)
            "no_leader. The nodes show different voters, so the quorum is not known. (more)");
     expect(LOCAL, "C3v:123 C3:23 C3:23", "no_leader. No leader is known.");
     assert_int_equal(view.voters, 2);
+    expect(LOCAL, "L3 F3v F3x", "healthy, n11 leads");
+    expect(LOCAL, "C3 C3 C3dv", "no_leader. No leader is known.");
+    expect(LOCAL, "C3d C3dv C3dv", "down. 0 of 3 nodes are up, a quorum is 2.");
+    expect(LOCAL, "C3dv C3dv C3dv", "down. 0 of 3 nodes are up, and the quorum is not known.");
+    expect(LOCAL, "C3v C3v C3d", "no_leader. No leader is known.");
     expect(LOCAL, "L3x C3 C3",
            "unknown. It is not known who leads: the voters are not known. (more)");
     expect(LOCAL, "C3 C3 C3dx", "unknown. It is not known who leads: no probe shows it. (more)");
@@ -289,6 +300,8 @@ static void a_condition_is_unknown_if_a_probe_leaves_it_open(void **state)
                      "digest -; n13 up term 3 leader - commit - applied - digest -");
     expect_condition(LOCAL, "L3 ? F3", "state n12=follower", "? state n12=follower: n12 up -");
     expect_condition(LOCAL, "L3 ? F3", "last n11>0", "? last n11>0: n11 up, last entry -");
+    expect_condition(LOCAL, "? ? ?", "up followers",
+                     "? up followers: the roles are not known in cluster demo");
     expect_condition(LOCAL, "C3:123 C3:12 C3:123", "quorum",
                      "? quorum: not known: the nodes show different voters");
     expect_condition(LOCAL, "L3x F3 F3", "quorum",
