@@ -132,6 +132,7 @@ static void note_failure(struct record_sim *sim)
     } kinds[] = {
         {"liveness", "not live",
          "a cluster must make progress while a majority of its nodes works"},
+        {"catch-up", "not live", "a healed node must apply all committed entries"},
         {"story", "failed", "each expectation of the story must hold"},
         {"program", "inconclusive", "a program must start, and run within the limits of sim"},
         {"linearizability", "unsafe",
