@@ -20,9 +20,9 @@ enum {
 };
 
 struct raft_channel *channel;
-long horizon; /* up to this time the clock may advance without a new turn from the driver */
+long horizon;
 bool has_line;
-long last_line; /* the time of the last input or stdout line; see note_empty_poll() */
+long last_line;
 bool is_life;
 long own_pid;
 
@@ -39,9 +39,7 @@ void copy_text(char *to, size_t room, const char *text)
     to[bytes] = 0;
 }
 
-/* Notes the name of a file or call that the shim refuses, so that the driver can show it if the
- * program fails. is_optional: programs usually work without it. Such a name is shown only if the
- * program prints it on stderr (write_output()). */
+/* The driver shows the name if the program fails. is_optional: programs usually work without it. */
 long deny(int error, const char *what, bool is_optional)
 {
     copy_text(is_optional ? optional_denied : denied, sizeof denied, what);

@@ -59,9 +59,13 @@ struct raft_player {
     uint64_t committed;
     uint32_t marks; /* of the last step: enum raft_player_mark */
     bool has_hit;   /* after the last step a breakpoint freezes the cluster */
-    char *verdict;  /* of the first play; owned; NULL = it has not failed */
+
+    /* The result of the first play: */
+    char *verdict; /* owned; NULL = it has not failed */
     char checker[32];
     raft_time verdict_time;
+    char unchecked[64]; /* raft_player_unchecked() */
+    uint32_t left_out;  /* raft_player_left_out() */
 
     struct raft_shm *shm;
     uint64_t life; /* counts the tables: each step back makes another */

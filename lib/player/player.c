@@ -58,6 +58,8 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
         (void)snprintf(player->checker, sizeof player->checker, "%s",
                        failure != NULL ? raft_sim_failure_check(sim) : "story");
     }
+    raft_text_format(player->unchecked, sizeof player->unchecked, "%s", first_play->unchecked);
+    player->left_out |= first_play->options.without;
     player->scripts[0].end = first_play->events + player->scripts[0].count;
     raft_story_finish(first_play);
     if (guest != NULL) {
@@ -102,9 +104,14 @@ bool raft_player_is_trial(const struct raft_player *player)
     return player->story.play != NULL;
 }
 
-bool raft_player_is_unchecked(const struct raft_player *player)
+const char *raft_player_unchecked(const struct raft_player *player)
 {
-    return player->story.unchecked_after != NULL;
+    return player->unchecked;
+}
+
+uint32_t raft_player_left_out(const struct raft_player *player)
+{
+    return player->left_out;
 }
 
 raft_time raft_player_time(const struct raft_player *player)
@@ -368,15 +375,17 @@ static void fork_here(struct raft_player *player)
     player->present = player->scripts_count++;
 }
 
-/* During the first play, adds a command of the story to the script, with its position. */
+/* During the first play, adds a command of the story to the script, with its position. It skips
+ * those that only run events or look at the world: the player runs the events itself. */
 static void record_command(void *context, const char *line)
 {
-    static const char without_effect[] = "run expect count trace stepwise until elect verify";
+    static const char skipped[] = "run expect count trace stepwise until elect verify";
     struct raft_player *player = context;
     struct raft_player_script *script = &player->scripts[0];
     const struct raft_sim *sim = player->story.sim;
     uint64_t at = player->story.events + script->count;
-    if (raft_story_begins(line, without_effect)) {
+    player->left_out |= player->story.options.without; /* The command may begin another cluster. */
+    if (raft_story_begins(line, skipped)) {
         return;
     }
     struct raft_player_command *last =

@@ -39,8 +39,10 @@ uint64_t raft_player_position(const struct raft_player *player);
 uint64_t raft_player_end(const struct raft_player *player);
 /* Whether it plays the clients and faults of a seed, which end by themselves. */
 bool raft_player_is_trial(const struct raft_player *player);
-/* Whether a wipe or poke before this position has ended the checks of safety in any cluster. */
-bool raft_player_is_unchecked(const struct raft_player *player);
+/* These two are about all clusters of the whole story. The warning that a wipe or poke ends the
+ * checks of safety, or ""; and the mask of the checkers that without= leaves out. */
+const char *raft_player_unchecked(const struct raft_player *player);
+uint32_t raft_player_left_out(const struct raft_player *player);
 /* Time of the world, as in its trace. */
 raft_time raft_player_time(const struct raft_player *player);
 /* The number of clusters that the story has ended before the present one. */

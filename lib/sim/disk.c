@@ -137,8 +137,7 @@ void raft_sim_disk_full(struct raft_sim *sim, raft_id id, bool full)
     raft_log_memory_fail(disk->log, full ? RAFT_FULL : RAFT_OK);
 }
 
-/* Each operation counts as an effect of the process. A process that has crashed has no more
- * effects. */
+/* Counts the operation for raft_sim_crash_in(), and drops it if the process is dead. */
 static void enqueue(struct raft_operation_writer *port, struct raft_operation *operation)
 {
     struct raft_sim_disk *disk = (struct raft_sim_disk *)port;

@@ -35,7 +35,7 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
 static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice);
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at);
 
-/* Counts the packet as an effect. Returns false if the process is dead or lacks the address. */
+/* Counts the packet for raft_sim_crash_in(). False: the process is dead or lacks the address. */
 static bool can_send(struct raft_sim_process *process, const struct raft_packet *packet)
 {
     if (!raft_sim_process_count_effect(process)) {

@@ -14,7 +14,6 @@
 
 enum { MS = 1000, NODES_MAX = 16, COMMAND_BYTES = 1000 };
 
-static void judge(const struct raft_sim *sim, struct raft_sim_result *result);
 static bool read_field(struct raft_sim_trial *trial, const char *name, const char *value,
                        char *message, size_t message_bytes);
 
@@ -28,7 +27,7 @@ void raft_sim_trial_run(const struct raft_sim_trial *trial, struct raft_sim_resu
     while (raft_sim_play_step(play, UINT64_MAX)) {
         result->events++;
     }
-    judge(sim, result);
+    raft_sim_trial_judge(sim, result);
     result->at = raft_sim_now(sim) - swarm->options.start;
     result->hash = raft_sim_hash(sim);
     raft_sim_counts(sim, &result->counts);
@@ -126,17 +125,15 @@ const char *raft_sim_verdict_name(enum raft_sim_verdict verdict)
     return names[verdict];
 }
 
-static void judge(const struct raft_sim *sim, struct raft_sim_result *result)
+void raft_sim_trial_judge(const struct raft_sim *sim, struct raft_sim_result *result)
 {
     const char *failure = raft_sim_failure(sim);
     const char *check = raft_sim_failure_check(sim);
     if (failure == NULL) {
         return;
     }
-    result->verdict = RAFT_SIM_UNSAFE;
-    if (strcmp(check, "liveness") == 0 || strcmp(check, "catch-up") == 0) {
-        result->verdict = RAFT_SIM_NOT_LIVE;
-    }
+    bool is_not_live = strcmp(check, "liveness") == 0 || strcmp(check, "catch-up") == 0;
+    result->verdict = is_not_live ? RAFT_SIM_NOT_LIVE : RAFT_SIM_UNSAFE;
     (void)snprintf(result->sentence, sizeof result->sentence, "%s", failure);
     (void)snprintf(result->checker, sizeof result->checker, "%s", check);
 }

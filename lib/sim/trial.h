@@ -53,6 +53,8 @@ struct raft_sim_result {
 };
 
 void raft_sim_trial_run(const struct raft_sim_trial *trial, struct raft_sim_result *result);
+/* Sets verdict, checker and sentence if a checker of the world has failed. */
+void raft_sim_trial_judge(const struct raft_sim *sim, struct raft_sim_result *result);
 
 /* Writes the note of a recording: "nodes=5 time=60000ms churn=0 faults=all", maybe "without=..". */
 void raft_sim_trial_note(const struct raft_sim_trial *trial, char *text, size_t bytes);

@@ -10,13 +10,9 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The warning about a story that has ended its checks. %s is the command. */
-#define RAFT_STORY_UNCHECKED "safety was not checked after %s: a lost write would pass"
-
 /* Plays a story and writes it to out, each command followed by its new trace.
  * Returns false, with a message that begins with the line number, if a command is wrong, an
- * expectation fails or a checker fails. Else message stays as it is, or gets RAFT_STORY_UNCHECKED.
- */
+ * expectation fails or a checker fails. Else message is "", or warns that checks have ended. */
 bool raft_story_play(const char *text, FILE *out, char *message, size_t message_bytes);
 
 /* Like raft_story_play(), but fails after more than steps_max steps of the simulation. */

@@ -33,8 +33,8 @@ bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, cha
     if (story.why[0] != '\0') {
         raft_text_format(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
                          story.why);
-    } else if (story.unchecked_after != NULL) {
-        raft_text_format(message, message_bytes, RAFT_STORY_UNCHECKED, story.unchecked_after);
+    } else {
+        raft_text_format(message, message_bytes, "%s", story.unchecked);
     }
     raft_story_finish(&story);
     return good;
@@ -236,7 +236,7 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     if (story->sim != NULL && raft_sim_failure(story->sim) != NULL) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }
-    return true;
+    return story->why[0] == '\0';
 }
 
 bool raft_story_split(struct raft_story *story, const char *line, size_t bytes)

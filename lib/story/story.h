@@ -51,7 +51,7 @@ struct raft_story {
     bool is_unmet;                /* the error: a condition does not hold */
     char why[900];                /* the error, empty = none */
     char warning[400];            /* the newest one, empty = none */
-    const char *unchecked_after;  /* "wipe" or "poke" has ended the checks of a world; NULL = no */
+    char unchecked[64];           /* warns that wipe or poke has ended the checks; empty = no */
 
     bool is_paced;                                   /* only `run` runs events */
     void *player;                                    /* player/player.h */

@@ -156,7 +156,9 @@ bool raft_story_execute(struct raft_story *story)
         bool good = raft_story_arrange(story, commands[i].options, commands[i].usage) &&
                     check_words(story, &commands[i]) && commands[i].run(story);
         if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {
-            story->unchecked_after = commands[i].name;
+            (void)snprintf(story->unchecked, sizeof story->unchecked,
+                           "safety was not checked after %s: a lost write would pass",
+                           commands[i].name);
             raft_story_warn(story, "%s ends the checks of safety, also those of ask and verify",
                             commands[i].name);
         }

@@ -19,16 +19,6 @@ static void apply_to_set(struct raft_story *story, raft_story_set set, node_acti
     }
 }
 
-static bool apply_to_named(struct raft_story *story, node_action *action)
-{
-    raft_story_set set;
-    if (!raft_story_sets(story, 1, &set)) {
-        return false;
-    }
-    apply_to_set(story, set, action);
-    return true;
-}
-
 static void pause_node(struct raft_sim *sim, raft_id id)
 {
     raft_sim_pause(sim, id, false);
@@ -55,10 +45,14 @@ bool raft_story_each_node(struct raft_story *story)
         i++;
         ASSERT(i < sizeof commands / sizeof commands[0]);
     }
+    raft_story_set set = 0;
     if (story->words_count == 1) {
         commands[i].action(raft_story_world(story), RAFT_SIM_ALL);
+    } else if (!raft_story_sets(story, 1, &set)) {
+        return false;
     }
-    return story->words_count == 1 || apply_to_named(story, commands[i].action);
+    apply_to_set(story, set, commands[i].action);
+    return true;
 }
 
 /* Starts the named nodes that are down. If none is down, stops and starts all of them. */
@@ -74,7 +68,9 @@ bool raft_story_restart(struct raft_story *story)
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
     bool is_killed = raft_story_value(story, "keep") != NULL;
-    if (!any_down && !(is_killed ? raft_story_kill(story) : apply_to_named(story, stop_node))) {
+    if (!any_down && !is_killed) {
+        apply_to_set(story, set, stop_node);
+    } else if (!any_down && !raft_story_kill(story)) {
         return false;
     }
     /* Uses the set from before the stop, after which `leader` and `up` name other nodes. */

@@ -109,6 +109,9 @@ teardown() { cluster_down; }
   printf 'nodes 3\nstart all\nwipe n1\nrun for 1ms\nnodes 1\nstart all\n' >wipe.story
   raftctl sim --story wipe.story --report wipe.html
   assert_equal "$(grep -Eo '"state": ?"not_checked"' wipe.html | wc -l)" 16
+  printf '%s\n' 'sim --story wipe.story --report wipe.html' 'sim --story wipe.story --top' >wipe.raft
+  run -0 raftctl run wipe.raft
+  assert_equal "$(grep -c 'safety was not checked after wipe' <<<"$output")" 2
   printf 'seed 1 nodes=1 time=60ms faults=none without=liveness,catch-up\n' >seed.story
   raftctl sim --story seed.story --report seed.html
   assert_equal "$(grep -Eo '"state": ?"not_checked"' seed.html | wc -l)" 2

@@ -422,7 +422,7 @@ static int play_story(const struct call *call, const char *text, const char *nam
     }
     bool good = raft_story_play(text, stdout, message, sizeof message);
     (void)fflush(stdout); /* The message follows the trace that it is about. */
-    if (good && message[0] != '\0') {
+    if (good) {
         sim_warn_always(call, message);
     }
     return good ? EXIT_DONE : complain(call, EXIT_FALSE, "%s:%s", name, message);

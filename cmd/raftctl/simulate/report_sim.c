@@ -37,10 +37,10 @@ static const char *explain_unchecked(struct raft_player *player, uint32_t checke
 {
     const struct raft_sim *world = raft_player_world(player);
     bool runs_at_end = raft_check_list[checker]->on[RAFT_ON_DUE] != NULL;
-    if (raft_player_is_unchecked(player)) {
+    if (raft_player_unchecked(player)[0] != '\0') {
         return ended_early;
     }
-    if (world != NULL && (world->audit->without >> checker & 1) != 0) {
+    if ((raft_player_left_out(player) >> checker & 1) != 0) {
         return "it was left out";
     }
     bool has_run = !runs_at_end || (world != NULL && world->has_demanded);
@@ -73,7 +73,7 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
         raft_json_add_string(json, "causes", sim_causes(guest, proof, failed));
         sim_report_add_messages(json, proof);
     }
-    if (guest != NULL && raft_player_is_unchecked(player)) {
+    if (guest != NULL && raft_player_unchecked(player)[0] != '\0') {
         add_check(checks, "safety", ended_early);
     }
     for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
@@ -111,7 +111,7 @@ static int save(void)
     return code;
 }
 
-/* Our nodes run in this process, which ends when one of them fails an assertion. */
+/* raftctl's own nodes run in this process, which ends when one of them fails an assertion. */
 static void save_crash(const char *file, int line, const char *text)
 {
     end_without_memory(text);
@@ -146,10 +146,9 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     sample_table(&page.sim, view);
     const char *check;
     raft_time time;
-    raft_time idle = raft_player_verdict(player, &check, &time) == NULL && time == 0
-                         ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout
-                         : 0;
-    while (raft_player_time(player) < idle && raft_player_next(player)) {
+    bool is_idle = raft_player_verdict(player, &check, &time) == NULL && time == 0;
+    raft_time until = is_idle ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout : 0;
+    while (raft_player_time(player) < until && raft_player_next(player)) {
         sample_table(&page.sim, view);
     }
     return save();

@@ -64,7 +64,7 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     const char *fields = options_text(&search->call->options, "fields", NULL);
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
-    if (verdict == SIM_REFUSED) {
+    if (verdict == SIM_REFUSED || verdict == SIM_CUT) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
@@ -310,7 +310,7 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                        search->verdicts[SIM_CUT]);
         raft_json_add_string(list, NULL, text);
     }
-    if (search->worst.unchecked_after[0] != '\0') { /* A story for a program has no poke. */
+    if (search->worst.unchecked[0] != '\0') { /* A story for a program has no poke. */
         raft_json_add_string(list, NULL, "safety after wipe");
     }
     if (search->guest != NULL && search->lacks_absent) {
@@ -333,8 +333,7 @@ static void print_counts(const struct sim_search *search)
     if (failed > 0) {
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, counts->runs);
     } else {
-        printf("%s %" PRIu64 " run%s",
-               search->is_interrupted ? "Interrupted. No finding in" : "No finding in",
+        printf("%sNo finding in %" PRIu64 " run%s", search->is_interrupted ? "Interrupted. " : "",
                counts->runs, counts->runs == 1 ? "" : "s");
     }
     printf(" with %u node%s: %.1f virtual %s in %.1f s, %" PRIu64 " request%s, %" PRIu64
@@ -374,7 +373,7 @@ static void print_json(const struct finding *finding)
     const struct sim_counts *counts = &search->counts;
     const struct raft_guest_report *report = find_report(search);
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
-    bool is_unchecked = search->worst.unchecked_after[0] != '\0';
+    bool is_unchecked = search->worst.unchecked[0] != '\0';
     bool is_cut = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
     raft_json_add_string(json, "verdict", verdicts[is_cut ? SIM_CUT : search->worst.verdict].json);
     add_text(json, "checker", search->worst.checker);
@@ -459,8 +458,7 @@ int sim_conclude(struct sim_search *search, const char *story)
         print_finding(&finding);
     }
     if (worst->verdict != SIM_HELD && !sim_is_finding(worst->verdict)) {
-        (void)sim_refuse(search, worst->verdict == SIM_CUT ? SIM_REFUSED : worst->verdict,
-                         worst->text);
+        (void)sim_refuse(search, worst->verdict, worst->text);
         if (!search->failed_without_faults && worst->verdict != SIM_UNSEEN) {
             say(search->call, "this was the run of --seed %" PRIu64, worst->seed);
         }
@@ -479,8 +477,8 @@ int sim_conclude_story(struct sim_search *search, const char *name)
         print_json(&finding);
     } else if (sim_is_finding(run->verdict)) {
         print_finding(&finding);
-    } else if (run->verdict == SIM_HELD && run->unchecked_after[0] != '\0') {
-        say(search->call, "inconclusive: no finding in %s before %s", name, run->unchecked_after);
+    } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
+        say(search->call, "inconclusive: no finding in %s before wipe", name);
     } else if (run->verdict == SIM_HELD) {
         say(search->call, "no finding in %s", name);
         say(search->call,
@@ -493,6 +491,5 @@ int sim_conclude_story(struct sim_search *search, const char *name)
     }
     return run->verdict == SIM_HELD || sim_is_finding(run->verdict)
                ? verdicts[run->verdict].code
-               : sim_refuse(search, run->verdict == SIM_CUT ? SIM_REFUSED : run->verdict,
-                            run->text);
+               : sim_refuse(search, run->verdict, run->text);
 }

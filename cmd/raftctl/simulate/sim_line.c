@@ -175,7 +175,7 @@ static int run_step(struct sim_line *line, char **words)
         (strcmp(option, "--all") == 0 && words[2] == NULL)) {
         return step_until(line, words[2]);
     }
-    bool is_back = words[1] != NULL && strcmp(words[1], "--back") == 0;
+    bool is_back = strcmp(option, "--back") == 0;
     const char *number = words[is_back ? 2 : 1];
     uint64_t count = 1;
     uint64_t position = raft_player_position(line->player);
@@ -188,8 +188,8 @@ static int run_step(struct sim_line *line, char **words)
         return fail(line, EXIT_FALSE, "this is the beginning");
     }
     if (is_back) {
-        (void)raft_player_go(line->player,
-                             position > count ? position - count : 0); /* It was reached before. */
+        /* An earlier position is always reached. */
+        (void)raft_player_go(line->player, position > count ? position - count : 0);
         return print_position(line, NULL);
     }
     raft_player_wake(line->player);
@@ -402,10 +402,10 @@ static int run_branch(struct sim_line *line, char **words)
 
 static int run_save(struct sim_line *line, char **words)
 {
-    FILE *out = words[1] != NULL ? new_file(words[1]) : NULL;
     if (words[1] == NULL) {
         return fail(line, EXIT_USAGE, "usage: save FILE");
     }
+    FILE *out = new_file(words[1]);
     bool good = out != NULL && raft_player_save(line->player, out);
     if (out == NULL || fclose(out) != 0 || !good) {
         return fail(line, EXIT_FALSE, "cannot write %s: %s", words[1], strerror(errno));

@@ -14,7 +14,7 @@
 
 struct sim_line {
     struct raft_player *player;
-    double rate;     /* of the world's time to real time; 0 = it stands */
+    double rate;     /* of the world's time to real time */
     bool goes;       /* time passes without commands */
     FILE *out;       /* gets the answer */
     long failure_at; /* where in `out` the answer of a failed command begins; else 0 */

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "simulate/sim_stories.h"
 #include "spec/program.h"
 #include "top/screen.h"
 
@@ -115,6 +116,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
         }
         code = sim_top_run(call, player, title);
     }
+    sim_warn_always(call, raft_player_unchecked(player));
     raft_player_close(&player);
     open_player = NULL;
     (void)raft_assert_set_hook(former);

@@ -18,7 +18,6 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 #include "simulate/sim_stories.h"
-#include "story/play.h"
 
 enum { NODES_DEFAULT = 3, FOR_DEFAULT_MS = 60 * 1000, MS = 1000 };
 enum { TIMEOUT_US = 100 * MS, HEARTBEAT_US = 20 * MS }; /* of raftctl's own nodes */
@@ -295,6 +294,7 @@ static bool run_without_faults(struct sim_search *search, int *code)
     struct sim_run again;
     write_story_without_faults(plan, story, sizeof story);
     sim_show_progress(search, "playing a run without faults");
+    /* The alarm interrupts a program that is too slow: after a minute, or a longer --for. */
     uint64_t ms = options_number(&search->call->options, "for", 0);
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     sigaction(SIGALRM, &action, NULL);
@@ -425,11 +425,7 @@ static int run_story(struct sim_search *search, const char *name)
             demand_election(search);
         }
         code = sim_conclude_story(search, name);
-        if (search->worst.unchecked_after[0] != '\0') {
-            char text[100] = "";
-            append(text, sizeof text, RAFT_STORY_UNCHECKED, search->worst.unchecked_after);
-            sim_warn_always(search->call, text);
-        }
+        sim_warn_always(search->call, search->worst.unchecked);
     }
     free(story);
     return code;

@@ -57,11 +57,10 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
                       struct sim_run *run)
 {
     const struct raft_sim *sim = story->sim;
-    *run = (struct sim_run){
-        .seed = story->options.seed, .line = story->line, .tries = story->tries, .counts.runs = 1};
+    *run =
+        (struct sim_run){.seed = story->options.seed, .line = story->line, .tries = story->tries};
     if (sim != NULL) {
-        run->counts = (struct sim_counts){.runs = 1,
-                                          .time = sim->elapsed,
+        run->counts = (struct sim_counts){.time = sim->elapsed,
                                           .packets = sim->counts.packets,
                                           .elections = sim->counts.elections,
                                           .crashes = sim->counts.crashes,
@@ -73,9 +72,7 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
             (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
         }
     }
-    if (story->unchecked_after != NULL) {
-        append(run->unchecked_after, sizeof run->unchecked_after, "%s", story->unchecked_after);
-    }
+    append(run->unchecked, sizeof run->unchecked, "%s", story->unchecked);
     if (sim != NULL && raft_sim_failure(sim) != NULL) {
         run->verdict = find_verdict(search, raft_sim_failure_check(sim));
         run->rule = search->guest != NULL ? raft_guest_report(search->guest)->rule : 0;

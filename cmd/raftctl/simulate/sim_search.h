@@ -38,7 +38,7 @@ enum sim_verdict {
     "that raftctl does not control"
 
 struct sim_counts {
-    uint64_t runs;
+    uint64_t runs; /* only in the sum of a search */
     uint64_t time; /* virtual, in microseconds */
     uint64_t packets;
     uint64_t elections;
@@ -57,7 +57,7 @@ struct sim_run {
     struct sim_counts counts;
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
-    char unchecked_after[8]; /* as in struct raft_story; "" = the checks ran to the end */
+    char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
     char checker[32];
     char text[1000];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */

@@ -97,7 +97,9 @@ void sim_warn_always(const struct call *call, const char *text)
 {
     struct call loud = *call;
     loud.quiet = false;
-    call_warn(&loud, "%s", text);
+    if (text[0] != '\0') {
+        call_warn(&loud, "%s", text);
+    }
 }
 
 /* -- the list -----------------------------------------------------------------------------------*/
@@ -180,6 +182,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     if (message[0] != '\0') {
         say(call, "%s:%s", name, message); /* The page shows the story up to there. */
     }
+    sim_warn_always(call, raft_player_unchecked(player));
     record_sim_play(&sim, player);
     const char *slash = strrchr(name, '/');
     struct raft_json *list = record_sim_json(&sim, slash != NULL ? slash + 1 : name, bytes_max);

@@ -16,7 +16,7 @@ bool sim_is_story(const char *word);
 /* Reads a whole file; the text is the caller's. */
 int sim_read_text(const struct call *call, const char *path, size_t bytes_max, char **text);
 
-/* Warns also with -q. This is for checks that a story has ended: its exit code does not show it. */
+/* Warns also with -q, unless text is "". No exit code shows that a story has ended its checks. */
 void sim_warn_always(const struct call *call, const char *text);
 
 /* Prints the names with a line each. */
