@@ -61,6 +61,8 @@ static inline int enter_folder(void **state)
 {
     const char *parent = getenv("TMPDIR");
     (void)state;
+    unsetenv("RAFTCTL_SEED");
+    unsetenv("RAFTCTL_IN_RUN");
     snprintf(folder, sizeof folder, "%s/raft-sim-XXXXXX", parent != NULL ? parent : "/tmp");
     return mkdtemp(folder) == NULL || chdir(folder) != 0;
 }

@@ -7,6 +7,7 @@
 #include "adapter/adapter.h"
 #include "base/text.h"
 #include "guest/guest.h"
+#include "simulate/sim_search.h"
 #include "story/story.h"
 
 static struct raft_virtual_program *program;
@@ -187,6 +188,59 @@ static void each_end_of_a_program_stops_the_world(void **state)
     }
 }
 
+/* An interrupt ends the shrinking at once, so the hints are about the story of the row. */
+static void hints_fit_the_checker_and_the_steps(void **state)
+{
+    static const char *const rows[][3] = {
+        {"linearizability", "heal", ""},
+        {"linearizability", "clock n1 +1ms", "clock"},
+        {"linearizability", "elect n1", "clock"},
+        {"linearizability", "link all dup=1%", "duplicate"},
+        {"linearizability", "break add before-send then=duplicate", "duplicate"},
+        {"linearizability", "kill n1", "crash"},
+        {"promises", "kill n1", "crash"},
+        {"one_vote", "kill n1\nclock n2 +1ms\nlink all dup=1%", ""},
+        {"one_vote", "kill n1\nstart n1", "crash"},
+        {"one_vote", "restart n1", "crash"},
+    };
+    static struct sim_search search;
+    char text[200];
+    (void)state;
+    open_guest(":", ":");
+    parse("");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct sim_run run = {.verdict = SIM_UNSAFE};
+        search = (struct sim_search){.call = &call, .guest = guest, .name = "my"};
+        append(run.checker, sizeof run.checker, "%s", rows[i][0]);
+        sim_count(&search, &run);
+        (void)snprintf(text, sizeof text, "nodes 3\nstart all\n%s\n", rows[i][1]);
+        raft_guest_is_interrupted = 1;
+        output_begin();
+        int code = sim_conclude(&search, text);
+        output_end();
+        raft_guest_is_interrupted = 0;
+        assert_int_equal(code, 130);
+        (void)snprintf(text, sizeof text, "add --faults all,-%s", rows[i][2]);
+        expect_part(text, rows[i][2][0] != '\0');
+    }
+}
+
+static void no_claim_is_true_or_false_that_the_messages_do_not_show(void **state)
+{
+    static const char *const claims[] = {"term=0",      "commit=0",  "last=0",    "log=1",
+                                         "applied=0",   "durable=0", "vote=none", "substate=voting",
+                                         "leader=none", "leader",    "follower",  "candidate",
+                                         "seen=voting"};
+    char line[80];
+    (void)state;
+    open_guest(":", ":");
+    for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
+        (void)snprintf(line, sizeof line, "run until %sn1 %s within=1ms", i % 2 ? "not " : "",
+                       claims[i]);
+        expect_failure(line, RAFT_GUEST_RUNS, "the messages of n1 do not show whether it is");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +249,8 @@ int main(void)
         TEST(timers_are_measured_and_missing_messages_are_named),
         TEST(files_outlive_a_restart_but_not_a_wipe),
         TEST(each_end_of_a_program_stops_the_world),
+        TEST(hints_fit_the_checker_and_the_steps),
+        TEST(no_claim_is_true_or_false_that_the_messages_do_not_show),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

@@ -164,7 +164,6 @@ static bool waits_long_enough(void *context, const char *story)
 
 static void test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint(void **state)
 {
-
     struct raft_hunt_shrink shrink = {.fails = waits_long_enough};
     (void)state;
     char *small = raft_hunt_shrink(

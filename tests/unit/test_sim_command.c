@@ -5,10 +5,14 @@
  */
 #include "sim_command_fixture.h"
 
+#include <sys/wait.h>
+
+#include "base/assert.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
 static struct sim_search search;
+static char page[1 << 20];
 
 static void begin_search(const char *words)
 {
@@ -273,7 +277,6 @@ static void a_diagram_leaves_out_idle_heartbeats(void **state)
 
 static void several_stories_share_a_page(void **state)
 {
-    static char page[1 << 20];
     (void)state;
     write_file("a.story", "nodes 1\nstart all\nrun for 200ms\n");
     write_file("b.story", "nodes 1\nstart all\nrun for 200ms\nexpect no-leader\n");
@@ -304,6 +307,76 @@ static void a_crash_is_minimised_in_child_processes(void **state)
     raft_sim_recording_finish(&recording);
 }
 
+static void each_way_to_show_a_story_warns_of_a_wipe(void **state)
+{
+    static const char *const ways[] = {"-q --story w.story", "-q w.story --report w.html",
+                                       "-q --story w.story --svg w.svg",
+                                       "-q --story w.story --report w.html"};
+    (void)state;
+    for (int wipes = 0; wipes < 2; wipes++) {
+        write_file("w.story", wipes ? "nodes 2\nwipe n1\nnodes 2\nstart all\nrun to 110ms\n"
+                                    : "nodes 2\nstart all\nrun to 110ms\n");
+        for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+            assert_int_equal(run_sim(ways[i]), 0);
+            expect_part("sim: warning: safety was not checked after wipe", wipes);
+        }
+    }
+}
+
+static void a_page_names_the_checkers_that_any_cluster_left_out(void **state)
+{
+    (void)state;
+    write_file("o.story", "nodes 1 without=thrift\nstart all\nnodes 1\nnodes 1 without=progress\n");
+    assert_int_equal(run_sim("--story o.story --report o.html"), 0);
+    raft_file_read("o.html", page, sizeof page);
+    assert_non_null(
+        strstr(page, "\"thrift\",\"state\":\"not_checked\",\"text\":\"it was left out"));
+    assert_non_null(strstr(page, "\"progress\",\"state\":\"not_checked\""));
+    assert_non_null(strstr(page, "\"monotone\",\"state\":\"held\""));
+}
+
+/* The seeds of such a range never end, so only the limits can end these searches. */
+static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state)
+{
+    static const enum sim_verdict results[] = {SIM_UNSAFE, SIM_REFUSED, SIM_FAILED, SIM_HELD};
+    (void)state;
+    for (size_t i = 0; i < sizeof results / sizeof results[0]; i++) {
+        begin_search("");
+        search.plan = (struct raft_hunt_plan){
+            .nodes = 1, .election_timeout = 100000, .heartbeat = 50000, .is_builtin_raft = true};
+        CPU_SET((size_t)sched_getcpu(), &search.cores);
+        if (results[i] != SIM_HELD) {
+            count(1, results[i]);
+        }
+        sim_play_seeds(&search, 5, UINT32_MAX, results[i] == SIM_HELD ? 1e-6 : 1e6);
+        assert_int_equal(search.counts.runs, 1);
+        assert_int_equal(search.worst.verdict, results[i]);
+        assert_true(waitpid(-1, NULL, WNOHANG) < 0); /* No worker is left. */
+    }
+}
+
+static void end_silently(const char *file, int line, const char *text)
+{
+    (void)file, (void)line, (void)text;
+    _exit(1);
+}
+
+static void a_worker_that_dies_is_a_crash_of_its_seed(void **state)
+{
+    (void)state;
+    begin_search("--seeds 5..6");
+    search.plan.nodes = 0; /* The writer of stories asserts that there is a node. */
+    CPU_SET((size_t)sched_getcpu(), &search.cores);
+    raft_assert_hook former = raft_assert_set_hook(end_silently);
+    output_begin();
+    sim_play_seeds(&search, 5, 2, 0);
+    output_end();
+    (void)raft_assert_set_hook(former);
+    expect_output("seed 5: CRASHED ");
+    assert_int_equal(conclude(NULL), 13);
+    expect_output("a process of raftctl ended while it played seed 5\n1 of 1 runs failed");
+}
+
 /* Stands in for `raftctl sim --replay FILE [--trace]`. It crashes if one choice is not 0. */
 static int replay(char **argv)
 {
@@ -325,6 +398,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_diagram_leaves_out_idle_heartbeats),
         cmocka_unit_test(several_stories_share_a_page),
         cmocka_unit_test(a_crash_is_minimised_in_child_processes),
+        cmocka_unit_test(each_way_to_show_a_story_warns_of_a_wipe),
+        cmocka_unit_test(a_page_names_the_checkers_that_any_cluster_left_out),
+        cmocka_unit_test(a_search_ends_at_its_time_limit_or_when_it_has_a_result),
+        cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
     };
     return argc > 3 ? replay(argv) : cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }

@@ -330,9 +330,35 @@ static void waits_and_peers_have_their_exact_effect(void **state)
         {LED("3") "freeze\npropose n1 a\nstep n3", "n3 last=2", "n2 last=2"},
         {LED("3") "link n2 loss=1% for=5ms\nrun for 5ms", "healed", "no-leader"},
         {LED("3") "pause n2\nkill n3", "up n1 down n3", "up n2"},
+        {LED("3") "kill n2\nrestart n1 n2", "n1 leader", "n2 down"},
+        {LED("3") "restart leader", "n1 up follower", "n1 leader"},
+        {WRITE("disk n2 hold", "9ms\nrestart n2 keep=0"), "n2 up log=1", "n2 log=1,1"},
+        {WRITE("disk n2 hold", "9ms\nstop n2"), "n2 down log=1,1", "n2 log=1"},
+        {WRITE("disk n2 full", "9ms\ndisk n2 space\nrun for 2s"), "n2 durable=2+", "n2 durable=1"},
+        {WRITE("cut n2\npartition n3", "9ms"), "n2 last=2", "n3 last=2"},
+        {WRITE("cut n2\ncut n3\nheal --newest", "9ms"), "n3 last=2", "n2 last=2"},
+        {WRITE("partition one-way n2 n1", "9ms"), "n2 last=2", "n2 last=1"},
+        {LED("3") "freeze n2 n3\nthaw n2", "frozen n3", "frozen n2"},
+        {LED("3") "freeze n2\nfreeze\ncontinue", "not frozen", "frozen n2"},
+        {LED("3") "transfer node=n1 to=n2\nrun for 20ms", "n2 leader", "n3 leader"},
+        {"nodes 5 voters=3\nstart n1-n4\nrun to 120ms\nmember add\nrun for 200ms",
+         "n1 voters=n1,n2,n3,n5", "n5 down"},
+        {LED("3") "break add before-send once=1\nrun for 50ms\nthaw\nrun for 50ms", "n1 leader",
+         "frozen"},
     };
     (void)state;
     check_rows(rows, sizeof rows / sizeof rows[0]);
+}
+
+static void a_last_command_without_steps_left_fails_the_story(void **state)
+{
+    static const char *const stories[] = {QUIET "inject n1>n2 vote term=1", QUIET "release n1>n2"};
+    char message[900];
+    (void)state;
+    for (size_t i = 0; i < sizeof stories / sizeof stories[0]; i++) {
+        assert_false(raft_story_play_within(stories[i], 0, NULL, message, sizeof message));
+        assert_string_equal(message, "3: too much happens: the story is too long");
+    }
 }
 
 int main(void)
@@ -347,6 +373,7 @@ int main(void)
         cmocka_unit_test(a_failure_says_what_was_seen),
         cmocka_unit_test(a_story_that_ends_its_checks_says_so),
         cmocka_unit_test(waits_and_peers_have_their_exact_effect),
+        cmocka_unit_test(a_last_command_without_steps_left_fails_the_story),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,8 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "check/audit.h"
+#include "check/check.h"
+#include "sim/internal.h"
 #include "sim/minimise.h"
 #include "sim/play.h"
 #include "sim/trial.h"
@@ -288,6 +289,27 @@ static void note_and_command_have_each_field_of_a_trial(void **state)
     assert_false(raft_sim_trial_parse(&trial, "nodes=1 time=1ms churn=2", text, sizeof text));
 }
 
+static void only_the_checkers_of_a_healed_cluster_give_not_live(void **state)
+{
+    unsigned not_live = 0;
+    (void)state;
+    for (const struct raft_check *const *check = raft_check_list; *check != NULL; check++) {
+        struct raft_sim *sim = raft_sim_begin(1);
+        struct raft_sim_result result = {.verdict = RAFT_SIM_OK};
+        bool runs_at_end = (*check)->on[RAFT_ON_DUE] != NULL;
+        raft_sim_trial_judge(sim, &result);
+        assert_int_equal(result.verdict, RAFT_SIM_OK);
+        raft_sim_fail(sim, (*check)->name, "why");
+        raft_sim_trial_judge(sim, &result);
+        assert_int_equal(result.verdict, runs_at_end ? RAFT_SIM_NOT_LIVE : RAFT_SIM_UNSAFE);
+        assert_string_equal(result.checker, (*check)->name);
+        assert_string_equal(result.sentence, raft_sim_failure(sim));
+        not_live += runs_at_end;
+        raft_sim_destroy(&sim);
+    }
+    assert_int_equal(not_live, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +325,7 @@ int main(void)
         cmocka_unit_test(the_minimiser_stops_after_its_number_of_runs),
         cmocka_unit_test(a_trial_heals_a_quorum_and_then_all_nodes),
         cmocka_unit_test(note_and_command_have_each_field_of_a_trial),
+        cmocka_unit_test(only_the_checkers_of_a_healed_cluster_give_not_live),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

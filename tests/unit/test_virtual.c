@@ -246,6 +246,33 @@ static void what_is_hidden_or_refused_is_named_until_the_next_run(void **state)
     assert_int_equal(end.cause, RAFT_VIRTUAL_DENIED);
 }
 
+static void the_environment_is_passed_on_without_the_callers_folders(void **state)
+{
+    (void)state;
+    options.environment = WORDS("TMPDIR=/a", "OLDPWD=/", "TMPDIR2=kept");
+    begin(WORDS("sh", "-c", "read x; echo $TMPDIR $OLDPWD $TMPDIR2 $PWD"));
+    assert_string_equal(order("go"), RAFT_VIRTUAL_FOLDER " kept " RAFT_VIRTUAL_FOLDER "\n");
+}
+
+static void half_a_line_ends_with_its_life(void **state)
+{
+    (void)state;
+    begin(WORDS("sh", "-c", "while read x; do printf $x; printf $x >&2; done"));
+    assert_string_equal(order("old"), "");
+    restart(1, 0);
+    assert_string_equal(order("a"), "");
+    assert_string_equal(order("b\\\\n"), "ab\n!ab\n");
+}
+
+static void the_program_sees_its_own_file_and_four_processors(void **state)
+{
+    (void)state;
+    begin(WORDS(probe));
+    assert_string_equal(order("load /sys/devices/system/cpu/online"), "0-3\n\n");
+    assert_string_equal(order("load /sys/devices/system/cpu/possible"), "0-3\n\n");
+    assert_memory_equal(order("target /proc/self/exe"), probe, strnlen(probe, 63));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +293,9 @@ int main(void)
         TEST(futexes_signals_memory_and_dates_are_emulated),
         TEST(each_change_of_a_file_after_a_line_ends_the_turn),
         TEST(what_is_hidden_or_refused_is_named_until_the_next_run),
+        TEST(the_environment_is_passed_on_without_the_callers_folders),
+        TEST(half_a_line_ends_with_its_life),
+        TEST(the_program_sees_its_own_file_and_four_processors),
     };
     return cmocka_run_group_tests(tests, find_probe, NULL);
 }
