@@ -134,8 +134,8 @@ static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
         assert_int_equal(conclude(story), round == 2 ? 11 : 10);
         static const char *const parts[] = {
             "steps show it: my.story\n    nodes 1\n    start all\n    until commit\n    put 1 7\n",
-            "'story':'my-2.story','page':'my-2.html','replay':'raftctl sim --story my-2.story -- "
-            "x'",
+            ("'story':'my-2.story','page':'my-2.html',"
+             "'replay':'raftctl sim --story my-2.story -- x'"),
             "does other things when a run is played again"};
         expect_output(parts[round]);
     }
