@@ -218,6 +218,8 @@ static void the_cluster_is_what_a_majority_shows(void **state)
     expect_events("it answers, but no majority has shown the same value for cluster yet");
     agree(7, false, false);
     assert_true(is_believed(first));
+    expect_note(RAFT_SHM_NOTE_PROBED, slots[2],
+                "'answers_as':'x','is_asked':true,'has_former_self':true");
     assert_true(is_believed("{" LEADS ",'c':['b','a'],'id':'x'}"));
     assert_null(identity_find_doubt(NULL));
     assert_true(is_believed("{'role':'candidate'}")); /* It may show no value for a while. */
@@ -265,6 +267,12 @@ static void the_cluster_is_read_before_and_after_a_request(void **state)
                                         : i == 3 ? RAFT_REPLY_NO_LEADER
                                                  : RAFT_REPLY_OK);
     }
+    for (int i = 0; i < 300; i++) { /* Each step of a request gives its place back. */
+        submit(2, 1, RAFT_KV_GET);
+        respond("/status", 200, right);
+        respond("/kv", 410, "");
+        respond("/status", 200, right);
+    }
     submit(1, 5, RAFT_KV_PUT);
     respond("/status", NO_ANSWER, "");
     expect_reply(RAFT_REPLY_NO_LEADER,
@@ -281,6 +289,31 @@ static void the_cluster_is_read_before_and_after_a_request(void **state)
     publish(2, 4, 5);
     assert_string_equal(identity_find_wrong_role(true), "is not seen to follow a leader");
     assert_int_equal(asked_count, 0);
+}
+
+static void news_of_another_probe_waits_for_the_cluster(void **state)
+{
+    (void)state;
+    begin(WATCHED, "'probe':[{" STATUS_RULES "},{'http':'GET {port}/id','cluster':'.c'}]");
+    turn(0);
+    respond("/id", 200, "{'c':1}");
+    agree(5, true, false);
+    agree(7, true, false);
+    for (int is_open = 0; is_open < 2;
+         is_open++) { /* An open request may be older than the news. */
+        const char *news = is_open ? "{'term':4}" : "{'term':3}";
+        turn(is_open ? PROBE_MS : 0);
+        respond("/status", 200, news);
+        for (int i = 0; i <= is_open; i++) {
+            turn(10);
+            assert_null(find_asked("/status"));
+            respond("/id", 200, "{'c':1}");
+        }
+        assert_int_equal(read_status().core.term, is_open ? 3 : 0);
+        turn(0);
+        respond("/status", 200, news);
+        assert_int_equal(read_status().core.term, 3 + is_open);
+    }
 }
 
 static void a_raftnode_must_name_itself(void **state)
@@ -443,6 +476,7 @@ int main(void)
         TEST(setup_runs_when_all_are_up_until_it_succeeds),
         TEST(the_cluster_is_what_a_majority_shows),
         TEST(the_cluster_is_read_before_and_after_a_request),
+        TEST(news_of_another_probe_waits_for_the_cluster),
         TEST(a_raftnode_must_name_itself),
         TEST(a_message_reaches_etcd_only_where_it_fits),
         TEST(probes_overrule_the_messages_after_a_while),

@@ -400,6 +400,61 @@ static void etcd_lists_its_members(void **state)
     assert_false(members_has_others());
 }
 
+static void etcd_is_removed_if_its_log_and_exit_code_say_so(void **state)
+{
+#define PANIC "panic: failed to find local ID"
+    static const char *const logs[] = {"the member has been permanently removed",
+                                       "removed member\n" PANIC, "removed member", PANIC};
+    (void)state;
+    begin(LOCAL, "'wire':'etcd'," PROBE());
+    for (size_t i = 0; i < COUNT(logs); i++) {
+        raft_text_format(adapter.lines.tail, sizeof adapter.lines.tail, "%s", logs[i]);
+        assert_int_equal(members_is_removed(0), i == 0);
+        assert_int_equal(members_is_removed(2), i == 1);
+    }
+}
+
+static uint32_t find_doubts(const char *answer)
+{
+    static char program;
+    show(answer);
+    adapter.lines.program = (struct raft_program *)&program; /* It is only compared with NULL. */
+    uint32_t unknown = read_status().unknown;
+    adapter.lines.program = NULL;
+    return unknown & (RAFT_SHM_SILENT | RAFT_KNOWN_COMMIT);
+}
+
+static void a_server_may_start_slowly_and_restart_unseen(void **state)
+{
+    (void)state;
+    begin(LOCAL, PROBE(",'commit':'.c'"));
+    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT);                   /* after 6 s */
+    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT); /* after 12 s */
+    assert_int_equal(find_doubts("{'c':9}"), 0);
+    assert_int_equal(find_doubts("{'c':8}"), 0); /* The checks must see this mistake. */
+    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT);
+    assert_int_equal(find_doubts("{'c':8}"), RAFT_KNOWN_COMMIT);
+    assert_int_equal(find_doubts("{'c':9}"), 0);
+}
+
+static void without_a_role_no_event_has_the_term_of_a_leader(void **state)
+{
+    (void)state;
+    begin(WATCHED,
+          "'probe':{'http':'GET {port}/status','term':'.term','leader':'.l','self':'.id'}");
+    expect_note(RAFT_SHM_NOTE_CHECKED, slots[2], "'election_safety':'the recipe reads no role");
+    adapter.common.base.observers = &observer;
+    write_note(RAFT_SHM_NOTE_PROBED, 9, "{'self':'eve'}");
+    turn(0);
+    expect_observed("0/0 ");
+    show("{'term':3,'l':'bob','id':'bob'}");
+    expect_observed("leader>leader@0 n2@0 0/0 ");
+    expect_probed("'self':'bob'");
+    expect_probed("'led':0");
+    show("{'term':4,'l':'eve','id':'bob'}");
+    expect_observed("leader>follower@0 n9@0 0/0 follower>follower@4 0/0 ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -414,6 +469,9 @@ int main(void)
         TEST(a_raftnode_lists_its_members),
         TEST(another_founding_is_ignored_only_by_a_majority),
         TEST(etcd_lists_its_members),
+        TEST(etcd_is_removed_if_its_log_and_exit_code_say_so),
+        TEST(a_server_may_start_slowly_and_restart_unseen),
+        TEST(without_a_role_no_event_has_the_term_of_a_leader),
     };
     return run_each_alone(tests, COUNT(tests));
 }
