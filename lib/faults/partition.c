@@ -119,7 +119,7 @@ static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
     va_start(list, format);
     (void)vsnprintf(why, sizeof why, format, list);
     va_end(list);
-    return raft_text_fail(plan->message, plan->message_bytes, RAFT_INVALID, "partition %s: %s",
+    return raft_text_fail(plan->message, plan->message_bytes, RAFT_INVALID, "%s: %s",
                           names[plan->spec->kind], why);
 }
 

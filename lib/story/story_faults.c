@@ -121,7 +121,7 @@ static bool read_partition_shape(struct raft_story *story, enum raft_partition k
         spec.groups[spec.groups_count - 1] |= set;
     }
     return raft_partition_rows(&spec, fault->row, why, sizeof why) == RAFT_OK ||
-           raft_story_fail(story, "%s", why);
+           raft_story_fail(story, "partition %s", why);
 }
 
 bool raft_story_partition(struct raft_story *story)

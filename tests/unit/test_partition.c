@@ -343,33 +343,32 @@ static void test_wrong_arguments_are_refused(void **state)
 {
     (void)state;
     struct raft_partition_spec spec = make_spec(RAFT_PARTITION_ISOLATE, 5);
-    check_refused(&spec, "partition isolate: name at least one node to isolate");
+    check_refused(&spec, "isolate: name at least one node to isolate");
     spec = make_spec(RAFT_PARTITION_GROUPS, 5);
-    check_refused(&spec, "partition groups: name at least one group, as in: groups 1,2 3,4,5");
+    check_refused(&spec, "groups: name at least one group, as in: groups 1,2 3,4,5");
     spec.groups_count = 2;
     spec.groups[0] = bit_of(0);
-    check_refused(&spec, "partition groups: group 2 is empty");
+    check_refused(&spec, "groups: group 2 is empty");
     spec.groups[1] = bit_of(0) | bit_of(1);
-    check_refused(&spec, "partition groups: a node is named in two groups");
+    check_refused(&spec, "groups: a node is named in two groups");
     spec.groups[1] = bit_of(6);
-    check_refused(&spec, "partition groups: a named node is not in this cluster");
+    check_refused(&spec, "groups: a named node is not in this cluster");
     spec = make_spec(RAFT_PARTITION_CUT, 5);
-    check_refused(&spec, "partition cut: it needs two sides, as in: cut n1-n2");
+    check_refused(&spec, "cut: it needs two sides, as in: cut n1-n2");
     spec.kind = RAFT_PARTITION_ONE_WAY;
-    check_refused(&spec, "partition one-way: it needs two sides, as in: one-way n1>n2");
+    check_refused(&spec, "one-way: it needs two sides, as in: one-way n1>n2");
     spec.groups[0] = spec.groups[1] = bit_of(2);
     spec.groups_count = 2;
-    check_refused(&spec, "partition one-way: a node stands on both sides");
+    check_refused(&spec, "one-way: a node stands on both sides");
     spec = make_spec(RAFT_PARTITION_STAR, 5);
-    check_refused(&spec, "partition star: name the one node that is the hub");
+    check_refused(&spec, "star: name the one node that is the hub");
     spec.groups[0] = bit_of(0) | bit_of(1);
     spec.groups_count = 1;
-    check_refused(&spec, "partition star: name the one node that is the hub");
+    check_refused(&spec, "star: name the one node that is the hub");
     spec.kind = RAFT_PARTITION_BRIDGE;
-    check_refused(&spec, "partition bridge: only one node can be the bridge");
+    check_refused(&spec, "bridge: only one node can be the bridge");
     spec = make_spec(RAFT_PARTITION_HALVES, 1);
-    check_refused(&spec,
-                  "partition halves: it would cut no link between the 1 node of this cluster");
+    check_refused(&spec, "halves: it would cut no link between the 1 node of this cluster");
 }
 
 int main(void)

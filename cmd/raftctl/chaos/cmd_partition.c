@@ -128,14 +128,9 @@ static void begin_shape(const struct call *call, struct shape *shape)
 /* Adds the links that the spec cuts. */
 static void cut_links(const struct call *call, struct shape *shape)
 {
-    static const char verb[] = "partition "; /* fatal() prints the command's name already */
     char message[256] = "";
-    enum raft_error error =
-        raft_partition_make(&shape->spec, &shape->fault, message, sizeof message);
-    if (error != RAFT_OK) {
-        bool twice = strncmp(message, verb, sizeof verb - 1) == 0;
-        fatal(call, exit_of(error), "%s", message + (twice ? sizeof verb - 1 : 0));
-    }
+    must_succeed(call, raft_partition_make(&shape->spec, &shape->fault, message, sizeof message),
+                 message);
 }
 
 /* Cuts the links between two sides. If one of them names all nodes, it means all but those of the
