@@ -225,17 +225,19 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
 /* Returns a node's answer for --json. */
 static struct raft_json *node_json(raft_id id, struct raft_json *held)
 {
-    static const char *const keys[] = {"now",  "timer", "writes",     "requests",      "http",
-                                       "lost", "held",  "timer_name", "election_timer"};
+    static const char *const keys[] = {"now",  "timer", "writes",     "requests",       "http",
+                                       "lost", "held",  "timer_name", "election_timer", "delayed"};
     struct raft_json *node = raft_json_object();
     raft_json_add_id(node, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct raft_json *value = raft_json_take(held, keys[i]);
-        /* A node of an older version may lack the key. */
-        raft_json_add(node, keys[i], value != NULL ? value : raft_json_array());
+        bool is_list = strcmp(keys[i], "http") == 0 || strcmp(keys[i], "held") == 0;
+        if (value == NULL && !is_list) { /* A node of an older version may lack the key. */
+            raft_json_add_null(node, keys[i]);
+        } else {
+            raft_json_add(node, keys[i], value != NULL ? value : raft_json_array());
+        }
     }
-    int64_t delayed = raft_json_integer(held, "delayed", -1);
-    raft_json_add_known(node, "delayed", delayed >= 0, delayed);
     return node;
 }
 
@@ -243,10 +245,8 @@ static void list_held(struct call *call)
 {
     struct raft_target nodes;
     struct table table;
-    char target[1024] = "";
-    for (int i = 0; i < call->argc; i++) {
-        append(target, sizeof target, "%s%s", i > 0 ? "," : "", call->argv[i]);
-    }
+    char target[ARGUMENTS_TEXT];
+    (void)arguments_join(call->argc, call->argv, target, sizeof target); /* A longer list is cut. */
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? target : NULL, true, &nodes);
     struct raft_json *json = new_object("raftctl.held/1", call->paths.name);
