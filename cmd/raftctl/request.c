@@ -63,8 +63,8 @@ static int explain_timeout(const struct call *call, uint32_t timeout_ms)
                                  "the supervisor is stopped and cannot answer (kill -CONT %u lets "
                                  "it go on)",
                                  pid)
-                      : complain(call, EXIT_TIMEOUT, "the supervisor did not answer within %u s",
-                                 timeout_ms / 1000);
+                      : complain(call, EXIT_TIMEOUT, "the supervisor did not answer within %g s",
+                                 timeout_ms / 1000.0);
 }
 
 int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t timeout_ms,
@@ -165,19 +165,28 @@ bool supervisor_serves(struct call *call)
     return false;
 }
 
+/* Completes "n2 is .." for a node that is not up. */
+static const char *describe_process(const struct raft_view_node *node)
+{
+    if (node == NULL) {
+        return "unknown";
+    }
+    if (node->process == RAFT_SHM_PROCESS_PAUSED) {
+        return "paused and cannot answer (raftctl resume lets it go on)";
+    }
+    return node->process == RAFT_SHM_PROCESS_BACKOFF ? "down and waits for its restart"
+                                                     : raft_shm_process_name(node->process);
+}
+
 int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint32_t timeout_ms,
                  struct raft_json **answer)
 {
     char path[PATH_MAX];
     char message[256] = "";
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    const char *process = node == NULL ? "unknown" : raft_shm_process_name(node->process);
     if (node == NULL || node->process != RAFT_SHM_PROCESS_UP) {
         raft_json_free(&request);
-        return complain(call, EXIT_FALSE, "n%u is %s%s", id, process,
-                        node != NULL && node->process == RAFT_SHM_PROCESS_PAUSED
-                            ? " and cannot answer (raftctl resume lets it go on)"
-                            : "");
+        return complain(call, EXIT_FALSE, "n%u is %s", id, describe_process(node));
     }
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     enum raft_error error =
@@ -188,7 +197,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     }
     call_refresh(call);
     node = raft_view_find(call->view, id);
-    process = node == NULL ? "gone" : raft_shm_process_name(node->process);
+    const char *process = node == NULL ? "gone" : raft_shm_process_name(node->process);
     if (error == RAFT_TIMEOUT && node != NULL && node->frozen) {
         return complain(call, EXIT_TIMEOUT,
                         "n%u is frozen: it answers when time goes on (raftctl thaw)", id);

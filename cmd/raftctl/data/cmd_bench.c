@@ -226,14 +226,16 @@ static void print_result(const struct call *call, const struct result *result)
     }
     print_table(call, result);
     if (result->stats.failed > 0) {
-        printf("%" PRIu64 " requests failed, the last one: ", result->stats.failed);
+        printf("%" PRIu64 " %s: ", result->stats.failed,
+               result->stats.failed == 1 ? "request failed" : "requests failed, the last one");
         raft_text_print(stdout, result->stats.why);
         printf("\n");
     }
     if (result->unsent > 0) {
-        printf("%" PRIu64 " requests were due but not sent, because no client was free: raise "
-               "--clients or lower --rate\n",
-               result->unsent);
+        printf(
+            "%" PRIu64
+            " %s due but not sent, because no client was free: raise --clients or lower --rate\n",
+            result->unsent, result->unsent == 1 ? "request was" : "requests were");
     }
 }
 

@@ -113,10 +113,14 @@ static _Noreturn void fail(const struct script_run *run, const struct script_lin
     const struct call *call = run->call;
     complain(call, EXIT_FALSE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);
     if (run->last != NULL) {
-        fputs(run->last != line ? "  seen of \"" : "  seen", stderr);
-        raft_text_print(stderr, run->last != line ? run->last->text : "");
-        fprintf(stderr, "%s: exit code %d (%s), %s\n", run->last != line ? "\"" : "", run->exit,
-                exit_text(run->exit), run->child.bytes > 0 ? "output:" : "no output");
+        fputs("  seen", stderr);
+        if (run->last != line) {
+            fputs(" of \"", stderr);
+            raft_text_print(stderr, run->last->text);
+            fputc('"', stderr);
+        }
+        fprintf(stderr, ": exit code %d (%s), %s\n", run->exit, exit_text(run->exit),
+                run->child.bytes > 0 ? "output:" : "no output");
         print_output(run);
     }
     end_program(EXIT_FALSE);
@@ -148,12 +152,10 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
                      size_t message_bytes)
 {
     const char *cluster = options_text(&run->call->options, "cluster", NULL);
-    static char program[] = "raftctl";
-    static char option[] = "-c";
-    char *argv[RAFT_WORDS_MAX + FIXED_WORDS] = {program};
+    char *argv[RAFT_WORDS_MAX + FIXED_WORDS] = {"raftctl"};
     size_t count = 1;
     if (cluster != NULL) {
-        argv[count++] = option;
+        argv[count++] = "-c";
         argv[count++] = run->call->paths.name;
     }
     for (size_t i = line->first; i < run->words.count; i++) {
@@ -279,8 +281,8 @@ static void read_script(const struct call *call, struct script *script)
     const char *path = call->argv[0];
     enum raft_error error =
         raft_input_read(path, SCRIPT_BYTES_MAX, &text, &bytes, message, sizeof message);
-    bool is_good = error == RAFT_OK && script_parse(strcmp(path, "-") == 0 ? "stdin" : path, text,
-                                                    bytes, script, message, sizeof message);
+    bool is_good =
+        error == RAFT_OK && script_parse(path, text, bytes, script, message, sizeof message);
     free(text);
     if (!is_good) {
         fatal(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s", message);

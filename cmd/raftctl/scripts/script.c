@@ -16,6 +16,7 @@
 /* The state of the parser. */
 struct parsing {
     struct script *script;
+    const char *path;                      /* as it was typed */
     struct script_variables variables;     /* those defined so far; each has the dummy value "0" */
     struct raft_words words;               /* of the present line */
     struct script_line line;               /* likewise */
@@ -51,10 +52,9 @@ static bool is_word(const struct parsing *parsing, size_t i, const char *word)
 
 static bool is_name(const char *text)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_";
     size_t bytes = strspn(text, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_");
-    return text[0] != 0 && strchr(letters, text[0]) != NULL && text[bytes] == 0 &&
-           bytes < SCRIPT_NAME_BYTES;
+    bool begins_with_digit = text[0] >= '0' && text[0] <= '9';
+    return bytes > 0 && bytes < SCRIPT_NAME_BYTES && text[bytes] == 0 && !begins_with_digit;
 }
 
 /* Returns the index of the command's name: the first word after the global options. */
@@ -88,7 +88,7 @@ static bool check_command(struct parsing *parsing)
     const struct command *command = command_find(name);
     if (begins_story(name)) {
         return fail(parsing, "this is a story for a simulated cluster: raftctl sim --story %s",
-                    raft_quote_word(parsing->script->file).text);
+                    raft_quote_word(parsing->path).text);
     }
     if (command == NULL) {
         char advice[64];
@@ -275,8 +275,9 @@ static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
 bool script_parse(const char *file, const char *text, size_t bytes, struct script *script,
                   char *message, size_t message_bytes)
 {
-    struct parsing parsing = {.script = script, .message = message, .message_bytes = message_bytes};
-    *script = (struct script){.file = file};
+    struct parsing parsing = {
+        .script = script, .path = file, .message = message, .message_bytes = message_bytes};
+    *script = (struct script){.file = strcmp(file, "-") == 0 ? "stdin" : file};
     bool is_good = parse_all(&parsing, text, bytes);
     script_variables_finish(&parsing.variables);
     return is_good;

@@ -81,7 +81,8 @@ struct script {
     struct script_line *lines; /* without the empty ones */
 };
 
-/* Reads a text. False: message is "FILE:LINE: what is wrong". Always call script_finish(). */
+/* Parses the text of a file; the file "-" is called stdin. False: message is "FILE:LINE: what is
+ * wrong". Always call script_finish(). */
 bool script_parse(const char *file, const char *text, size_t bytes, struct script *script,
                   char *message, size_t message_bytes);
 void script_finish(struct script *script);

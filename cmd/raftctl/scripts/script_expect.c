@@ -103,9 +103,12 @@ static uint64_t count_lines(const struct pattern *pattern, char *text)
     return count;
 }
 
-static const char *name_relation(char kind)
+/* has_s: the verb follows a singular, as in "1 line matches". */
+static const char *name_relation(char kind, bool has_s)
 {
-    return kind == '~' ? "match" : kind == '=' ? "equal" : "contain";
+    static const char *const verbs[][2] = {
+        {"match", "matches"}, {"equal", "equals"}, {"contain", "contains"}};
+    return verbs[kind == '~' ? 0 : kind == '=' ? 1 : 2][has_s];
 }
 
 static bool judge(const struct script_expectation *expectation, const struct script_seen *seen,
@@ -120,12 +123,13 @@ static bool judge(const struct script_expectation *expectation, const struct scr
     if (expectation->counts) {
         uint64_t count = text[0] == 0 ? 0 : count_lines(&expectation->pattern, text);
         holds = count == expectation->times;
-        snprintf(message, message_bytes, "%" PRIu64 " lines %s \"%s\"", count,
-                 name_relation(expectation->pattern.kind), wanted);
+        snprintf(message, message_bytes, "%" PRIu64 " line%s %s \"%s\"", count,
+                 count == 1 ? "" : "s", name_relation(expectation->pattern.kind, count == 1),
+                 wanted);
     } else {
         holds = matches(&expectation->pattern, text);
         snprintf(message, message_bytes, "the output does not %s \"%s\"",
-                 name_relation(expectation->pattern.kind), wanted);
+                 name_relation(expectation->pattern.kind, false), wanted);
     }
     free(text);
     if (seen->is_cut && (expectation->counts || !holds)) {

@@ -94,11 +94,12 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
         report_down_nodes(call, NULL);
     }
-    if (worst == RAFT_LIVE_OK && checks->cursor.lost > 0) {
+    unsigned long long lost = checks->cursor.lost;
+    if (worst == RAFT_LIVE_OK && lost > 0) {
         say(call,
-            "%llu earlier events were overwritten, so this check did not read them (check -f reads "
+            "%llu earlier %s overwritten, so this check did not read %s (check -f reads "
             "events as they happen)",
-            (unsigned long long)checks->cursor.lost);
+            lost, lost == 1 ? "event was" : "events were", lost == 1 ? "it" : "them");
     }
     if (worst != RAFT_LIVE_BROKEN) {
         return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;
@@ -109,7 +110,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         say(call, "the cluster is frozen (raftctl thaw lets it go on)");
     }
     if (path != NULL) {
-        (void)check_save(call, checks, path);
+        (void)check_save(call, checks, path); /* It prints its error. */
     }
     return EXIT_VIOLATED;
 }

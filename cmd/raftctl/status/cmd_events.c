@@ -105,8 +105,9 @@ static void print_events(struct call *call, uint64_t types, struct raft_shm_curs
         }
     }
     if (cursor->lost > 0) {
-        call_warn(call, "%llu events were overwritten before they were read",
-                  (unsigned long long)cursor->lost);
+        call_warn(call, "%llu %s read", (unsigned long long)cursor->lost,
+                  cursor->lost == 1 ? "event was overwritten before it was"
+                                    : "events were overwritten before they were");
         cursor->lost = 0;
     }
 }

@@ -6,6 +6,8 @@
  * order of gate/gate.h takes the step. A timer fires only if no other input waits.
  */
 
+#include <inttypes.h>
+
 #include "gate/gate.h"
 #include "time/parked.h"
 #include "waiting.h"
@@ -122,8 +124,8 @@ static int step_all(struct call *call, const struct raft_target *nodes)
             return EXIT_DONE;
         }
         if (i == steps_max) {
-            return complain(call, EXIT_FALSE, "inputs still wait after %llu steps",
-                            (unsigned long long)steps_max);
+            return complain(call, EXIT_FALSE, "inputs still wait after %" PRIu64 " step%s", i,
+                            i == 1 ? "" : "s");
         }
         step_node(call, choice.id);
     }
@@ -156,8 +158,8 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
     for (uint64_t steps = 0; !waiting_test(call, condition, &cursor); steps++) {
         if (steps == steps_max || idle == idle_max) {
             print_silent(&silent);
-            (void)complain(call, EXIT_FALSE, "not true after %llu steps%s",
-                           (unsigned long long)steps,
+            (void)complain(call, EXIT_FALSE, "not true after %" PRIu64 " step%s%s", steps,
+                           steps == 1 ? "" : "s",
                            idle == idle_max ? ", of which the last ones changed nothing (--count "
                                               "allows more)"
                                             : "");
@@ -187,17 +189,18 @@ static int run_step(struct call *call)
 {
     const char *until = options_text(&call->options, "until", NULL);
     struct raft_target nodes;
-    if (until != NULL && options_given(&call->options, "all")) {
+    bool is_all = options_given(&call->options, "all");
+    bool to_message = options_given(&call->options, "message");
+    if (until != NULL && is_all) {
         return complain(call, EXIT_USAGE, "--all and --until exclude each other");
     }
-    bool to_message = options_given(&call->options, "message");
-    if (to_message && (until != NULL || options_given(&call->options, "all"))) {
+    if (to_message && (until != NULL || is_all)) {
         return complain(call, EXIT_USAGE, "--message excludes --all and --until");
     }
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? call->argv[0] : NULL, false, &nodes);
-    if (until != NULL || options_given(&call->options, "all")) {
-        return until != NULL ? step_until(call, &nodes, until) : step_all(call, &nodes);
+    if (until != NULL || is_all) {
+        return is_all ? step_all(call, &nodes) : step_until(call, &nodes, until);
     }
     for (uint64_t i = 0; i < options_number(&call->options, "count", 1); i++) {
         if (to_message) {
