@@ -321,12 +321,13 @@ int call_open(struct call *call, bool stopped_is_fine)
     if (code == EXIT_DONE && needs_control && call->view != NULL &&
         !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         bool asks_leader = call->command == &command_member || call->command == &command_transfer;
-        return asks_leader && raft_view_can(call->view, RAFT_CAN_ASK_LEADER)
-                   ? EXIT_DONE
-                   : complain(call, EXIT_REFUSED,
-                              "cluster %s runs elsewhere, and raftctl only watches it (raftctl "
-                              "help connect)",
-                              call->paths.name);
+        if (asks_leader && raft_view_can(call->view, RAFT_CAN_ASK_LEADER)) {
+            return EXIT_DONE;
+        }
+        return complain(call, EXIT_REFUSED,
+                        "cluster %s runs elsewhere, and raftctl only watches it (raftctl "
+                        "help connect)",
+                        call->paths.name);
     }
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
     return code == EXIT_DONE && needs_own ? call_own_nodes(call) : code;
@@ -397,10 +398,7 @@ int call_node(const struct call *call, const char *text, raft_id *id)
 int call_open_node(struct call *call, raft_id *id)
 {
     int code = call_open(call, false);
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    return call_node(call, call->argv[0], id);
+    return code == EXIT_DONE ? call_node(call, call->argv[0], id) : code;
 }
 
 int call_stored_node(const struct call *call, const struct raft_spec *spec, const char *text,

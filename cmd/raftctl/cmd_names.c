@@ -366,11 +366,10 @@ static void print_kind(struct call *call, const char *kind)
         (void)print_names(call, kind); /* commands and options name only known kinds */
         return;
     }
-    while (*kind != 0) {
-        size_t bytes = strcspn(kind, "|");
-        printf("%.*s\n", (int)bytes, kind);
-        kind += bytes + (kind[bytes] == '|' ? 1 : 0);
+    for (; *kind != 0; kind++) {
+        putchar(*kind == '|' ? '\n' : *kind);
     }
+    putchar('\n');
 }
 
 static void print_summaries(void)

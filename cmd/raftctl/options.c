@@ -222,13 +222,11 @@ static void make_tables(const struct options *options, bool stop_at_argument,
 /* A copy of the words for getopt, in which negative numbers do not look like options. */
 static char **hide_numbers(int argc, char *const *argv)
 {
-    static char program[] = "raftctl";
-    static char number[] = "0";
     char **words = raft_calloc((size_t)argc + 2, sizeof *words);
-    words[0] = program;
+    words[0] = "raftctl";
     for (int i = 0; i < argc; i++) {
         bool is_number = argv[i][0] == '-' && argv[i][1] >= '0' && argv[i][1] <= '9';
-        words[i + 1] = is_number ? number : argv[i];
+        words[i + 1] = is_number ? "0" : argv[i];
     }
     return words;
 }

@@ -283,12 +283,14 @@ static int decide(struct wait_run *run)
     if (view->cluster.going_down != 0 && !view_runs(view)) {
         return explain(run, EXIT_NOT_RUNNING, "the cluster went down");
     }
-    if (run->has_node_ended && (run->has_event || view->cluster.going_down == 0)) {
-        return run->has_event ? EXIT_DONE
-                              : complain(run->call, EXIT_FALSE,
-                                         "another command has ended the node before it reported "
-                                         "success (raftctl start n%u, then try again)",
-                                         waiting->node);
+    if (run->has_node_ended && run->has_event) {
+        return EXIT_DONE;
+    }
+    if (run->has_node_ended && view->cluster.going_down == 0) {
+        return complain(run->call, EXIT_FALSE,
+                        "another command has ended the node before it reported success (raftctl "
+                        "start n%u, then try again)",
+                        waiting->node);
     }
     if (now >= run->end && waiting->late != NULL) {
         return complain(run->call, EXIT_TIMEOUT, "%s", waiting->late);

@@ -40,10 +40,8 @@ static void read_quality(const struct call *call, const char *text, struct raft_
     enum raft_link_quality quality;
     char name[32];
     const char *value = strchr(text, '=') + 1;
-    size_t length = (size_t)(value - text) - 1;
-    snprintf(name, sizeof name, "%.*s", (int)(length < sizeof name ? length : sizeof name - 1),
-             text);
-    if (length >= sizeof name || !raft_link_quality_parse(name, &quality)) {
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(text, "="), text);
+    if (!raft_link_quality_parse(name, &quality)) {
         char names[96] = "";
         for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
             append(names, sizeof names, "%s%s", i == 0 ? "" : ", ",

@@ -152,9 +152,10 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
     if (at != NULL && via != NULL) {
         fatal(call, EXIT_USAGE, "--at uses one node alone, --via others too: give one");
     }
-    if (at != NULL || via != NULL) {
-        must(at != NULL ? call_node(call, at, &asking->target.only)
-                        : call_node(call, via, &asking->target.hint));
+    if (at != NULL) {
+        must(call_node(call, at, &asking->target.only));
+    } else if (via != NULL) {
+        must(call_node(call, via, &asking->target.hint));
     }
     if (changes) {
         client_id_take(call, &asking->id);

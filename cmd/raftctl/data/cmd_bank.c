@@ -74,23 +74,18 @@ static int print_result(const struct call *call, const struct raft_bank_command 
     if (!raft_bank_result(answer->result, &result)) {
         return complain(call, EXIT_FALSE, "n%u sent an invalid answer", answer->node);
     }
-    int code = result.status == RAFT_BANK_OK ? EXIT_DONE : EXIT_FALSE;
+    raft_bank_text(command, &result, text);
     if (call->json) {
         print_json(call, command, &result, answer);
-        if (code == EXIT_DONE && command->op != RAFT_BANK_QUERY) {
-            ask_done(call, answer, "");
-        }
-        return code;
     }
-    raft_bank_text(command, &result, text);
-    if (code != EXIT_DONE) {
-        return complain(call, code, "%s", text);
+    if (result.status != RAFT_BANK_OK) {
+        return call->json ? EXIT_FALSE : complain(call, EXIT_FALSE, "%s", text);
     }
     if (command->op != RAFT_BANK_QUERY) {
         ask_done(call, answer, text);
-    } else if (call->quiet) {
+    } else if (!call->json && call->quiet) {
         printf("%" PRId64 "\n", result.balance);
-    } else {
+    } else if (!call->json) {
         printf("%s\n", text);
     }
     return EXIT_DONE;

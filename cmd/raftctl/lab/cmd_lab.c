@@ -154,8 +154,7 @@ static int save_course(const struct call *call, const struct course *course, con
 /* Runs a line of the exercise. Returns its exit code, or -1; its output is in lab->child. */
 static int run_line(struct lab *lab, const char *line)
 {
-    static char first[][sizeof "raftctl"] = {"raftctl", "-c"};
-    char *argv[RAFT_WORDS_MAX + 4] = {first[0], first[1], lab->cluster};
+    char *argv[RAFT_WORDS_MAX + 4] = {"raftctl", "-c", lab->cluster};
     char message[300] = "";
     struct raft_words words;
     const struct script_seen seen = {.output = lab->child.output, .bytes = lab->child.bytes};
@@ -335,8 +334,8 @@ static int run_lab(struct call *call)
     const char *page = options_text(options, "page", NULL);
     int modes = options_given(options, "check") + options_given(options, "answers") +
                 options_given(options, "text");
-    /* At most one mode is allowed, and it needs N. */
-    if (modes > call->argc || (page != NULL && call->argc > 0)) {
+    bool has_number = call->argc > 0;
+    if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
         return complain(call, EXIT_USAGE,
                         "usage: lab N [--check | --answers | --text], or lab --page FILE");
     }

@@ -14,9 +14,9 @@
 enum raft_live_state check_worst(const struct raft_view_checks *checks)
 {
     enum raft_live_state worst = RAFT_LIVE_UNCHECKED;
-    for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
-        raft_live_result(checks->live, (enum raft_live_check)i, &result);
+        raft_live_result(checks->live, check, &result);
         worst = result.state > worst ? result.state : worst;
     }
     return worst;
@@ -46,9 +46,8 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
     struct table table;
     table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", NULL});
     table.right = 1 << 2; /* COMPARED */
-    for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
-        enum raft_live_check check = (enum raft_live_check)i;
         raft_live_result(checks->live, check, &result);
         table_add(&table, PLAIN, "%s", raft_live_name(check));
         table_add(&table, colours[result.state], "%s", words[result.state]);

@@ -53,7 +53,7 @@ static void choose_format(const struct call *call, struct status_request *reques
         return;
     }
     if (strcmp(output, "wide") == 0 || strcmp(output, "json") == 0) {
-        request->format = output[0] == 'w' && !call->json ? FORMAT_WIDE : FORMAT_JSON;
+        request->format = strcmp(output, "wide") == 0 && !call->json ? FORMAT_WIDE : FORMAT_JSON;
         return;
     }
     if (call->json) {

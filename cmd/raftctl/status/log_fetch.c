@@ -8,22 +8,10 @@
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
-static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
-                               int failure);
 static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range,
                                     int failure);
 static struct raft_json *dump_directory(const struct call *call, raft_id id,
                                         const struct log_range *range, int failure);
-
-struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range)
-{
-    return fetch(call, id, range, EXIT_FALSE);
-}
-
-struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
-{
-    return fetch(call, id, &(struct log_range){1, -1}, EXIT_INCONCLUSIVE);
-}
 
 /* Reads the log from the node, or from its folder if it is down. Exits with `failure` instead of
  * the general exit code 1. */
@@ -34,6 +22,16 @@ static struct raft_json *fetch(struct call *call, raft_id id, const struct log_r
     bool is_down = node == NULL || node->process == RAFT_SHM_PROCESS_DOWN;
     return is_down ? dump_directory(call, id, range, failure)
                    : fetch_from(call, id, range, failure);
+}
+
+struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range)
+{
+    return fetch(call, id, range, EXIT_FALSE);
+}
+
+struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
+{
+    return fetch(call, id, &(struct log_range){1, -1}, EXIT_INCONCLUSIVE);
 }
 
 /* Adds an entry in the form of --json. */

@@ -110,8 +110,7 @@ static void print_table(const struct call *call, const struct logs *logs)
     table_add(&table, BOLD, "TERMS FROM INDEX %" PRId64, logs->first);
     for (uint32_t i = 0; i < logs->count; i++) {
         char text[TEXT_BYTES] = "paused: it cannot answer";
-        const struct raft_view_node *node =
-            call->view != NULL ? raft_view_find(call->view, logs->ids[i]) : NULL;
+        const struct raft_view_node *node = call->view != NULL ? &call->view->nodes[i] : NULL;
         if (logs->entries[i] != NULL) {
             write_terms(logs, i, text);
             if (text[0] == 0) {

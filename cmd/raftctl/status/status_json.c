@@ -269,17 +269,17 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
                                          [RAFT_LIVE_UNKNOWN] = "unknown",
                                          [RAFT_LIVE_BROKEN] = "broken"};
     struct raft_json *list = raft_json_array();
-    for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
+    for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         struct raft_json *json = raft_json_add_object(list, NULL);
-        raft_live_result(checks->live, (enum raft_live_check)i, &result);
-        raft_json_add_string(json, "name", raft_live_name((enum raft_live_check)i));
+        raft_live_result(checks->live, i, &result);
+        raft_json_add_string(json, "name", raft_live_name(i));
         raft_json_add_string(json, "state", states[result.state]);
         raft_json_add_count(json, "compared", result.judged);
         bool has_text = result.state != RAFT_LIVE_OK && result.text[0] != 0;
         raft_json_add_string(json, "text", has_text ? result.text : NULL);
         if (result.state == RAFT_LIVE_BROKEN) {
-            add_verdict(json, checks->verdicts[i], (enum raft_live_check)i);
+            add_verdict(json, checks->verdicts[i], i);
         }
     }
     return list;

@@ -143,9 +143,9 @@ static int add_break(struct call *call)
     add_nodes(call, request, "node", "nodes");
     add_nodes(call, request, "peer", "peers");
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
-    bool is_plain = strncmp(call->typed, verb, sizeof verb - 1) == 0;
+    bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
     print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
-                 is_plain ? call->typed + sizeof verb - 1 : call->argv[1]);
+                 begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
     return EXIT_DONE;
 }
 

@@ -149,13 +149,11 @@ size_t top_actions_count_steps(const char *line)
 bool top_actions_add(struct top_actions *actions, const char *line, char *message,
                      size_t message_bytes)
 {
-    char text[TOP_COMMAND_BYTES * 2];
-    char *words[WORDS_MAX];
     if (actions->waiting_count == TOP_ACTIONS_WAITING) {
         snprintf(message, message_bytes, "%d commands wait already", TOP_ACTIONS_WAITING);
         return false;
     }
-    if (top_actions_parse(line, text, sizeof text, words, WORDS_MAX) == 0) {
+    if (top_actions_count_steps(line) == 0) {
         snprintf(message, message_bytes, "not a command: an open quote, or too long");
         return false;
     }
@@ -166,7 +164,7 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
 
 static void start_step(struct top_actions *actions)
 {
-    char *argv[WORDS_MAX + FIXED_WORDS] = {(char[]){"raftctl"}, (char[]){"-c"}, actions->cluster};
+    char *argv[WORDS_MAX + FIXED_WORDS] = {"raftctl", "-c", actions->cluster};
     size_t count = 3;
     bool has_program_name = strcmp(actions->words[actions->next_step], "raftctl") == 0;
     if (has_program_name && actions->words[actions->next_step + 1]) {

@@ -60,20 +60,30 @@ void top_request_command(const struct top_model *model, const char *command,
     request->want = TOP_WANT_RUN;
 }
 
+/* Returns the slots of the nodes that the key acts on. */
+static uint64_t find_target_slots(const struct top_model *model)
+{
+    uint64_t tagged = 0;
+    uint64_t selected = 0;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        const struct raft_view_node *node = &model->view.nodes[i];
+        tagged |= (uint64_t)top_model_is_tagged(model, node) << node->slot;
+        selected |= (uint64_t)(node->id == model->selected) << node->slot;
+    }
+    return tagged != 0 ? tagged : selected;
+}
+
 /* True if the condition holds for every node that the key acts on. */
 static bool is_true_of_all(const struct top_model *model,
                            bool (*holds)(const struct top_model *, const struct raft_view_node *))
 {
-    bool tags = false;
-    bool all = true;
+    uint64_t slots = find_target_slots(model);
+    bool is_true = slots != 0;
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
-        bool tagged = top_model_is_tagged(model, node);
-        tags |= tagged;
-        all &= !tagged || holds(model, node);
+        is_true &= (slots >> node->slot & 1) == 0 || holds(model, node);
     }
-    const struct raft_view_node *selected = top_model_selected(model);
-    return tags ? all : selected && holds(model, selected);
+    return is_true;
 }
 
 static bool is_frozen(const struct top_model *model, const struct raft_view_node *node)
@@ -91,19 +101,6 @@ static bool is_paused(const struct top_model *model, const struct raft_view_node
 static bool is_isolated(const struct top_model *model, const struct raft_view_node *node)
 {
     return top_model_is_cut_off(&model->view, node->id, false);
-}
-
-/* Returns the slots of the nodes that the key acts on. */
-static uint64_t find_target_slots(const struct top_model *model)
-{
-    uint64_t tagged = 0;
-    uint64_t selected = 0;
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        const struct raft_view_node *node = &model->view.nodes[i];
-        tagged |= (uint64_t)top_model_is_tagged(model, node) << node->slot;
-        selected |= (uint64_t)(node->id == model->selected) << node->slot;
-    }
-    return tagged != 0 ? tagged : selected;
 }
 
 /* Was the fault made for the nodes in these slots? It was if each of its links begins or ends at

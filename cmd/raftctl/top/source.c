@@ -50,8 +50,8 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     bool has_event = outcome->result.has_seq && !outcome->is_beside;
     top_model_result(model, real, outcome->exit_code, has_event,
                      outcome->was_killed ? "ended by Esc" : output);
-    if (outcome->is_beside) {
-        model->prompt = prompt_before.state == TOP_RUN_RUNNING ? prompt_before : model->prompt;
+    if (outcome->is_beside && prompt_before.state == TOP_RUN_RUNNING) {
+        model->prompt = prompt_before;
     }
     if (is_shown_by_caption(model, outcome)) {
         model->prompt.state = TOP_RUN_NONE;

@@ -328,9 +328,7 @@ static void draw(struct top *top, uint64_t now_ms)
     top->drawn_ms = now_ms;
     top->needs_redraw = false;
     top->frames++;
-    if (top->options->frames && top->frames >= top->options->frames) {
-        top->done = true;
-    }
+    top->done |= top->options->frames != 0 && top->frames >= top->options->frames;
 }
 
 /* Reads the table and draws a frame if they are due. */
