@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -261,6 +262,79 @@ static void collects_the_output_of_a_child_that_has_ended(void **state)
     assert_int_equal(process.pidfd, -1);
 }
 
+static struct raft_spawn_self spawned;
+static const int *sent_signals; /* ends with 0 */
+static bool obeys_interrupt;
+
+/* Replaces the start of raftctl. This process gets signals while the child runs. The child exits
+ * with 7 after SIGINT, if it obeys it. */
+enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
+                                char *why, size_t why_bytes)
+{
+    sigset_t interrupt;
+    (void)why, (void)why_bytes;
+    spawned = *self;
+    process->pid = raft_spawn_worker(&process->ready);
+    if (process->pid == 0) { /* It has the blocked signals of its parent. */
+        sigemptyset(&interrupt);
+        sigaddset(&interrupt, obeys_interrupt ? SIGINT : SIGUSR1);
+        while (sigwaitinfo(&interrupt, NULL) < 0) {
+        }
+        _exit(7);
+    }
+    process->pidfd = raft_process_open(process->pid);
+    assert_int_equal(fcntl(process->ready, F_SETFL, O_NONBLOCK), 0);
+    for (const int *number = sent_signals; *number != 0; number++) {
+        assert_int_equal(raise(*number), 0);
+    }
+    return RAFT_OK;
+}
+
+static int passed_signals[4];
+static size_t passed_count;
+
+/* Notes the signal. */
+bool raft_process_signal(int pidfd, int number)
+{
+    assert_true(passed_count < 4);
+    passed_signals[passed_count++] = number;
+    return syscall(SYS_pidfd_send_signal, pidfd, number, NULL, 0) == 0;
+}
+
+static void the_first_signal_interrupts_a_command_and_the_second_kills_it(void **state)
+{
+    static const struct raft_process guard = {.ready = 77};
+    static const struct {
+        bool has_guard;
+        int sent[3];
+        int passed[4];
+        int code;
+    } rows[] = {
+        {false, {SIGINT}, {SIGINT}, 7},
+        {false, {SIGHUP}, {SIGINT}, 7},
+        {false, {SIGTERM}, {SIGINT}, 7},
+        {false, {SIGHUP, SIGTERM}, {SIGINT, SIGKILL}, EXIT_SIGNAL + SIGKILL},
+        {true, {SIGHUP, SIGTERM}, {SIGKILL}, EXIT_SIGNAL + SIGKILL},
+    };
+    static const struct call call;
+    char why[64];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct script_child child = {.guard = rows[i].has_guard ? &guard : NULL};
+        sent_signals = rows[i].sent;
+        obeys_interrupt = rows[i].code == 7;
+        passed_count = 0;
+        memset(passed_signals, 0, sizeof passed_signals);
+        script_child_open(&call, &child);
+        assert_int_equal(script_child_run(&child, NULL, why, sizeof why), rows[i].code);
+        assert_memory_equal(passed_signals, rows[i].passed, sizeof passed_signals);
+        assert_int_equal(child.signal, rows[i].sent[rows[i].sent[1] != 0 ? 1 : 0]);
+        assert_int_equal(spawned.kept, rows[i].has_guard ? guard.ready : child.result);
+        assert_int_equal(spawned.outlives_us, rows[i].has_guard);
+        script_child_close(&child);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +345,7 @@ int main(void)
         cmocka_unit_test(explains_the_error_in_a_script),
         cmocka_unit_test(checks_the_expected_output),
         cmocka_unit_test(collects_the_output_of_a_child_that_has_ended),
+        cmocka_unit_test(the_first_signal_interrupts_a_command_and_the_second_kills_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The dashboard's source of a running cluster: how it runs commands, which of them wait for each
- * other, and what it shows when the status table goes and comes.
+ * other, and what it shows when the status table goes and comes. With the same table: what wakes a
+ * command that follows a cluster.
  */
 #include <fcntl.h>
 #include <setjmp.h>
@@ -12,11 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #include <cmocka.h>
 
 #include "base/process.h"
 #include "clock_fixture.h"
+#include "exit_watcher.h"
 #include "shm/gate.h"
 #include "spec/running.h"
 #include "top/actions.h"
@@ -349,6 +352,60 @@ static void plain_frames_tell_that_the_cluster_is_gone(void **state)
     create_table();
 }
 
+/* Ends a process that the view shows as alive, after the watcher has seen it or before. The wait
+ * has no time limit: only the watcher ends it. */
+static void expect_ring(struct exit_watcher *watcher, uint32_t *pid, uint64_t *ticks, bool is_seen)
+{
+    int fd = -1;
+    char state;
+    pid_t child = raft_spawn_worker(&fd);
+    if (child == 0) {
+        for (;;) {
+            pause();
+        }
+    }
+    *pid = (uint32_t)child;
+    assert_true(raft_process_read_state(child, &state, ticks));
+    uint32_t bell = raft_shm_bell(shm);
+    if (is_seen) {
+        exit_watcher_update(watcher, &model.view);
+    }
+    assert_int_equal(raft_shm_bell(shm), bell);
+    assert_true(kill(child, SIGKILL) == 0 && waitpid(child, NULL, 0) == child && close(fd) == 0);
+    exit_watcher_update(watcher, &model.view);
+    while (raft_shm_bell(shm) == bell) {
+        (void)exit_watcher_wait(watcher, shm, bell, UINT64_MAX);
+    }
+}
+
+static void the_end_of_a_process_or_of_the_reader_wakes_a_command(void **state)
+{
+    struct raft_view *view = &model.view;
+    struct raft_shm_service *service = &view->nodes[0].service;
+    int ends[2];
+    int out = dup(STDOUT_FILENO);
+    (void)state;
+    assert_true(fflush(stdout) == 0 && pipe(ends) == 0 && dup2(ends[1], STDOUT_FILENO) >= 0);
+    struct exit_watcher *watcher = exit_watcher_start(&paths);
+    *view = (struct raft_view){.nodes_count = 1, .nodes = {{.process = RAFT_SHM_PROCESS_PAUSED}}};
+    for (int round = 0; round < 3; round++) { /* The node is started again. */
+        expect_ring(watcher, &service->pid, &service->start_ticks, round != 1);
+    }
+    view->supervised = true;
+    expect_ring(watcher, &view->cluster.supervisor_pid, &view->cluster.supervisor_start_ticks,
+                true);
+    uint32_t bell = raft_shm_bell(shm);
+    bool goes_on =
+        exit_watcher_wait(watcher, shm, bell, 0) && exit_watcher_wait(NULL, shm, bell, 0);
+    close(ends[0]);
+    while (exit_watcher_wait(watcher, shm, bell, UINT64_MAX)) {
+    }
+    bool goes_on_without_thread = exit_watcher_wait(NULL, shm, bell, 0);
+    exit_watcher_stop(&watcher);
+    assert_true(dup2(out, STDOUT_FILENO) >= 0 && close(out) == 0 && close(ends[1]) == 0);
+    assert_true(goes_on && !goes_on_without_thread);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -370,6 +427,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_page_of_a_log_has_its_end, set_up, tear_down),
         cmocka_unit_test_setup_teardown(plain_frames_tell_that_the_cluster_is_gone, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(the_end_of_a_process_or_of_the_reader_wakes_a_command,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

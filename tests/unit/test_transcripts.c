@@ -34,6 +34,7 @@
 #include "base/input.h"
 #include "scripts/script.h"
 #include "unit/transcript_mocks.h"
+#include "waiting.h"
 
 enum { FILE_BYTES = 1 << 17, LINE_BYTES = 4096 };
 
@@ -162,6 +163,30 @@ static void redirect_streams(void)
     stderr = open_stream("!");
 }
 
+static bool is_command(const struct raft_shm_event *event, const struct waiting *waiting)
+{
+    (void)waiting;
+    return event->type == RAFT_SHM_EVENT_COMMAND;
+}
+
+/* A command of this test alone. `await leader` waits as `up` does. `await event` waits for an
+ * event of n7 as `snapshot` does. */
+static int run_await(struct call *call)
+{
+    struct waiting waiting = {.timeout_ms = 5000};
+    must(call_open(call, false));
+    waiting.after = call->view->seq;
+    if (strcmp(call->argv[0], "event") == 0) {
+        waiting.is_awaited = is_command;
+        waiting.node = 7;
+        return waiting_for(call, &waiting, "up n7");
+    }
+    waiting.quorum_matters = true;
+    return waiting_settle(call, &waiting, waiting_for(call, &waiting, "leader"));
+}
+
+static const struct command command_await = {.name = "await", .run = run_await};
+
 /* Does what main() of raftctl does for a valid command line. */
 static _Noreturn void run_command(void)
 {
@@ -172,7 +197,8 @@ static _Noreturn void run_command(void)
     while (take_line('#') != NULL || take_change()) {
     }
     split(take_line('$'), &words);
-    call.command = command_find(words.words[0]);
+    call.command =
+        strcmp(words.words[0], "await") == 0 ? &command_await : command_find(words.words[0]);
     options_add(&call.options, global_options);
     options_add(&call.options, call.command != NULL ? call.command->options : NULL);
     if (call.command == NULL ||
@@ -243,7 +269,7 @@ static void commands_do_what_their_transcripts_say(void **state)
 {
     static const char *const variables[] = {"RAFTCTL_CLUSTER", "RAFTCTL_HISTORY", "RAFTCTL_IN_RUN",
                                             "RAFTCTL_IN_TOP", "RAFTCTL_SEED"};
-    char pattern[1024];
+    char folder[1024];
     glob_t files;
     bool is_same = true;
     (void)state;
@@ -254,9 +280,10 @@ static void commands_do_what_their_transcripts_say(void **state)
     assert_int_equal(setenv("TZ", "UTC", 1), 0);
     done = mmap(NULL, sizeof *done, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_true(done != MAP_FAILED);
-    snprintf(pattern, sizeof pattern, "%.*s/transcripts/*.txt",
-             (int)(strrchr(__FILE__, '/') - __FILE__), __FILE__);
-    assert_int_equal(glob(pattern, 0, NULL, &files), 0);
+    snprintf(folder, sizeof folder, "%.*s/transcripts", (int)(strrchr(__FILE__, '/') - __FILE__),
+             __FILE__);
+    assert_int_equal(chdir(folder), 0);
+    assert_int_equal(glob("*.txt", 0, NULL, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         is_same &= run_file(files.gl_pathv[i]);
     }

@@ -146,6 +146,18 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
 
 /* -- other processes --------------------------------------------------------------------------- */
 
+/* Prints a list with an item for each slot, without the items that are 0. */
+static inline void note_by_slot(const char *key, const struct raft_json *list)
+{
+    note(" %s=", key);
+    for (size_t i = 0; i < raft_json_count(list); i++) {
+        const char *text = raft_json_text(raft_json_at(list, i));
+        if (strcmp(text, "0") != 0 && strcmp(text, "\"0\"") != 0) {
+            note("[%zu]%s", i, text);
+        }
+    }
+}
+
 /* An answer is ok unless it has "error". With "fails", no answer comes. */
 enum raft_error raft_control_request(const char *path, const struct raft_json *request,
                                      uint32_t timeout_ms, struct raft_json **answer, char *message,
@@ -155,7 +167,9 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     (void)timeout_ms, (void)message, (void)message_bytes;
     note("> %s", strrchr(path, '/') + 1);
     for (size_t i = 0; (key = raft_json_key(request, i)) != NULL; i++) {
-        if (strcmp(key, "pid") != 0 && strcmp(key, "text") != 0) {
+        if (strcmp(key, "rows") == 0 || strcmp(key, "members") == 0) {
+            note_by_slot(key, raft_json_get(request, key));
+        } else if (strcmp(key, "pid") != 0 && strcmp(key, "text") != 0) {
             note(" %s=%s", key, raft_json_text(raft_json_get(request, key)));
         }
     }
@@ -192,6 +206,13 @@ static inline void note_words(char *const *argv)
     note("\n");
 }
 
+/* `lab` finds its exercises in the current folder, which is transcripts/. */
+bool find_node_program(const char *name, char *path, size_t bytes)
+{
+    (void)name;
+    return snprintf(path, bytes, ".") > 0;
+}
+
 int run_raftnode(const struct call *call, char *const *argv, const char *what,
                  struct raft_json **lines)
 {
@@ -201,6 +222,8 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
     return *lines != NULL ? EXIT_DONE : EXIT_FALSE;
 }
 
+/* The answer has "exit" and "output", or "error". "signal" comes meanwhile. With "shown" the
+ * transcript tells whether the user would see the output. */
 int script_child_run(struct script_child *child, char *const *argv, char *message,
                      size_t message_bytes)
 {
@@ -208,6 +231,10 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     const struct raft_json *answer = take_answer();
     child->bytes = (size_t)snprintf(child->output, SCRIPT_OUTPUT_BYTES_MAX, "%s",
                                     raft_json_string(answer, "output", ""));
+    child->signal = (int)raft_json_integer(answer, "signal", 0);
+    if (raft_json_get(answer, "shown") != NULL) {
+        note("%s\n", child->shown != NULL ? "~ shown" : "~ hidden");
+    }
     if (raft_json_get(answer, "error") != NULL) {
         snprintf(message, message_bytes, "%s", raft_json_string(answer, "error", ""));
         return -1;
