@@ -420,9 +420,8 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                        found[0] != 0 ? ": " : "", found);
     } else if (result->state == RAFT_LIVE_OK && live->lost > 0 && check == RAFT_LIVE_ELECTION) {
         result->state = RAFT_LIVE_UNKNOWN;
-        (void)snprintf(result->text, sizeof result->text, "%llu %s read", (ull)live->lost,
-                       live->lost == 1 ? "event was overwritten before it was"
-                                       : "events were overwritten before they were");
+        (void)snprintf(result->text, sizeof result->text, "%llu %s overwritten before being read",
+                       (ull)live->lost, live->lost == 1 ? "event was" : "events were");
     }
     explain_unchecked(live, check, result);
     explain_ok(live, check, result);
