@@ -30,6 +30,7 @@ prepare() {
 @test "held and step know the messages that a link delays" {
   raftctl up 3 --frozen -d
   raftctl link all delay=1ms
+  raftctl held drop all # The link may have caught a packet that a node sent after its start.
   raftctl step n1
   run -0 raftctl held
   assert_line --regexp '^n1 +out +2 messages that a link delays$'
