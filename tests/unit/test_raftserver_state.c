@@ -404,7 +404,7 @@ static void etcd_is_removed_if_its_log_and_exit_code_say_so(void **state)
 {
 #define PANIC "panic: failed to find local ID"
     static const char *const logs[] = {"the member has been permanently removed",
-                                       "removed member\n" PANIC, "removed member", PANIC};
+                                       ("removed member\n" PANIC), "removed member", PANIC};
     (void)state;
     begin(LOCAL, "'wire':'etcd'," PROBE());
     for (size_t i = 0; i < COUNT(logs); i++) {
