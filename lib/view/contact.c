@@ -85,17 +85,19 @@ bool raft_view_has_other_founding(const struct raft_view_node *node)
 
 bool raft_view_is_contested(const struct raft_view *view)
 {
-    uint32_t count = 0; /* leaders whose term decides nothing */
+    uint32_t leaders = 0;
+    bool terms_decide = !is_watched(view);
     bool is_split = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
-        count += leads && (!has_sure_term(node) || is_watched(view));
+        leaders += leads;
+        terms_decide &= !leads || has_sure_term(node);
         is_split |=
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
     return view->leader == 0 && view->has_quorum &&
-           (count > 1 || is_split || raft_view_has_outside_voters(view));
+           ((leaders > 1 && !terms_decide) || is_split || raft_view_has_outside_voters(view));
 }
 
 /* Could the voter follow another node that claims to lead? A local rival is excluded by a lower
@@ -123,14 +125,14 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
                              const struct raft_view_node *voter)
 {
     /* A lower term may be an old reading. But for a watched server it may be another cluster's. */
-    bool has_foreign_term = has_sure_term(voter) && has_sure_term(leader) &&
-                            (is_watched(view) ? voter->node.term != leader->node.term
-                                              : voter->node.term > leader->node.term);
+    bool has_terms = has_sure_term(voter) && has_sure_term(leader);
+    bool has_foreign_term = has_terms && (is_watched(view) ? voter->node.term != leader->node.term
+                                                           : voter->node.term > leader->node.term);
     /* Some servers show only the role leader, and some are silent for long after an election. */
     bool may_follow = raft_view_is_up(voter) && raft_view_is_current(voter) && !voter->is_silent &&
                       ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
                       !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
-    bool term_decides = has_sure_term(leader) && !is_watched(view);
+    bool term_decides = has_terms && voter->node.term == leader->node.term && !is_watched(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
                               : term_decides || !has_rival(view, leader, voter);

@@ -147,6 +147,14 @@ static void without_sure_terms_only_the_followers_decide(void **state)
            "unknown. It is not known who leads: several nodes say that they lead. (more)");
     expect(LOCAL, "L3~ L2~ F",
            "unknown. It is not known who leads: several nodes say that they lead. (more)");
+    for (int i = 0; i < 3; i++) { /* n12 may lead a later term, and n13 may follow it. */
+        expect(LOCAL, (const char *[]){"L3 L F", "L3 L F2", "L3 L ?"}[i],
+               "unknown. It is not known who leads: several nodes say that they lead. (more)");
+    }
+    expect(LOCAL, "L3 L F3",
+           "degraded, n11 leads, n12 is stale. n12: not seen to follow the leader");
+    expect(LOCAL, "L3 L F>2",
+           "degraded, n11 is stale, n12 leads. n11: not seen to follow the leader");
     expect(LOCAL, "L L F>2",
            "degraded, n11 is stale, n12 leads. n11: not seen to follow the leader");
     expect(LOCAL, "L ?s ?s",
