@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/text.h"
 #include "command.h"
 #include "raft/effect.h"
 #include "record/record_sim.h"
@@ -89,8 +90,8 @@ static void expect(const char *paths, const char *wanted)
         struct raft_json *value = data;
         char *key = strsep(&path, "/");
         for (; path != NULL; key = strsep(&path, "/")) {
-            value =
-                *key <= '9' ? raft_json_at(value, (size_t)(*key - '0')) : raft_json_get(value, key);
+            value = *key <= '9' ? raft_json_at(value, strtoul(key, NULL, 10))
+                                : raft_json_get(value, key);
         }
         raft_json_add(values, NULL, raft_json_take(value, key));
     }
@@ -393,6 +394,17 @@ static void only_the_last_cluster_of_a_story_has_its_verdict(void **state)
                         "Broken rule: each expectation of the story must hold.");
 }
 
+static void the_last_recording_of_a_long_story_has_the_number_of_its_cluster(void **state)
+{
+    char story[1000] = "";
+    (void)state;
+    for (int i = 0; i < RECORD_SIM_MAX + 2; i++) {
+        raft_text_append(story, sizeof story, "nodes 1\nstart all\nrun until leader\n");
+    }
+    play(story);
+    expect("10/title 11/title", "'t, cluster 11','t, cluster 14'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +430,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(only_the_last_cluster_of_a_story_has_its_verdict, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(
+            the_last_recording_of_a_long_story_has_the_number_of_its_cluster, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

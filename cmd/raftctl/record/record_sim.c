@@ -25,7 +25,7 @@ static uint64_t follow_cluster(struct record_sim *sim)
     bool is_new = raft_player_clusters(sim->player) != sim->cluster;
     if (is_new && raft_recording_present(sim->recording)->count > 0) {
         raft_recording_end(sim->recording, sim->now);
-        if (sim->count == RECORD_SIM_MAX) { /* Replaces the last recording. */
+        if (sim->count == RECORD_SIM_MAX) { /* The last place is for the newest cluster. */
             raft_recording_free(&sim->recordings[--sim->count]);
         }
         sim->recording = raft_recording_create(true);
@@ -179,7 +179,7 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
     for (uint32_t i = 0; i < sim->count; i++) {
         char name[256];
         (void)snprintf(name, sizeof name, sim->count > 1 ? "%.200s, cluster %u" : "%.200s", title,
-                       i + 1);
+                       1 + (i + 1 < RECORD_SIM_MAX ? i : sim->cluster));
         if (raft_recording_steps(sim->recordings[i]) > 0) {
             struct raft_json *json = raft_recording_json(sim->recordings[i], name, NULL, share);
             raft_json_add_string(json, "verdict", i + 1 == sim->count ? sim->verdict : NULL);
