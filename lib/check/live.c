@@ -46,14 +46,14 @@ struct raft_live {
     uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: what it has not shown */
     uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
     bool awaits_promises[RAFT_NODES_MAX]; /* restarted, and its promises are not known yet */
-    bool has_programs;
-    bool has_node; /* at least one node has reported its state */
+    bool is_inferred; /* the nodes lack RAFT_CAN_REPORT: adapters infer their state */
+    bool has_node;    /* at least one node has reported its state */
     char unchecked_reasons[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
     uint64_t held[RAFT_LIVE_COUNT]; /* comparisons of the last chaos */
     uint64_t lost;                  /* events that were overwritten */
     bool has_applied;               /* the adapters compare the applied commands */
-    bool is_edited;
-    bool is_remote;
+    bool is_edited;                 /* a person has changed the state of a node */
+    bool is_remote;                 /* the nodes lack RAFT_CAN_CONTROL: they run elsewhere */
 };
 
 /* The fields that each check needs of every node. */
@@ -109,7 +109,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
                        known->leader, id, (ull)term);
     }
     known->leader = id;
-    raft_live_vote(live, id, live->has_programs ? 0 : id, term); /* A program may not have voted. */
+    raft_live_vote(live, id, live->is_inferred ? 0 : id, term); /* A program may not have voted. */
 }
 
 void raft_live_remote(struct raft_live *live)
@@ -132,8 +132,8 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     raft_id *vote = &known->votes[node - live->nodes];
     live->results[RAFT_LIVE_VOTES].judged++;
     /* program/rules.c judges a program's votes, but forgets one when another node leads. */
-    bool is_judged_by_adapter = live->has_programs && (known->leader == 0 || known->leader == id ||
-                                                       known->leader == candidate);
+    bool is_judged_by_adapter = live->is_inferred && (known->leader == 0 || known->leader == id ||
+                                                      known->leader == candidate);
     if (*vote != 0 && *vote != candidate && !is_judged_by_adapter) {
         fail(live, RAFT_LIVE_VOTES, "n%u votes for n%u and n%u in term %llu", id, *vote, candidate,
              (ull)term);
@@ -169,7 +169,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     bool still_leads = node->term == before->term && before->role == RAFT_ROLE_LEADER &&
                        node->role == RAFT_ROLE_LEADER;
     if (still_leads && count_if_known(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
-        node->last < before->last && !live->has_programs) { /* A program's `last` is inferred. */
+        node->last < before->last && !live->is_inferred) { /* A program's `last` is inferred. */
         fail(live, RAFT_LIVE_APPEND_ONLY, "the log of leader n%u shrinks from %llu to %llu",
              node->id, (ull)before->last, (ull)node->last);
     }
@@ -255,7 +255,7 @@ const char *raft_live_proof(const struct raft_live_result *result, const char *n
 /* A user's program may show an entry of term 0 only because it has left a field at 0. */
 static bool may_be_placeholder(const struct raft_live *live, raft_term term)
 {
-    return live->has_programs && term == 0;
+    return live->is_inferred && term == 0;
 }
 
 void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_term term,
@@ -305,15 +305,15 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
     }
     if (known->term != applied->term) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
-             live->has_programs ? "n%u has committed entry %llu of term %llu and n%u that of term "
-                                  "%llu, according to the messages"
-                                : "n%u applied entry %llu of term %llu, n%u that of term %llu",
+             live->is_inferred ? "n%u has committed entry %llu of term %llu and n%u that of term "
+                                 "%llu, according to the messages"
+                               : "n%u applied entry %llu of term %llu, n%u that of term %llu",
              known->id, (ull)known->index, (ull)known->term, applied->id, (ull)applied->term);
     } else if (known->digest != applied->digest) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
-             live->has_programs ? "n%u and n%u have different commands as the committed entry "
-                                  "%llu, according to the messages"
-                                : "n%u's state differs from n%u's after entry %llu",
+             live->is_inferred ? "n%u and n%u have different commands as the committed entry "
+                                 "%llu, according to the messages"
+                               : "n%u's state differs from n%u's after entry %llu",
              applied->id, known->id, (ull)known->index);
     }
 }
@@ -336,7 +336,7 @@ void raft_live_program(struct raft_live *live, bool has_applied)
 {
     live->results[RAFT_LIVE_STATE_MACHINE].judged += has_applied && !live->has_applied ? 1 : 0;
     live->has_applied |= has_applied;
-    live->has_programs = true;
+    live->is_inferred = true;
 }
 
 void raft_live_held(struct raft_live *live, enum raft_live_check check, uint64_t judged)
@@ -383,7 +383,7 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
         }
     }
     if (result->state == RAFT_LIVE_OK && result->judged == 0 &&
-        (live->has_programs || !live->has_node)) {
+        (live->is_inferred || !live->has_node)) {
         result->state = RAFT_LIVE_UNCHECKED;
         (void)snprintf(result->text, sizeof result->text, "this command saw nothing to compare");
     }
@@ -399,7 +399,7 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         [RAFT_LIVE_LOG_MATCHING] = "entries in messages match",
         [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
         [RAFT_LIVE_PROMISES] = "no message shows a lost vote or a lost entry"};
-    if (result->state == RAFT_LIVE_OK && live->has_programs && texts[check] != NULL) {
+    if (result->state == RAFT_LIVE_OK && live->is_inferred && texts[check] != NULL) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
     } else if (result->state == RAFT_LIVE_OK && check == RAFT_LIVE_STATE_MACHINE &&

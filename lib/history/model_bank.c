@@ -25,8 +25,8 @@ static bool change(int64_t *balance, enum raft_history_action action, int64_t am
     return true;
 }
 
-/* Returns the balance before an operation that was answered. */
-static int64_t find_former(const struct raft_history_operation *operation)
+/* The operation must have an answer. */
+static int64_t find_balance_before(const struct raft_history_operation *operation)
 {
     int64_t balance = (int64_t)operation->result;
     if (balance < 0 || operation->action == RAFT_HISTORY_QUERY ||
@@ -52,7 +52,7 @@ static bool step(void *state, const struct raft_history_operation *operation)
         if (!has_answer) {
             return true;
         }
-        *account = (struct account){.balance = find_former(operation), .is_known = true};
+        *account = (struct account){.balance = find_balance_before(operation), .is_known = true};
     }
     if (account->balance < 0) {
         return false;

@@ -11,12 +11,10 @@
 
 #include "base/array.h"
 #include "raft/vote_refusal.h"
+#include "recorder/fact.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
-
-/* A timeout within this time after the command `campaign` counts as caused by the command. */
-#define COMMAND_NS UINT64_C(1000000000)
 
 void raft_elections_free(struct raft_elections *elections)
 {
@@ -38,8 +36,8 @@ static struct raft_candidacy *find_last(const struct raft_elections *elections, 
     return NULL;
 }
 
-/* Can this ending still be replaced? That is so if there is none, or it is only a pause. */
-static bool can_replace(const struct raft_ending *ending)
+/* Has it not ended, or is it only paused? */
+static bool is_open(const struct raft_ending *ending)
 {
     return ending->kind == RAFT_ENDING_NONE || ending->kind == RAFT_ENDING_PAUSED;
 }
@@ -49,12 +47,12 @@ static void end_last(struct raft_elections *elections, raft_id id, uint64_t time
                      const struct raft_ending *ending)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    if (last != NULL && can_replace(&last->ending)) {
+    if (last != NULL && is_open(&last->ending)) {
         uint64_t *end_time = last->is_elected ? &last->until : &last->end;
         *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
         last->ending = *ending;
     }
-    if (elections->leader.id == id && can_replace(&elections->leader.ending)) {
+    if (elections->leader.id == id && is_open(&elections->leader.ending)) {
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
         elections->leader.ending = *ending;
     }
@@ -160,10 +158,9 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     struct raft_candidacy *candidacy = find_last(elections, event->node);
     bool is_same =
         candidacy != NULL && candidacy->term == raft_shm_term_of(event) && !candidacy->is_elected;
-    if (is_same && !candidacy->has_requested_votes && !can_replace(&candidacy->ending) &&
-        node->trigger.kind != RAFT_TRIGGER_UNSEEN) {
-        /* Its pre-vote has failed. A node has one candidacy in a term, so the new one replaces it.
-         */
+    bool has_failed_pre_vote =
+        is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
+    if (has_failed_pre_vote && node->trigger.kind != RAFT_TRIGGER_UNSEEN) { /* It begins anew. */
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
         candidacy = NULL;
@@ -296,8 +293,8 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
     /* The end of a pause may be reported after the first answers. */
-    answer.leads = (own != NULL && own->is_elected && can_replace(&own->ending)) ||
-                   (elections->leader.id == event->node && can_replace(&elections->leader.ending));
+    answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
+                   (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
     if (candidate != NULL && can_answer(candidate, &answer, voter->term)) {
         note_answer(candidate, &answer);
@@ -323,7 +320,7 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
                          uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
-    bool is_command = node->commanded != 0 && time - node->commanded < COMMAND_NS;
+    bool is_command = node->commanded != 0 && time - node->commanded < RAFT_FACT_COMMAND_NS;
     node->trigger = (struct raft_trigger){
         .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
         .silence_ms = event->c,

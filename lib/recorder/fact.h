@@ -61,6 +61,9 @@ enum raft_fact_cause {
     RAFT_FACT_PRE_VOTES
 };
 
+/* A timeout within this time after the command `campaign` counts as caused by the command. */
+#define RAFT_FACT_COMMAND_NS UINT64_C(1000000000)
+
 /* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
 enum raft_fact_logs {
     RAFT_FACT_LOGS_UNKNOWN,

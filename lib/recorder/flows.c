@@ -211,15 +211,15 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
         }
     }
     raft_flows_drop(&flows->reader, count);
-    count = 0; /* From here on it counts the flows that are kept. */
+    size_t kept = 0;
     for (size_t i = 0; i < flows->count; i++) {
         struct raft_message_flow *flow = &flows->list[i];
         flow->has_gap |= flows->reader.cursor.lost != overwritten;
         if (flow->received == 0 && decide_fate(flows, flow, source->view, end, now)) {
             source->handler(source->context, flow);
         } else if (flow->received == 0 || flow->received + RAFT_FLOWS_OVERDUE_NS > now) {
-            flows->list[count++] = *flow; /* It may still arrive, or a copy of it. */
+            flows->list[kept++] = *flow; /* It may still arrive, or a copy of it. */
         }
     }
-    flows->count = count;
+    flows->count = kept;
 }

@@ -202,9 +202,9 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
                                   struct raft_leaderless *gap)
 {
     uint64_t times[RAFT_NODES_MAX + 1] = {0}; /* by the count of running nodes, below a quorum */
-    uint32_t usual = 0;
+    uint32_t usual = 0;                       /* the count with the longest time */
     uint64_t sum = 0;
-    bool has_none = false;
+    bool had_no_node = false;
     for (uint64_t at = gap->begin; at < gap->end;) {
         uint64_t next = find_start_or_stop(run->timeline, gap, at);
         uint32_t running = count_running(run->timeline, run->view, at);
@@ -213,10 +213,10 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
             times[running] += next - at;
             usual = times[running] > times[usual] ? running : usual;
         }
-        has_none |= running == 0;
+        had_no_node |= running == 0;
         at = next;
     }
-    bool is_start = gap->begin == run->timeline->begin && has_none;
+    bool is_start = gap->begin == run->timeline->begin && had_no_node;
     if (sum * SHARE >= gap->end - gap->begin && !is_start) {
         add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", usual, voters,
                    run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1,
@@ -226,11 +226,11 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
 
 static bool has_majority(const struct raft_sides *sides, uint32_t voters)
 {
-    bool has = sides->count == 0;
+    bool is_found = sides->count == 0; /* The fault does not divide the nodes. */
     for (uint32_t side = 0; side < sides->count; side++) {
-        has |= raft_sides_size(sides, side) > voters / 2;
+        is_found |= raft_sides_size(sides, side) > voters / 2;
     }
-    return has;
+    return is_found;
 }
 
 /* Names the faults of the network in the gap. voters: 0 = unknown. */

@@ -166,7 +166,7 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
         /* A candidate that has timed out is skipped, because the trace of its request follows. Only
          * etcd shows a new candidate without a timeout and without a higher term: a pre-vote. */
         info->is_pre_voting |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
-                               recording->has_servers && term == node->term;
+                               recording->has_own_protocol && term == node->term;
         set_role(recording, event->node, role, term);
     }
 }

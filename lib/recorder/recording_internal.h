@@ -128,9 +128,9 @@ struct raft_recording {
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
     bool lacks_configs;         /* traces of the members may be lost, and none was seen yet */
     bool has_other_voters;      /* a server has shown other voters, at an inexact time */
-    bool has_servers; /* the nodes are servers with ports, so messages are those of etcd */
-    bool is_cut;      /* the beginning was left out */
-    bool lacks_nodes; /* the scene had no room for a node */
+    bool has_own_protocol; /* the nodes lack RAFT_CAN_USE_TRANSPORT; messages are those of etcd */
+    bool is_cut;           /* the beginning was left out */
+    bool lacks_nodes;      /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
     raft_index config_index;      /* index of the members of the present scene */

@@ -13,9 +13,6 @@
 #include "shm/event_fields.h"
 #include "shm/timers.h"
 
-/* A timeout within this time after the command `campaign` counts as caused by the command. */
-#define COMMAND_NS UINT64_C(1000000000)
-
 /* The field `last` of a stored answer says whether it is in a step. */
 enum { HELD_BACK = 0, RECORDED = 1 };
 
@@ -211,7 +208,8 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
                                      .node = event->node,
                                      .peer = peer,
                                      .first = raft_shm_index_of(event)};
-    bool by_command = info->commanded != 0 && recording->now < info->commanded + COMMAND_NS;
+    bool by_command =
+        info->commanded != 0 && recording->now < info->commanded + RAFT_FACT_COMMAND_NS;
     info->has_traces = true;
     switch (raft_shm_trace_of(event)) {
     case RAFT_TRACE_TIMEOUT:

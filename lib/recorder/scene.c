@@ -207,14 +207,14 @@ uint64_t raft_scene_holders(const struct raft_scene *scene, raft_index index, ra
 
 bool raft_scene_can_count(const struct raft_scene *scene, raft_index index)
 {
-    bool can = !scene->is_joint;
+    bool can_count = !scene->is_joint;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool knows_entry =
             index > node->log.last ? !node->is_late : raft_terms_at(&node->log, index) != 0;
-        can &= !node->votes || (raft_scene_knows(node, RAFT_KNOWN_LOG) && knows_entry);
+        can_count &= !node->votes || (raft_scene_knows(node, RAFT_KNOWN_LOG) && knows_entry);
     }
-    return can;
+    return can_count;
 }
 
 raft_index raft_scene_common(const struct raft_terms *one, const struct raft_terms *other,

@@ -209,7 +209,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
 {
     uint64_t lost = checks->cursor.lost;
     uint64_t last_seq = raft_shm_seq(shm);
-    uint32_t count = (uint32_t)RAFT_NODES_MAX * (checks->is_reading ? 1 : 2);
+    uint32_t passes = checks->is_reading ? 1 : 2;
     if (is_remote(shm)) {
         raft_live_remote(checks->live);
     }
@@ -217,7 +217,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         take_notes(checks, shm); /* They tell whether the nodes are programs. */
         load_passed_counts(checks->live, shm);
     }
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
         take_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
     take_events(checks, shm, last_seq);

@@ -145,8 +145,8 @@ static struct web_act *find_free_act(struct web *web, bool is_write)
     uint32_t writes = 0;
     for (struct web_act *act = web->acts; act < web->acts + WEB_ACTS_MAX; act++) {
         writes += act->is_running && act->is_write ? 1 : 0;
-        oldest =
-            !act->is_running && (oldest == NULL || act->number < oldest->number) ? act : oldest;
+        bool is_older = oldest == NULL || act->number < oldest->number;
+        oldest = !act->is_running && is_older ? act : oldest;
     }
     return is_write && writes >= WEB_ACTS_MAX / 2 ? NULL : oldest;
 }
