@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "unit/view_fixture.h"
+#include "unit/still_view_fixture.h"
 #include "view/condition.h"
 
 enum { WORDS_MAX = 8 };
@@ -57,7 +57,7 @@ static inline bool holds(struct fixture *fixture, const char *text)
 /* n1 leads term 3 with commit 10; n4 is down; n5 lags and is a candidate. */
 static inline void open_mixed(struct fixture *fixture)
 {
-    fixture_open(fixture, 5);
+    fixture_open_still(fixture, 5);
     fixture_service(fixture, 4, RAFT_SHM_PROCESS_DOWN, 0);
     struct raft_shm_node record = fixture_record(fixture, 5);
     record.role = RAFT_ROLE_CANDIDATE;

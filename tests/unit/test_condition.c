@@ -224,7 +224,7 @@ static void converged_needs_equal_running_voters(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     assert_true(holds(&fixture, "converged"));
     struct raft_shm_node record = fixture_record(&fixture, 3);
     record.digest++;

@@ -9,7 +9,7 @@ static void a_short_state_is_found_in_the_events(void **state)
     (void)state;
     struct fixture fixture;
     char message[200] = "";
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     struct raft_condition *condition =
         parse("substate n2=voting;event n2 trace .*timeout", 7, message, sizeof message);
     assert_non_null(condition);
@@ -129,7 +129,7 @@ static void frozen_means_that_the_running_nodes_have_parked(void **state)
 {
     (void)state;
     struct fixture fixture;
-    fixture_open(&fixture, 3);
+    fixture_open_still(&fixture, 3);
     fixture_service(&fixture, 3, RAFT_SHM_PROCESS_DOWN, 0);
     raft_shm_freeze_slots(fixture.shm, 1 << 1);
     assert_false(holds(&fixture, "frozen n2"));

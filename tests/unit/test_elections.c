@@ -380,6 +380,26 @@ static void an_election_does_not_get_the_reason_of_a_failed_pre_vote(void **stat
     assert_null(raft_elections_answer(own, 2, true));
 }
 
+static void a_gap_explains_its_first_lost_term_and_counts_the_others(void **state)
+{
+    static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
+    const struct raft_leaderless_run run = {
+        .timeline = &report.timeline, .elections = &report.elections, .view = &view};
+    (void)state;
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 1, 10);
+    for (raft_term term = 2; term <= 4; term++) {
+        trace(2, RAFT_TRACE_ELECTION_STARTED, 0, term, 10 * term);
+    }
+    elect_n1(5, 100);
+    raft_timeline_end(&report.timeline, &view, 300);
+    assert_int_equal(raft_leaderless_find(&run, gaps), 1);
+    assert_int_equal(gaps[0].count, 3);
+    assert_string_equal(gaps[0].reasons[0], "No leader is recorded right before it.");
+    assert_string_equal(gaps[0].reasons[1], "n2 asked for votes in term 2: it got 1, 2 needed. In "
+                                            "2 more terms no leader was seen.");
+    assert_string_equal(gaps[0].reasons[2], "Then n1 became the leader of term 5.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -403,6 +423,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_fault_is_named_if_it_lasts_a_fifth_of_the_gap, begin,
                                         finish),
         cmocka_unit_test_setup_teardown(an_election_does_not_get_the_reason_of_a_failed_pre_vote,
+                                        begin, finish),
+        cmocka_unit_test_setup_teardown(a_gap_explains_its_first_lost_term_and_counts_the_others,
                                         begin, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

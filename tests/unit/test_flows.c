@@ -264,6 +264,40 @@ static void test_a_message_on_another_link_overtakes_nothing(void **state)
     assert_string_equal(read_fates(RAFT_FLOWS_PAST), "l");
 }
 
+static void test_all_records_are_fetched_in_their_order(void **state)
+{
+    enum { COUNT = 300 }; /* more than one read gives */
+    struct raft_flows_reader *reader = &traced.reader;
+    (void)state;
+    begin_case(false);
+    for (uint64_t id = 0; id < COUNT; id++) {
+        const struct raft_message vote = {
+            .type = RAFT_MESSAGE_VOTE, .from = 2, .to = 1, .term = id + 1};
+        raft_shm_message_write(fixture.shm, 1, true, &vote);
+    }
+    raft_flows_fetch(reader, fixture.shm);
+    assert_int_equal(reader->count, COUNT);
+    raft_flows_drop(reader, 10);
+    raft_flows_fetch(reader, fixture.shm);
+    assert_int_equal(reader->count, COUNT - 10);
+    for (size_t i = 0; i < reader->count; i++) {
+        assert_int_equal(reader->list[i].message.term, 11 + i);
+    }
+}
+
+static void test_a_decided_flow_is_reported_once(void **state)
+{
+    (void)state;
+    begin_case(true);
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "l");
+    assert_int_equal(traced.count, 0);
+    begin_case(false); /* A frozen sender may keep the message until the cut is healed. */
+    add_fault(0, 0);
+    fixture.view.nodes[0].frozen = true;
+    assert_string_equal(read_fates(RAFT_FLOWS_MORE), "");
+    assert_int_equal(traced.count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +311,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_message_is_overdue_after_a_second_and_its_delay,
                                   end_cases),
         cmocka_unit_test_teardown(test_a_message_on_another_link_overtakes_nothing, end_cases),
+        cmocka_unit_test_teardown(test_all_records_are_fetched_in_their_order, end_cases),
+        cmocka_unit_test_teardown(test_a_decided_flow_is_reported_once, end_cases),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -338,6 +338,55 @@ static void each_outcome_has_its_text(void **state)
     }
 }
 
+static void an_operation_of_unknown_outcome_explains_what_it_can(void **state)
+{
+    static const struct {
+        const struct raft_history_model *model;
+        operation unknown, answered;
+    } rows[] = {
+        {&raft_history_queue,
+         {.action = RAFT_HISTORY_PUSH, .argument = 7},
+         {.action = RAFT_HISTORY_POP, .result = 7}},
+        {&raft_history_register,
+         {.action = RAFT_HISTORY_PUT, .argument = 7},
+         {.action = RAFT_HISTORY_DEL}},
+        {&raft_history_register,
+         {.action = RAFT_HISTORY_PUT, .argument = 7},
+         {.action = RAFT_HISTORY_CAS, .expected = 7, .argument = 8}},
+        {&raft_history_register,
+         {.action = RAFT_HISTORY_PUT, .argument = 7},
+         {.action = RAFT_HISTORY_CAS, .expected = 5, .status = RAFT_HISTORY_MISMATCH, .result = 7}},
+    };
+    struct raft_history_report report;
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        operation pair[] = {rows[i].unknown, rows[i].answered};
+        pair[0].done = NEVER;
+        pair[0].call = pair[1].done = 5;
+        assert_int_equal(judge(rows[i].model, pair, 2, &report), RAFT_HISTORY_LINEARIZABLE);
+        pair[0].call++;
+        assert_int_equal(judge(rows[i].model, pair, 2, &report), RAFT_HISTORY_ILLEGAL);
+    }
+}
+
+/* Both orders of the pushes leave two items, so the search must tell them apart by their values. */
+static void concurrent_pushes_may_have_either_order(void **state)
+{
+    operation operations[] = {
+        {.call = 1, .done = 2, .action = RAFT_HISTORY_PUSH, .argument = 7},
+        {.call = 1, .done = 2, .action = RAFT_HISTORY_PUSH, .argument = 8},
+        {.call = 3, .done = 4, .action = RAFT_HISTORY_POP, .result = 8},
+        {.call = 3, .done = NEVER, .action = RAFT_HISTORY_POP},
+    };
+    const struct raft_history_model *model = &raft_history_queue;
+    struct raft_history_report report;
+    (void)state;
+    assert_int_equal(judge(model, operations, 3, &report), RAFT_HISTORY_LINEARIZABLE);
+    operations[0].call = operations[0].done = 0;
+    assert_int_equal(judge(model, operations, 3, &report), RAFT_HISTORY_ILLEGAL);
+    assert_int_equal(judge(model, operations, 4, &report), RAFT_HISTORY_LINEARIZABLE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +404,8 @@ int main(void)
         cmocka_unit_test(an_undecided_object_hides_no_illegal_one),
         cmocka_unit_test(a_given_order_must_respect_time),
         cmocka_unit_test(each_outcome_has_its_text),
+        cmocka_unit_test(an_operation_of_unknown_outcome_explains_what_it_can),
+        cmocka_unit_test(concurrent_pushes_may_have_either_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

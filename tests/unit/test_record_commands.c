@@ -404,6 +404,27 @@ static void each_new_table_begins_a_new_stream(void **state)
     }
 }
 
+static void a_viewer_gets_the_lines_that_it_lacks(void **state)
+{
+    (void)state;
+    web.shared = 0; /* `ask` uses no listener. */
+    web.stream.data = strdup("a\nb\n");
+    web.stream.bytes = 4;
+    web.stream.offsets = calloc(2, sizeof *web.stream.offsets);
+    web.stream.offsets[1] = web.stream.offsets_count = 2;
+    web.stream.run = 7;
+    ask("GET /now?run=7&from=1" NONE "\r\n", false);
+    expect_output("}\nb\n");
+    assert_null(strstr(output, "acts"));
+    ask("GET /now?run=6&from=1" KEY "\r\n", true);
+    expect_output("}\na\nb\n");
+    assert_null(strstr(output, "acts"));
+    ask("GET /now HTTP/1.1\r\nHost: a.example\r\n\r\n", false);
+    expect_output("HTTP/1.1 403 ");
+    ask("POST /act" NONE "\r\n", false);
+    expect_output("HTTP/1.1 403 ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +439,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_new_client_replaces_the_longest_idle_one_that_does_not_act, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_new_table_begins_a_new_stream, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_viewer_gets_the_lines_that_it_lacks, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

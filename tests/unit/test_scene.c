@@ -268,6 +268,62 @@ static void test_counted_votes_stay_with_their_nodes(void **state)
                         "n5 and n9");
 }
 
+static void test_a_majority_has_only_voters_that_can_act(void **state)
+{
+    (void)state;
+    raft_scene_find(&scene, 1)->side = raft_scene_find(&scene, 4)->side = 1;
+    assert_int_equal(raft_scene_side(&scene, 0), 1 << 0 | 1 << 3);
+    assert_int_equal(raft_scene_side(&scene, 3), 0); /* Only its first node has the side. */
+    expect("Only the side of n2, n3 and n5 has a majority: that takes 3 of 5 voters.", 0, false);
+    for (raft_id id = 1; id <= 4; id++) {
+        raft_scene_find(&scene, id)->is_frozen = true;
+    }
+    expect("Only 1 of 5 voters runs. An election or a commit needs 3.", 0, false);
+    raft_scene_find(&scene, 5)->is_frozen = true; /* Time stands still for all. */
+    raft_scene_find(&scene, 5)->votes = false;
+    scene.assumes_voters = true;
+    expect("No side has 3 running voters, so none has a majority. This is true if all nodes vote.",
+           0, false);
+    raft_scene_find(&scene, 2)->unknown = RAFT_KNOWN_ROLE;
+    expect("", 0, false);
+}
+
+static void test_half_of_the_voters_commit_nothing(void **state)
+{
+    const struct raft_scene_node *first = raft_scene_find(&scene, 1);
+    (void)state;
+    raft_scene_find(&scene, 5)->votes = false;
+    append(1, 2, 1);
+    append(2, 2, 1);
+    append(5, 2, 1);
+    assert_int_equal(raft_scene_holders(&scene, 2, 1), 1 << 0 | 1 << 1);
+    assert_int_equal(raft_scene_is_committed(&scene, first, 2), RAFT_SCENE_NO);
+    append(3, 2, 1);
+    assert_int_equal(raft_scene_is_committed(&scene, first, 2), RAFT_SCENE_YES);
+    raft_scene_forget_terms(raft_scene_find(&scene, 3));
+    assert_int_equal(raft_scene_is_committed(&scene, first, 2), RAFT_SCENE_UNKNOWN);
+    raft_scene_find(&scene, 5)->commit = 2;
+    assert_int_equal(raft_scene_is_committed(&scene, first, 2), RAFT_SCENE_YES);
+}
+
+static void test_a_field_that_the_run_has_shown_is_known(void **state)
+{
+    struct raft_scene_node *node = raft_scene_take(&scene, 9);
+    (void)state;
+    node->unknown = RAFT_KNOWN_TERM | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+    assert_false(raft_scene_knows(node, RAFT_KNOWN_TERM));
+    node->term = 1;
+    assert_true(raft_scene_knows(node, RAFT_KNOWN_TERM));
+    assert_false(raft_scene_reports_log(node) || raft_scene_can_count(&scene, 1));
+    append(9, 1, 1);
+    assert_true(raft_scene_reports_log(node) && raft_scene_can_count(&scene, 1));
+    assert_false(raft_scene_knows(node, RAFT_KNOWN_COMMIT));
+    node->commit = 1;
+    assert_true(raft_scene_knows(node, RAFT_KNOWN_COMMIT));
+    node->unknown = RAFT_KNOWN_TIMER;
+    assert_false(raft_scene_reports_log(node));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +339,9 @@ int main(void)
         cmocka_unit_test_setup(test_the_leader_of_the_highest_term_counts, begin),
         cmocka_unit_test_setup(test_two_logs_agree_up_to_their_last_equal_entry, begin),
         cmocka_unit_test_setup(test_counted_votes_stay_with_their_nodes, begin),
+        cmocka_unit_test_setup(test_a_majority_has_only_voters_that_can_act, begin),
+        cmocka_unit_test_setup(test_half_of_the_voters_commit_nothing, begin),
+        cmocka_unit_test_setup(test_a_field_that_the_run_has_shown_is_known, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
