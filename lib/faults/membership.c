@@ -73,11 +73,11 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
-/* Does the target list a set such as "all" node by node, to which these new slots belong too? */
-static bool target_omits(const struct raft_fault *fault, uint64_t added)
+/* Does the target list a set such as "all" node by node? */
+static bool target_lists_nodes(const struct raft_fault *fault)
 {
     enum raft_partition kind;
-    if ((raft_fault_slots(fault) & added) == 0 || !raft_partition_parse(fault->kind, &kind)) {
+    if (!raft_partition_parse(fault->kind, &kind)) {
         return false;
     }
     bool are_later_isolated = (fault->row[RAFT_FAULT_LATER] & RAFT_FAULT_LATER_BIT) != 0;
@@ -99,7 +99,8 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
 {
     enum raft_partition kind;
     char sides[RAFT_FAULT_TEXT];
-    uint64_t added = 0;
+    uint64_t former_slots = raft_fault_slots(fault);
+    uint64_t changed = 0;
     raft_fault_sides(fault, seen, sides, sizeof sides);
     bool target_lists_sides = strcmp(fault->target, sides) == 0;
     if (has_hub_left(fault, seen, ids)) {
@@ -108,7 +109,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
-            added |= ids[slot] != 0 ? BIT(slot) : 0;
+            changed |= BIT(slot);
         }
     }
     if (depends_on_order(fault, &kind)) {
@@ -119,7 +120,8 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     }
     if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if (target_omits(fault, added)) {
+    } else if ((changed & (former_slots | raft_fault_slots(fault))) != 0 &&
+               target_lists_nodes(fault)) {
         renew_target(fault, ids);
     }
 }

@@ -287,6 +287,16 @@ static void test_a_target_gains_a_new_node_only_if_it_belongs_there(void **state
     }
 }
 
+static void test_a_target_loses_a_removed_node(void **state)
+{
+    (void)state;
+    start(4);
+    cut_with(RAFT_PARTITION_ONE_WAY, BIT(0), BIT(1) | BIT(2));
+    (void)snprintf(faults.list[0].target, RAFT_FAULT_TEXT, "n1>n2,n3");
+    seat(2, 0);
+    check_target("n1>n2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +308,7 @@ int main(void)
         cmocka_unit_test(test_a_ring_and_a_chain_are_made_again),
         cmocka_unit_test(test_the_next_owner_of_a_slot_inherits_nothing),
         cmocka_unit_test(test_a_target_gains_a_new_node_only_if_it_belongs_there),
+        cmocka_unit_test(test_a_target_loses_a_removed_node),
         cmocka_unit_test(test_a_full_cluster),
         cmocka_unit_test(test_bad_links_hold_for_later_nodes),
     };
