@@ -61,8 +61,11 @@ cluster_processes() {
 cluster_await_guards() {
   local pid guards=
   for pid in $(cluster_processes); do
-    if grep -qszx chaos "/proc/$pid/cmdline"; then return 0; fi # Its guard would wait for it.
-    if grep -qszx restore "/proc/$pid/cmdline"; then guards+=" $pid"; fi
+    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    *' supervise '*) ;;
+    ' raftctl -c '*' restore '*) guards+=" $pid" ;;
+    */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
+    esac
   done
   for pid in $guards; do timeout 60 tail --pid="$pid" -s 0.01 -f /dev/null || true; done
 }
