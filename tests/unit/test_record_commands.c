@@ -425,8 +425,40 @@ static void a_viewer_gets_the_lines_that_it_lacks(void **state)
     expect_output("HTTP/1.1 403 ");
 }
 
-int main(void)
+/* The command is this program, which prints its arguments (see main). */
+static void a_button_runs_its_command_in_this_cluster(void **state)
 {
+    static const char *const rows[][2] = {{"next", "step --message"},
+                                          {"timeout", "campaign n4"},
+                                          {"cut", "partition n4"},
+                                          {"copy", "held copy n2.7"},
+                                          {"split", "partition --add n4"},
+                                          {"write", "put written 1"},
+                                          {"write_to", "put --at n4 written 2"}};
+    struct web_connection *client = &web.connections[0];
+    char text[200];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(text, sizeof text, "{\"word\":\"%s\",\"node\":\"n4\",\"message\":\"n2.7\"}",
+                 rows[i][0]);
+        *client = (struct web_connection){.reader.body = {.data = text, .bytes = strlen(text)}};
+        web_act_begin(&web, client);
+        while (client->phase == WEB_ACTING) {
+            (void)poll(&(struct pollfd){web.acts[i].process.pidfd, POLLIN, 0}, 1, -1);
+            web_act_continue(&web);
+        }
+        snprintf(output, sizeof output, "%.*s", (int)client->out_bytes, client->out);
+        free(client->out);
+        snprintf(text, sizeof text, "{'text':'raftctl %s:  -c demo %s',", rows[i][1], rows[i][1]);
+        expect_output(text);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++) {
+        printf(" %s", argv[i]);
+    }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_timeline_shows_each_state_in_its_columns, set_up,
                                         tear_down),
@@ -440,6 +472,8 @@ int main(void)
             a_new_client_replaces_the_longest_idle_one_that_does_not_act, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_new_table_begins_a_new_stream, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_viewer_gets_the_lines_that_it_lacks, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_button_runs_its_command_in_this_cluster, set_up,
+                                        tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return argc > 1 ? 0 : cmocka_run_group_tests(tests, NULL, NULL);
 }
