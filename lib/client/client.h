@@ -80,8 +80,7 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
                       enum raft_read_kind kind, const struct raft_client_target *target,
                       struct raft_client_answer *answer);
 
-/* Ends the call that another thread is in, as if its time were over. Later calls are not affected.
- */
+/* Ends the call that another thread is in, as at its deadline. Later calls are not affected. */
 void raft_client_abort(struct raft_client *client);
 
 void raft_client_close(struct raft_client **client); /* NULL is fine */

@@ -9,6 +9,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/random.h"
+#include "base/text.h"
 
 /* Small enough that several clients together do not fill the socket buffer of a node. */
 enum { PART_BYTES = 16 * 1024 };
@@ -76,11 +78,23 @@ static void send_part(void *context, const struct raft_node_address *to,
                        errno != EAGAIN && errno != ENOBUFS;
 }
 
-void raft_client_wire_open(struct raft_client_wire *wire)
+enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
+                                      const struct raft_client_options *options, char *message,
+                                      size_t message_bytes)
 {
-    const struct raft_bulk_options options = {
+    wire->cluster = options->cluster;
+    wire->incarnation = raft_random_system();
+    wire->serializer = options->serializer;
+    wire->members.transport = options->transport;
+    const struct raft_bulk_options bulk = {
         .context = wire, .seed = (uint32_t)wire->incarnation, .send = send_part};
-    wire->bulk = raft_bulk_create(&options);
+    wire->bulk = raft_bulk_create(&bulk);
+    wire->seal = options->keys != NULL ? raft_sealed_create(options->cluster, options->keys) : NULL;
+    if (options->keys != NULL && wire->seal == NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_MEMORY, "client: out of memory");
+    }
+    return raft_client_members_open(&wire->members, options->endpoints, options->endpoints_count,
+                                    message, message_bytes);
 }
 
 static bool send_bulk(struct raft_client_wire *wire, uint32_t slot,

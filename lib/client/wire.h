@@ -9,6 +9,7 @@
 #ifndef RAFT_CLIENT_WIRE_H
 #define RAFT_CLIENT_WIRE_H
 
+#include "client/client.h"
 #include "client/members.h"
 #include "comms/bulk.h"
 #include "comms/sealed.h"
@@ -27,8 +28,10 @@ struct raft_client_wire {
     uint8_t incoming[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];
 };
 
-/* The caller sets wire->incarnation first. */
-void raft_client_wire_open(struct raft_client_wire *wire);
+/* The wire must be zeroed before, and closed also after an error. */
+enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
+                                      const struct raft_client_options *options, char *message,
+                                      size_t message_bytes) RAFT_MUST_USE;
 void raft_client_wire_close(struct raft_client_wire *wire);
 
 /* Sends a packet to the member at this slot. False: the member certainly did not get it. */

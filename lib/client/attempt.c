@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: MIT
+ * Sends the requests of a call and waits for replies. It also sends hellos, requests without a
+ * command (seq 0), whose replies keep the client's list of nodes up to date. */
+#include "client/attempt.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+
+enum {
+    PAUSE_MAX_MS = 25,  /* limits the delay of a command after an election */
+    WAIT_MAX_MS = 2000, /* for one reply */
+    REFRESH_MS = 250,   /* between requests for the list of nodes */
+    ABORT_MS = 100      /* raft_client_abort() is noticed within this time */
+};
+
+/* False: the node certainly did not receive the datagram. */
+static bool send_request(struct raft_client *client, struct client_call *call)
+{
+    bool is_in_transfer =
+        call->sent_to == call->target && raft_client_wire_is_sending(&client->wire, call->target);
+    if (call->command.bytes > 0 && (is_in_transfer || must_not_repeat(client, call))) {
+        return true; /* It is still being sent, or was sent once. */
+    }
+    struct raft_packet packet = {
+        .kind = RAFT_PACKET_REQUEST,
+        .to = client->wire.members.list[call->target].id,
+        .id = ++client->datagram_id,
+        .request = {.seq = call->seq,
+                    .known = call->known,
+                    .read = call->read,
+                    .command = call->command},
+    };
+    memcpy(packet.request.client, client->identity, sizeof client->identity);
+    call->sent_to = call->target;
+    call->sent_id = packet.id;
+    return raft_client_wire_send(&client->wire, call->target, &packet);
+}
+
+/* Stores a reply to this call. Returns whether it ends the wait: a result of any attempt does, a
+ * refusal only of the last attempt. Also learns the list of nodes from the reply to a hello. */
+static bool accept_reply(struct raft_client *client, uint32_t slot,
+                         const struct raft_packet *packet, struct client_call *call)
+{
+    const struct raft_reply *reply = &packet->reply;
+    if (packet->id == 0 || packet->id > client->datagram_id ||
+        memcmp(reply->client, client->identity, sizeof client->identity) != 0) {
+        return false;
+    }
+    if (reply->seq == 0) {
+        client->awaits_addresses = false;
+        raft_client_members_learn(&client->wire.members, slot, reply->result);
+    }
+    if (reply->seq != call->seq) {
+        return false;
+    }
+    bool is_final = reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_EXPIRED;
+    if (reply->index > client->known) {
+        client->known = reply->index;
+    }
+    call->reply = *reply;
+    call->from = slot;
+    call->silent &= ~(UINT64_C(1) << slot);
+    /* With is_once no further attempt follows, so the text of an error is the best answer. */
+    bool has_error_text = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
+    return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
+}
+
+static void note_hello(struct raft_client *client)
+{
+    client->must_refresh = false;
+    client->awaits_addresses = true;
+    client->refreshed_ms = raft_clock_ms();
+}
+
+/* Requests the list of nodes. accept_reply() handles the reply when it comes. */
+static void request_addresses(struct raft_client *client, const struct client_call *call)
+{
+    struct client_call hello = {.target = call->target};
+    note_hello(client);
+    (void)send_request(client, &hello); /* The next attempt repeats it. */
+}
+
+/* Reads all that one member has sent. ATTEMPT_SILENT: none of it ends the wait. */
+static enum attempt read_member(struct raft_client *client, struct client_call *call, uint32_t slot)
+{
+    struct raft_packet packet;
+    enum raft_client_received received;
+    do {
+        received = raft_client_wire_read(&client->wire, slot, &packet);
+        if (received == RAFT_CLIENT_DATAGRAM && accept_reply(client, slot, &packet, call)) {
+            return ATTEMPT_ANSWERED;
+        }
+    } while (received == RAFT_CLIENT_DATAGRAM);
+    /* A pairing (seal.h) has just begun. The node has dropped all earlier datagrams: resend. */
+    if (client->wire.is_paired && slot == call->target) {
+        if (client->awaits_addresses && call->seq != 0) {
+            request_addresses(client, call);
+        }
+        call->sent_to = NO_SLOT;          /* The whole command goes out again. */
+        (void)send_request(client, call); /* If it is lost, it is repeated later. */
+    }
+    client->wire.is_paired = false;
+    if (slot != call->target || received == RAFT_CLIENT_NOTHING) {
+        return ATTEMPT_SILENT;
+    }
+    return received == RAFT_CLIENT_CLOSED ? ATTEMPT_CLOSED : ATTEMPT_BROKEN;
+}
+
+/* Waits for a datagram of any member. False: none came. */
+static bool poll_members(struct raft_client *client, struct pollfd *watched, int left_ms)
+{
+    left_ms = raft_client_wire_run(&client->wire, left_ms < ABORT_MS ? left_ms : ABORT_MS);
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        watched[i] = raft_client_members_watch(&client->wire.members, i);
+    }
+    return poll(watched, client->wire.members.count, left_ms) > 0;
+}
+
+/* Waits up to call->wait_ms for a reply of any member. New members may be added meanwhile. */
+static enum attempt await_reply(struct raft_client *client, struct client_call *call)
+{
+    struct pollfd watched[RAFT_NODES_MAX];
+    uint64_t end_ms = raft_clock_ms() + call->wait_ms;
+    end_ms = end_ms < client->deadline_ms ? end_ms : client->deadline_ms;
+    while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0) {
+        if (!poll_members(client, watched, raft_clock_left_ms(end_ms))) {
+            continue; /* EINTR or a timeout: the loop checks the clock */
+        }
+        for (uint32_t i = 0; i < client->wire.members.count; i++) {
+            enum attempt attempt =
+                watched[i].revents != 0 ? read_member(client, call, i) : ATTEMPT_SILENT;
+            if (attempt != ATTEMPT_SILENT) {
+                return attempt;
+            }
+        }
+    }
+    call->wait_ms = call->wait_ms * 2 < WAIT_MAX_MS ? call->wait_ms * 2 : WAIT_MAX_MS;
+    return ATTEMPT_SILENT;
+}
+
+/* Waits for a reply, and longer while a large command is still being sent to the target: another
+ * node would need all of it again. */
+static enum attempt await_target(struct raft_client *client, struct client_call *call)
+{
+    enum attempt attempt;
+    do {
+        attempt = await_reply(client, call);
+    } while (attempt == ATTEMPT_SILENT && call->command.bytes > 0 &&
+             raft_clock_left_ms(client->deadline_ms) > 0 &&
+             raft_client_wire_is_sending(&client->wire, call->target));
+    return attempt;
+}
+
+enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
+                               bool skips_wait)
+{
+    if (call->seq == 0) { /* The call itself is a hello, which requests the list of nodes. */
+        note_hello(client);
+    } else if (client->must_refresh || client->awaits_addresses ||
+               raft_clock_ms() - client->refreshed_ms > REFRESH_MS) {
+        request_addresses(client, call);
+    }
+    enum attempt attempt = ATTEMPT_CLOSED;
+    if (send_request(client, call)) {
+        attempt = skips_wait ? ATTEMPT_SILENT : await_target(client, call);
+    }
+    if (attempt == ATTEMPT_CLOSED) { /* A restarted node must not get the end of a large command. */
+        raft_bulk_drop_queues(client->wire.bulk);
+    }
+    return attempt;
+}
+
+bool raft_attempt_pause(struct raft_client *client, struct client_call *call)
+{
+    uint32_t wait_ms = call->wait_ms;
+    uint32_t target = call->target;
+    call->wait_ms = call->pause_ms;
+    call->target = NO_SLOT; /* A closed port does not end the pause. */
+    bool is_answered = await_reply(client, call) == ATTEMPT_ANSWERED;
+    call->wait_ms = wait_ms;
+    call->target = target;
+    call->tried = 0;
+    call->pause_ms = call->pause_ms * 2 < PAUSE_MAX_MS ? call->pause_ms * 2 : PAUSE_MAX_MS;
+    return is_answered;
+}

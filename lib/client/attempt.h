@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT
+ * A call runs one command, in one or more attempts. An attempt sends it to one node and waits for a
+ * reply of any node. A slot is the position of a node in wire.members. Internal to lib/client. */
+#ifndef RAFT_CLIENT_ATTEMPT_H
+#define RAFT_CLIENT_ATTEMPT_H
+
+#include "client/wire.h"
+
+enum { NO_SLOT = RAFT_NODES_MAX };
+
+struct raft_client {
+    uint8_t identity[16];
+    uint64_t seq;
+    raft_index known;             /* newest committed index in a reply */
+    uint64_t known_ms;            /* when a leader last sent one */
+    uint64_t datagram_id;         /* of the last datagram sent */
+    uint32_t leader;              /* slot of the last leader; 0 at first */
+    bool must_refresh;            /* a node is gone or unknown: request the list of nodes */
+    bool awaits_addresses;        /* the last request for the list has no reply yet */
+    uint64_t refreshed_ms;        /* when the list was last requested */
+    bool is_once;                 /* commands are never repeated (client.h) */
+    _Atomic uint64_t deadline_ms; /* of the present call */
+    struct raft_client_wire wire;
+};
+
+enum attempt {
+    ATTEMPT_ANSWERED,
+    ATTEMPT_CLOSED, /* the node certainly did not receive it */
+    ATTEMPT_BROKEN, /* the connection ended: the node may have received it */
+    ATTEMPT_SILENT  /* no reply in time */
+};
+
+struct client_call {
+    struct raft_span command;
+    enum raft_read_kind read;
+    uint64_t seq;      /* 0 = a hello: it requests an index and the list of nodes */
+    raft_index known;  /* client->known when the call began */
+    uint32_t target;   /* slot of the node to ask */
+    uint32_t sent_to;  /* the target of the last attempt */
+    uint64_t sent_id;  /* the datagram of that attempt */
+    uint32_t tried;    /* nodes tried since the last pause */
+    uint32_t pause_ms; /* length of the next pause */
+    uint32_t wait_ms;  /* for the next reply */
+    int retry_left_ms; /* time that a further attempt needs */
+    uint64_t silent;   /* a bit for each member that missed a wait and has not replied since */
+    bool is_single;    /* try one node only */
+    bool is_refused;   /* a node refused an attempt */
+    bool may_have_run; /* a node may have accepted an attempt */
+    uint32_t from;     /* slot of the node that replied */
+    struct raft_reply reply;
+};
+
+/* With is_once, a command that a node may already have is not sent again. */
+static inline bool must_not_repeat(const struct raft_client *client, const struct client_call *call)
+{
+    bool is_write = call->seq != 0 && call->read == RAFT_READ_NOT;
+    return client->is_once && call->may_have_run && is_write;
+}
+
+/* Sends to call->target and waits, unless skips_wait. Stores a reply in call->reply. */
+enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
+                               bool skips_wait);
+
+/* Pauses before the next round of attempts. True: a late reply came, and is in call->reply. */
+bool raft_attempt_pause(struct raft_client *client, struct client_call *call);
+
+#endif
