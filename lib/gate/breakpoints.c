@@ -2,40 +2,6 @@
 /* Checks an event of the node against all breakpoints, and runs their actions. */
 #include "gate/internal.h"
 
-static bool count_hit(struct raft_gate *gate, uint32_t position);
-static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
-                struct raft_gate_verdict *verdict);
-static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK_FIELD_COUNT]);
-
-/* Runs each matching breakpoint in the order of the list, and adds its effect to `verdict`. Skips
- * `freeze` for an input that a user passes by hand, and actions on messages without a packet. */
-void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
-                            struct raft_packet *packet, struct raft_gate_verdict *verdict)
-{
-    const struct raft_breaks *breaks = gate->options.breaks;
-    void *context = gate->options.context;
-    moment->node = gate->options.self;
-    read_fields(gate->node, moment->fields);
-    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        const struct raft_break *breakpoint = &breaks->list[i];
-        enum raft_break_action action = (enum raft_break_action)breakpoint->action;
-        if (!raft_break_matches(breaks, breakpoint, moment) ||
-            (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
-            (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
-            continue;
-        }
-        struct raft_hit hit = {.id = breakpoint->id, .action = action, .moment = *moment};
-        raft_gate_hit_text(moment, packet, hit.text, sizeof hit.text);
-        act(gate, breakpoint, verdict);
-        /* The host may change the packet at a hit, or have it dropped. */
-        if (packet != NULL && gate->options.look != NULL &&
-            !gate->options.look(context, &hit, packet)) {
-            verdict->is_lost = true;
-        }
-        gate->options.hit(context, &hit);
-    }
-}
-
 /* Counts a hit. Returns whether the breakpoint acts on it, according to its `skip` and `count`. */
 static bool count_hit(struct raft_gate *gate, uint32_t position)
 {
@@ -86,4 +52,33 @@ static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK
     fields[RAFT_BREAK_FIELD_APPLIED] = status.applied;
     fields[RAFT_BREAK_FIELD_LAST] = status.core.last;
     fields[RAFT_BREAK_FIELD_LEADER] = status.core.leader;
+}
+
+/* Runs each matching breakpoint in the order of the list, and adds its effect to `verdict`. Skips
+ * `freeze` for an input that a user passes by hand, and actions on messages without a packet. */
+void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
+                            struct raft_packet *packet, struct raft_gate_verdict *verdict)
+{
+    const struct raft_breaks *breaks = gate->options.breaks;
+    void *context = gate->options.context;
+    moment->node = gate->options.self;
+    read_fields(gate->node, moment->fields);
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
+        const struct raft_break *breakpoint = &breaks->list[i];
+        enum raft_break_action action = (enum raft_break_action)breakpoint->action;
+        if (!raft_break_matches(breaks, breakpoint, moment) ||
+            (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
+            (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
+            continue;
+        }
+        struct raft_hit hit = {.id = breakpoint->id, .action = action, .moment = *moment};
+        raft_gate_hit_text(moment, packet, hit.text, sizeof hit.text);
+        act(gate, breakpoint, verdict);
+        /* The host may change the packet at a hit, or have it dropped. */
+        if (packet != NULL && gate->options.look != NULL &&
+            !gate->options.look(context, &hit, packet)) {
+            verdict->is_lost = true;
+        }
+        gate->options.hit(context, &hit);
+    }
 }

@@ -6,7 +6,30 @@
 
 #include "gate/internal.h"
 
-static void describe(const struct raft_gate_input *input, struct raft_gate_message *message);
+static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
+{
+    const struct raft_gate_item *item = (const struct raft_gate_item *)input;
+    bool is_outgoing = input->kind == RAFT_GATE_OUTGOING;
+    *message = (struct raft_gate_message){.id = input->id,
+                                          .arrived = input->arrived,
+                                          .kind = input->kind,
+                                          .is_outgoing = is_outgoing,
+                                          .is_kept = input->is_kept,
+                                          .due = input->due};
+    if (input->ops != NULL) {
+        input->ops->describe(input, message);
+    } else if (item->entry != 0) {
+        (void)snprintf(message->text, sizeof message->text, "apply entry %llu",
+                       (unsigned long long)item->entry);
+    } else {
+        message->peer = is_outgoing ? item->packet.to : item->packet.from;
+        message->type = raft_gate_type(&item->packet);
+        const struct raft_message *meaning = raft_gate_meaning(&item->packet);
+        message->raft = meaning != NULL ? *meaning : message->raft;
+        message->content_at =
+            raft_gate_describe(&item->packet, is_outgoing, message->text, sizeof message->text);
+    }
+}
 
 uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *list, uint32_t max)
 {
@@ -75,29 +98,4 @@ bool raft_gate_find(const struct raft_gate *gate, uint64_t id, struct raft_gate_
         describe(input, found);
     }
     return input != NULL;
-}
-
-static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
-{
-    const struct raft_gate_item *item = (const struct raft_gate_item *)input;
-    bool is_outgoing = input->kind == RAFT_GATE_OUTGOING;
-    *message = (struct raft_gate_message){.id = input->id,
-                                          .arrived = input->arrived,
-                                          .kind = input->kind,
-                                          .is_outgoing = is_outgoing,
-                                          .is_kept = input->is_kept,
-                                          .due = input->due};
-    if (input->ops != NULL) {
-        input->ops->describe(input, message);
-    } else if (item->entry != 0) {
-        (void)snprintf(message->text, sizeof message->text, "apply entry %llu",
-                       (unsigned long long)item->entry);
-    } else {
-        message->peer = is_outgoing ? item->packet.to : item->packet.from;
-        message->type = raft_gate_type(&item->packet);
-        const struct raft_message *meaning = raft_gate_meaning(&item->packet);
-        message->raft = meaning != NULL ? *meaning : message->raft;
-        message->content_at =
-            raft_gate_describe(&item->packet, is_outgoing, message->text, sizeof message->text);
-    }
 }

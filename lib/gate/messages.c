@@ -8,13 +8,6 @@
 #include "gate/internal.h"
 #include "node/kind.h"
 
-static bool is_outgoing(const struct raft_gate_item *item);
-static void check_before(struct raft_gate *gate, struct raft_gate_item *item,
-                         struct raft_gate_verdict *verdict);
-static void check_message(struct raft_gate *gate, enum raft_point point,
-                          struct raft_gate_item *item, struct raft_gate_verdict *verdict);
-static void transmit(struct raft_gate *gate, const struct raft_gate_item *item);
-
 void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void *context)
 {
     gate->listener = listener;
@@ -26,6 +19,45 @@ static void tell_listener(const struct raft_gate *gate, const struct raft_gate_i
 {
     if (gate->listener != NULL) {
         gate->listener(gate->listener_context, &item->packet, item->input.id != 0, verb);
+    }
+}
+
+static bool is_outgoing(const struct raft_gate_item *item)
+{
+    return item->input.kind == RAFT_GATE_OUTGOING;
+}
+
+static void check_message(struct raft_gate *gate, enum raft_point point,
+                          struct raft_gate_item *item, struct raft_gate_verdict *verdict)
+{
+    if (raft_gate_watches(gate, point)) {
+        struct raft_moment moment = {.point = point,
+                                     .peer =
+                                         is_outgoing(item) ? item->packet.to : item->packet.from,
+                                     .type = raft_gate_type(&item->packet)};
+        raft_gate_check_breaks(gate, &moment, &item->packet, verdict);
+    }
+}
+
+static void check_before(struct raft_gate *gate, struct raft_gate_item *item,
+                         struct raft_gate_verdict *verdict)
+{
+    if (is_outgoing(item)) {
+        check_message(gate, RAFT_POINT_BEFORE_SEND, item, verdict);
+        return;
+    }
+    check_message(gate, RAFT_POINT_BEFORE_PROCESS, item, verdict);
+    if (item->packet.kind == RAFT_PACKET_CHUNK && !verdict->is_lost) {
+        check_message(gate, RAFT_POINT_SNAPSHOT, item, verdict);
+    }
+}
+
+static void transmit(struct raft_gate *gate, const struct raft_gate_item *item)
+{
+    if (is_outgoing(item)) {
+        raft_comms_send(gate->inner_comms, &item->packet, &item->address);
+    } else {
+        gate->receiver(gate->receiver_context, &item->packet, &item->address);
     }
 }
 
@@ -63,45 +95,6 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
         struct raft_gate_verdict none = {.delay = 0}; /* It is too late for actions on messages. */
         check_message(gate, is_outgoing(&copy) ? RAFT_POINT_AFTER_SEND : RAFT_POINT_AFTER_PROCESS,
                       &copy, &none);
-    }
-}
-
-static bool is_outgoing(const struct raft_gate_item *item)
-{
-    return item->input.kind == RAFT_GATE_OUTGOING;
-}
-
-static void check_before(struct raft_gate *gate, struct raft_gate_item *item,
-                         struct raft_gate_verdict *verdict)
-{
-    if (is_outgoing(item)) {
-        check_message(gate, RAFT_POINT_BEFORE_SEND, item, verdict);
-        return;
-    }
-    check_message(gate, RAFT_POINT_BEFORE_PROCESS, item, verdict);
-    if (item->packet.kind == RAFT_PACKET_CHUNK && !verdict->is_lost) {
-        check_message(gate, RAFT_POINT_SNAPSHOT, item, verdict);
-    }
-}
-
-static void check_message(struct raft_gate *gate, enum raft_point point,
-                          struct raft_gate_item *item, struct raft_gate_verdict *verdict)
-{
-    if (raft_gate_watches(gate, point)) {
-        struct raft_moment moment = {.point = point,
-                                     .peer =
-                                         is_outgoing(item) ? item->packet.to : item->packet.from,
-                                     .type = raft_gate_type(&item->packet)};
-        raft_gate_check_breaks(gate, &moment, &item->packet, verdict);
-    }
-}
-
-static void transmit(struct raft_gate *gate, const struct raft_gate_item *item)
-{
-    if (is_outgoing(item)) {
-        raft_comms_send(gate->inner_comms, &item->packet, &item->address);
-    } else {
-        gate->receiver(gate->receiver_context, &item->packet, &item->address);
     }
 }
 

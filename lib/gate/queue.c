@@ -9,9 +9,32 @@
 
 #include "gate/internal.h"
 
-static uint32_t count_entries(const struct raft_packet *packet);
-static struct raft_span *find_payload(struct raft_packet *packet);
-static bool is_ready(const struct raft_gate_input *input);
+static uint32_t count_entries(const struct raft_packet *packet)
+{
+    bool is_append =
+        packet->kind == RAFT_PACKET_MESSAGE && packet->message.type == RAFT_MESSAGE_APPEND;
+    return is_append ? packet->message.append.count : 0;
+}
+
+/* Returns the bytes that a packet refers to, apart from entries; NULL = none. */
+static struct raft_span *find_payload(struct raft_packet *packet)
+{
+    switch (packet->kind) {
+    case RAFT_PACKET_REQUEST:
+        return &packet->request.command;
+    case RAFT_PACKET_REPLY:
+        return &packet->reply.result;
+    case RAFT_PACKET_CHUNK:
+        return &packet->chunk.data;
+    case RAFT_PACKET_LINE:
+        return &packet->line.text;
+    case RAFT_PACKET_MESSAGE:
+    case RAFT_PACKET_FETCH:
+    case RAFT_PACKET_STATE:
+        break;
+    }
+    return NULL;
+}
 
 /* Copies a packet. Returns NULL if that needs more than bytes_max, or if there is no memory. */
 static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
@@ -62,6 +85,11 @@ void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message
     }
     item->input = message->input;
     raft_gate_put(gate, &item->input);
+}
+
+static bool is_ready(const struct raft_gate_input *input)
+{
+    return !input->is_kept && input->due == 0;
 }
 
 void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
@@ -137,36 +165,4 @@ struct raft_gate_input *raft_gate_due(const struct raft_gate *gate)
         }
     }
     return earliest;
-}
-
-static bool is_ready(const struct raft_gate_input *input)
-{
-    return !input->is_kept && input->due == 0;
-}
-
-static uint32_t count_entries(const struct raft_packet *packet)
-{
-    bool is_append =
-        packet->kind == RAFT_PACKET_MESSAGE && packet->message.type == RAFT_MESSAGE_APPEND;
-    return is_append ? packet->message.append.count : 0;
-}
-
-/* Returns the bytes that a packet refers to, apart from entries; NULL = none. */
-static struct raft_span *find_payload(struct raft_packet *packet)
-{
-    switch (packet->kind) {
-    case RAFT_PACKET_REQUEST:
-        return &packet->request.command;
-    case RAFT_PACKET_REPLY:
-        return &packet->reply.result;
-    case RAFT_PACKET_CHUNK:
-        return &packet->chunk.data;
-    case RAFT_PACKET_LINE:
-        return &packet->line.text;
-    case RAFT_PACKET_MESSAGE:
-    case RAFT_PACKET_FETCH:
-    case RAFT_PACKET_STATE:
-        break;
-    }
-    return NULL;
 }

@@ -5,12 +5,29 @@
  */
 #include "gate/internal.h"
 
-static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_checked);
-static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_step);
-static void drop(struct raft_gate_input *input);
+static void drop(struct raft_gate_input *input)
+{
+    raft_operation_free((struct raft_operation *)input);
+}
 
 const struct raft_gate_input_ops raft_gate_call_ops = {.drop = drop,
                                                        .describe = raft_gate_call_text};
+
+/* is_checked: it has hit its breakpoint, and must not hit it again when it passes. */
+static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_checked)
+{
+    call->input.ops = &raft_gate_call_ops;
+    call->input.kind = RAFT_GATE_OUTGOING;
+    call->input.is_checked = is_checked;
+    raft_gate_put(gate, &call->input);
+}
+
+/* is_step: a user passes this write by hand, so a breakpoint that freezes is skipped. */
+static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_step)
+{
+    const struct raft_moment moment = {.point = RAFT_POINT_BEFORE_PERSIST, .value = seq};
+    return raft_gate_stops(gate, moment, is_step);
+}
 
 void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call)
 {
@@ -21,25 +38,6 @@ void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call)
     }
     raft_operation_call(call, gate->inner_writer);
     raft_operation_free(call);
-}
-
-static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_checked)
-{
-    call->input.ops = &raft_gate_call_ops;
-    call->input.kind = RAFT_GATE_OUTGOING;
-    call->input.is_checked = is_checked;
-    raft_gate_put(gate, &call->input);
-}
-
-static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_step)
-{
-    const struct raft_moment moment = {.point = RAFT_POINT_BEFORE_PERSIST, .value = seq};
-    return raft_gate_stops(gate, moment, is_step);
-}
-
-static void drop(struct raft_gate_input *input)
-{
-    raft_operation_free((struct raft_operation *)input);
 }
 
 /* -- the writer -------------------------------------------------------------------------------- */
