@@ -91,8 +91,7 @@ static void report_ready(struct node_options *options, enum raft_error error)
     options->ready_fd = -1;
 }
 
-/* Counts the voters that the node knew when it last ran, or else the nodes of the cluster's file.
- */
+/* Counts the voters that the node knew when it last ran, or else the nodes in the cluster file. */
 static bool has_other_voter(void)
 {
     struct raft_shm_node record;

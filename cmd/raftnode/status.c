@@ -83,8 +83,7 @@ static const char *request_status(int fd, const struct raft_spec *spec, char ans
     return got == 0 && end != NULL ? end + 4 : NULL;
 }
 
-/* Returns why the body is not the status of this node; NULL = it is. The reason may be in `text`.
- */
+/* Returns why the body is not the status of this node; NULL = it is. It may be in `text`. */
 static const char *check_sender(const char *body, raft_id id, char *text, size_t text_bytes)
 {
     struct raft_json *json = NULL;

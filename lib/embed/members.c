@@ -98,12 +98,12 @@ struct change {
     uint64_t began;                  /* raft_clock_ms() */
     struct raft_server *server;
     uint32_t election_ms;
-    bool has_heard;   /* heard is valid */
-    raft_time heard;  /* the last reply of another member with the same address */
-    bool is_appended; /* the change is in the log */
-    raft_index index; /* of its entry; 0 = an earlier call appended it */
-    raft_term term;
-    bool needs_step;
+    bool has_heard;           /* heard is valid */
+    raft_time heard;          /* the last reply of another member with the same address */
+    bool is_appended;         /* the change is in the log */
+    raft_index index;         /* of its entry; 0 = an earlier call appended it */
+    raft_term term;           /* in which it was appended */
+    bool needs_step;          /* the outcome is not known yet */
     enum raftctl_error error; /* the answer, if no other step follows */
 };
 

@@ -32,85 +32,6 @@ struct connection {
 };
 
 static void to_ipv6(const union raft_socket_address *address, struct in6_addr *ipv6,
-                    in_port_t *port);
-static bool query_kernel(int diag, const struct connection *connection,
-                         struct inet_diag_msg *answer);
-static bool search_table(const char *path, const struct connection *connection, uid_t *uid);
-
-/* Tests netlink with a request for the listener: a socket whose other end is all zeros. */
-int raft_account_open(int listener)
-{
-    union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
-    socklen_t bytes = sizeof address;
-    int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
-    if (diag < 0 || getsockname(listener, &address.any, &bytes) != 0) {
-        return diag;
-    }
-    struct connection connection = {.server_port = 0};
-    struct inet_diag_msg answer;
-    to_ipv6(&address, &connection.client, &connection.client_port);
-    if (IN6_IS_ADDR_V4MAPPED(&connection.client)) {
-        connection.server = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    }
-    if (!query_kernel(diag, &connection, &answer)) {
-        (void)close(diag); /* nothing was written */
-        return -1;
-    }
-    return diag;
-}
-
-bool raft_account_find(int diag, int fd, uid_t *uid)
-{
-    union raft_socket_address client = {.any.sa_family = AF_UNSPEC};
-    union raft_socket_address server = {.any.sa_family = AF_UNSPEC};
-    socklen_t client_bytes = sizeof client;
-    socklen_t server_bytes = sizeof server;
-    if (getpeername(fd, &client.any, &client_bytes) != 0 ||
-        getsockname(fd, &server.any, &server_bytes) != 0) {
-        return false; /* The connection is closed already. */
-    }
-    struct connection connection;
-    to_ipv6(&client, &connection.client, &connection.client_port);
-    to_ipv6(&server, &connection.server, &connection.server_port);
-    if (diag < 0) {
-        return search_table("/proc/net/tcp", &connection, uid) ||
-               search_table("/proc/net/tcp6", &connection, uid);
-    }
-    struct inet_diag_msg answer;
-    /* If the client's socket is gone, the kernel may report a listener on its port instead. */
-    if (!query_kernel(diag, &connection, &answer) ||
-        answer.id.idiag_sport != connection.client_port ||
-        answer.id.idiag_dport != connection.server_port) {
-        return false;
-    }
-    *uid = answer.idiag_uid;
-    return answer.idiag_uid != 0 || answer.idiag_inode != 0; /* both 0: it is closed */
-}
-
-/* Returns the number in this column (from 0) of a file's first line; without one, `otherwise`. */
-static unsigned long read_number(const char *path, int column, unsigned long otherwise)
-{
-    char line[128];
-    (void)raft_file_read(path, line, sizeof line); /* After an error it is empty. */
-    line[strcspn(line, "\n")] = '\0';
-    char *at = line;
-    char *end = line;
-    unsigned long number = otherwise;
-    for (int i = 0; i <= column; i++) {
-        at = end;
-        number = strtoul(at, &end, 10);
-    }
-    return end != at ? number : otherwise;
-}
-
-/* The third column of uid_map is the number of mapped ids; UINT32_MAX means all of them. */
-bool raft_account_is_shared(uid_t uid)
-{
-    return uid == read_number("/proc/sys/kernel/overflowuid", 0, SHARED_UID) &&
-           read_number("/proc/self/uid_map", 2, UINT32_MAX) < UINT32_MAX;
-}
-
-static void to_ipv6(const union raft_socket_address *address, struct in6_addr *ipv6,
                     in_port_t *port)
 {
     if (address->any.sa_family == AF_INET6) {
@@ -223,4 +144,79 @@ static bool search_table(const char *path, const struct connection *connection, 
     }
     (void)fclose(file);
     return is_found && is_known;
+}
+
+/* -- the user of a connection -------------------------------------------------------------------*/
+
+/* Tests netlink with a request for the listener: a socket whose other end is all zeros. */
+int raft_account_open(int listener)
+{
+    union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
+    socklen_t bytes = sizeof address;
+    int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+    if (diag < 0 || getsockname(listener, &address.any, &bytes) != 0) {
+        return diag;
+    }
+    struct connection connection = {.server_port = 0};
+    struct inet_diag_msg answer;
+    to_ipv6(&address, &connection.client, &connection.client_port);
+    if (IN6_IS_ADDR_V4MAPPED(&connection.client)) {
+        connection.server = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
+    }
+    if (!query_kernel(diag, &connection, &answer)) {
+        (void)close(diag); /* nothing was written */
+        return -1;
+    }
+    return diag;
+}
+
+bool raft_account_find(int diag, int fd, uid_t *uid)
+{
+    union raft_socket_address client = {.any.sa_family = AF_UNSPEC};
+    union raft_socket_address server = {.any.sa_family = AF_UNSPEC};
+    socklen_t client_bytes = sizeof client;
+    socklen_t server_bytes = sizeof server;
+    if (getpeername(fd, &client.any, &client_bytes) != 0 ||
+        getsockname(fd, &server.any, &server_bytes) != 0) {
+        return false; /* The connection is closed already. */
+    }
+    struct connection connection;
+    to_ipv6(&client, &connection.client, &connection.client_port);
+    to_ipv6(&server, &connection.server, &connection.server_port);
+    if (diag < 0) {
+        return search_table("/proc/net/tcp", &connection, uid) ||
+               search_table("/proc/net/tcp6", &connection, uid);
+    }
+    struct inet_diag_msg answer;
+    /* If the client's socket is gone, the kernel may report a listener on its port instead. */
+    if (!query_kernel(diag, &connection, &answer) ||
+        answer.id.idiag_sport != connection.client_port ||
+        answer.id.idiag_dport != connection.server_port) {
+        return false;
+    }
+    *uid = answer.idiag_uid;
+    return answer.idiag_uid != 0 || answer.idiag_inode != 0; /* both 0: it is closed */
+}
+
+/* Returns the number in this column (from 0) of a file's first line; without one, `otherwise`. */
+static unsigned long read_number(const char *path, int column, unsigned long otherwise)
+{
+    char line[128];
+    (void)raft_file_read(path, line, sizeof line); /* After an error it is empty. */
+    line[strcspn(line, "\n")] = '\0';
+    char *at = line;
+    char *end = line;
+    unsigned long number = otherwise;
+    for (int i = 0; i <= column; i++) {
+        at = end;
+        number = strtoul(at, &end, 10);
+    }
+    return end != at ? number : otherwise;
+}
+
+/* The third column of uid_map is the number of mapped ids; UINT32_MAX means all of them. */
+bool raft_account_is_shared(uid_t uid)
+{
+    return uid == read_number("/proc/sys/kernel/overflowuid", 0, SHARED_UID) &&
+           read_number("/proc/self/uid_map", 2, UINT32_MAX) < UINT32_MAX;
 }

@@ -30,7 +30,7 @@ struct pending {
     /* transfer */
     raft_id transfer_to; /* 0 = none */
     uint64_t seq;        /* of its command event */
-    /* step, pass, poke */
+    /* step, pass, poke, campaign */
     struct raft_json *done; /* the answer, which waits for the disk; NULL = none */
 };
 
@@ -80,9 +80,6 @@ uint64_t raft_server_control_accepts_failed(const struct raft_server_control *co
 void raft_server_control_free(struct raft_server_control **control)
 {
     struct raft_server_control *ended = *control;
-    if (ended == NULL) {
-        return;
-    }
     if (ended->path != NULL) {
         (void)unlink(ended->path); /* it may be gone with its folder */
     }
@@ -173,7 +170,7 @@ static void add_entries(const struct raft_node *node, struct pending *pending,
     pending->next += count;
 }
 
-/* Adds the entries that are in memory and requests the first one that is not from the log's thread.
+/* Adds the entries that are in memory, and asks the log's thread for the first one that is not.
  * Returns the answer once it is complete, else NULL. */
 static struct raft_json *collect_entries(struct raft_server_control *control,
                                          struct pending *pending)

@@ -293,11 +293,9 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
 {
     struct raft_node_difference list[RAFT_NODES_MAX];
     uint32_t count = raft_node_differences(server->node, list);
-    if (server->loss.last != 0 && count == 0) {
-        server->loss.last = 0; /* The recorded loss belongs to another log. */
+    if (count == 0) { /* What the files have recorded belongs to another log. */
+        server->loss.last = 0;
         remove_file(server, lost_file);
-    }
-    if (count == 0) {
         remove_file(server, differs_file);
     }
     enum raft_error error = check_commit_lost(server, message, message_bytes);

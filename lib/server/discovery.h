@@ -56,7 +56,6 @@ const char *raft_discovery_cause(struct raft_discovery *discovery);
 /* Returns a node's endpoints; port 0 = not known. The log has priority over the given endpoint. The
  * HTTP endpoint is known only for a node in the log. If the log has none for it, it is the node's
  * host with the HTTP port from the cluster file, or else with this node's HTTP port. */
-struct raft_member_place raft_discovery_endpoints(const struct raft_discovery *discovery,
-                                                  raft_id id);
+struct raft_member_place raft_discovery_endpoints(struct raft_discovery *discovery, raft_id id);
 
 #endif

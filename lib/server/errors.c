@@ -52,9 +52,6 @@ void raft_errors_free(struct raft_server_errors **errors)
 {
     struct raft_server_errors *old = *errors;
     *errors = NULL;
-    if (old == NULL) {
-        return;
-    }
     int failed = pthread_mutex_destroy(&old->lock);
     ASSERT(failed == 0);
     free(old->path);

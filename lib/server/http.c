@@ -33,23 +33,19 @@ enum {
     TAKE_MS = 60000
 };
 
-static void begin_listening(struct raft_http *http, int fd);
-
-/* The configuration of an embedded node is borrowed only until the server is open. */
-static char *copy_text(const char *text)
+/* Leaves out trailing white space, which a token from a file may have and no client can send.
+ * Returns NULL if there is no token, or an empty one. */
+static char *copy_token(const char *token)
 {
-    return text != NULL ? raft_strdup(text) : NULL;
-}
-
-/* Removes trailing white space, which a token from a file may have and no client can send. */
-static void trim_end(char *text)
-{
-    size_t bytes = text != NULL ? strlen(text) : 0;
-    while (bytes > 0 && strchr(" \t\r\n", text[bytes - 1]) != NULL) {
-        text[--bytes] = '\0';
+    size_t bytes = token != NULL ? strlen(token) : 0;
+    while (bytes > 0 && strchr(" \t\r\n", token[bytes - 1]) != NULL) {
+        bytes--;
     }
+    return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : NULL;
 }
 
+/* Copies the texts of the options: an embedding program lends them only until the server is open.
+ */
 struct raft_http *raft_http_create(struct raft_server *server)
 {
     struct raft_http *http = raft_calloc(1, sizeof *http);
@@ -63,54 +59,13 @@ struct raft_http *raft_http_create(struct raft_server *server)
         memcpy(http->peers, options->peers, options->peers_count * sizeof http->peers[0]);
     }
     options->peers = http->peers;
-    options->token = http->token = copy_text(options->token);
-    trim_end(http->token);
-    options->app = http->app = copy_text(options->app);
+    options->token = http->token = copy_token(options->token);
+    options->app = http->app = options->app != NULL ? raft_strdup(options->app) : NULL;
     options->answer_ms = options->answer_ms != 0 ? options->answer_ms : ANSWER_MS;
     options->request_ms = options->request_ms != 0 ? options->request_ms : REQUEST_MS;
     options->idle_ms = options->idle_ms != 0 ? options->idle_ms : IDLE_MS;
     options->take_ms = options->take_ms != 0 ? options->take_ms : TAKE_MS;
     return http;
-}
-
-enum raft_error raft_http_open(struct raft_http *http, char *message, size_t message_bytes)
-{
-    struct raft_endpoint *endpoint = &http->options.endpoint;
-    bool has_token = http->options.token != NULL && http->options.token[0] != '\0';
-    union raft_socket_address address;
-    if (endpoint->port == 0) {
-        return RAFT_OK;
-    }
-    raft_resolver_prepare_bind(endpoint);
-    if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
-        return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                              "http: \"%s\" is not a numeric address (127.0.0.1 is one)",
-                              endpoint->host);
-    }
-    bool is_loopback = raft_endpoint_is_loopback(&address);
-    if (!is_loopback && !has_token) {
-        return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                              "http: %s is not a loopback address, and there is no token that "
-                              "clients would have to know: give one, or listen on 127.0.0.1",
-                              endpoint->host);
-    }
-    int fd = raft_family_listen(&address, BACKLOG);
-    if (fd < 0) {
-        int code = errno;
-        /* A missing address is not a configuration error: at boot it may appear later. */
-        enum raft_error error = code == EADDRINUSE ? RAFT_BUSY : raft_error_of_errno(code);
-        return raft_text_fail(message, message_bytes, error,
-                              "http: cannot listen on %s port %u: %s", endpoint->host,
-                              endpoint->port, strerror(code));
-    }
-    if (!is_loopback) {
-        raft_errors_say(http->server->errors, RAFT_LINE_NOTICE,
-                        "HTTP on %s port %u, which is not loopback: every request must bring "
-                        "the token, and nothing is encrypted",
-                        endpoint->host, endpoint->port);
-    }
-    begin_listening(http, fd);
-    return RAFT_OK;
 }
 
 /* Lowers the limit of connections to the number of descriptors that the process may open. */
@@ -143,12 +98,48 @@ static void begin_listening(struct raft_http *http, int fd)
     ASSERT(failed == 0);
 }
 
+enum raft_error raft_http_open(struct raft_http *http, char *message, size_t message_bytes)
+{
+    struct raft_endpoint *endpoint = &http->options.endpoint;
+    union raft_socket_address address;
+    if (endpoint->port == 0) {
+        return RAFT_OK;
+    }
+    raft_resolver_prepare_bind(endpoint);
+    if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "http: \"%s\" is not a numeric address (127.0.0.1 is one)",
+                              endpoint->host);
+    }
+    bool is_loopback = raft_endpoint_is_loopback(&address);
+    if (!is_loopback && http->options.token == NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "http: %s is not a loopback address, and there is no token that "
+                              "clients would have to know: give one, or listen on 127.0.0.1",
+                              endpoint->host);
+    }
+    int fd = raft_family_listen(&address, BACKLOG);
+    if (fd < 0) {
+        int code = errno;
+        /* A missing address is not a configuration error: at boot it may appear later. */
+        enum raft_error error = code == EADDRINUSE ? RAFT_BUSY : raft_error_of_errno(code);
+        return raft_text_fail(message, message_bytes, error,
+                              "http: cannot listen on %s port %u: %s", endpoint->host,
+                              endpoint->port, strerror(code));
+    }
+    if (!is_loopback) {
+        raft_errors_say(http->server->errors, RAFT_LINE_NOTICE,
+                        "HTTP on %s port %u, which is not loopback: every request must bring "
+                        "the token, and nothing is encrypted",
+                        endpoint->host, endpoint->port);
+    }
+    begin_listening(http, fd);
+    return RAFT_OK;
+}
+
 void raft_http_free(struct raft_http **http)
 {
     struct raft_http *ended = *http;
-    if (ended == NULL) {
-        return;
-    }
     if (ended->listener != NULL) {
         raft_http_call_stop(ended);
         while (!LIST_EMPTY(&ended->connections)) {

@@ -137,6 +137,8 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     call->on_result(call, result);
 }
 
+/* -- refusals and redirects ---------------------------------------------------------------------*/
+
 /* A redirect adds this to the query, so that two nodes do not send a client back and forth. */
 static const char redirect_mark[] = "redirected=1";
 

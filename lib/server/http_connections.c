@@ -195,8 +195,9 @@ static void note_input(evutil_socket_t fd, short what, void *context)
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (bytes == 0 && connection->phase == RAFT_HTTP_CLOSING &&
-        evbuffer_get_length(connection->out) > 0) {
+    bool owes_refusal =
+        connection->phase == RAFT_HTTP_CLOSING && evbuffer_get_length(connection->out) > 0;
+    if (bytes == 0 && owes_refusal) { /* It is closed when the refusal has been sent. */
         int failed = event_del(connection->readable);
         ASSERT(failed == 0);
         connection->is_ending = true;

@@ -23,14 +23,10 @@
 #include "server/account.h"
 #include "server/http.h"
 
-static bool has_token(const struct raft_http *http);
-static bool is_own_user(const struct raft_http_connection *connection);
-static void refuse_user(struct raft_http_call *call);
-
 void raft_http_guard_identify(struct raft_http_connection *connection)
 {
     const struct raft_http *http = connection->http;
-    if (!http->options.open && !has_token(http)) {
+    if (!http->options.open && http->options.token == NULL) {
         connection->has_user = raft_account_find(http->diag, connection->fd, &connection->user);
     }
 }
@@ -45,38 +41,6 @@ static bool check_cluster(struct raft_http_call *call)
     }
     raft_http_refuse(call, 421, "this node belongs to another cluster than X-Raft-Cluster names");
     return false;
-}
-
-bool raft_http_guard(struct raft_http_call *call)
-{
-    const struct raft_http_reader *reader = &call->connection->reader;
-    if (has_token(call->http)) {
-        if (raft_http_has_token(reader, call->http->options.token)) {
-            return check_cluster(call);
-        }
-        raft_http_header(call, "WWW-Authenticate", "Bearer");
-        raft_http_refuse(call, 401,
-                         raft_http_is_redirected(call)
-                             ? "the token is missing or wrong: many clients do not send it again "
-                               "after a redirect (curl does with --location-trusted)"
-                             : "the token is missing or wrong");
-    } else if (!call->http->options.open && !is_own_user(call->connection)) {
-        refuse_user(call);
-    } else if (raft_http_is_from_page(reader)) {
-        raft_http_refuse(call, 403, "requests from a web page need a token, and none is set");
-    } else if (!raft_http_is_local_name(reader->host)) {
-        raft_http_refuse(call, 403,
-                         "the Host may be a web site's, and no token is set: use localhost or "
-                         "127.0.0.1");
-    } else {
-        return check_cluster(call);
-    }
-    return false;
-}
-
-static bool has_token(const struct raft_http *http)
-{
-    return http->options.token != NULL && http->options.token[0] != '\0';
 }
 
 static bool is_own_user(const struct raft_http_connection *connection)
@@ -112,4 +76,31 @@ static void refuse_user(struct raft_http_call *call)
     }
     raft_json_add_string(json, "error", reason);
     raft_http_answer_json(call, 403, json);
+}
+
+bool raft_http_guard(struct raft_http_call *call)
+{
+    const struct raft_http_reader *reader = &call->connection->reader;
+    if (call->http->options.token != NULL) {
+        if (raft_http_has_token(reader, call->http->options.token)) {
+            return check_cluster(call);
+        }
+        raft_http_header(call, "WWW-Authenticate", "Bearer");
+        raft_http_refuse(call, 401,
+                         raft_http_is_redirected(call)
+                             ? "the token is missing or wrong: many clients do not send it again "
+                               "after a redirect (curl does with --location-trusted)"
+                             : "the token is missing or wrong");
+    } else if (!call->http->options.open && !is_own_user(call->connection)) {
+        refuse_user(call);
+    } else if (raft_http_is_from_page(reader)) {
+        raft_http_refuse(call, 403, "requests from a web page need a token, and none is set");
+    } else if (!raft_http_is_local_name(reader->host)) {
+        raft_http_refuse(call, 403,
+                         "the Host may be a web site's, and no token is set: use localhost or "
+                         "127.0.0.1");
+    } else {
+        return check_cluster(call);
+    }
+    return false;
 }

@@ -21,17 +21,9 @@ enum { HELD_MAX = RAFT_CLIENTS_DEFAULT, HELD_BYTES_MAX = 8 << 20 };
 /* Bytes of a path in raft_http_render_held(). */
 enum { PATH_TEXT = 120 };
 
-static bool has_room(const struct raft_http *http, size_t bytes);
-static void deliver(struct raft_gate_input *input);
-static void drop(struct raft_gate_input *input);
-static void *end_holding(struct raft_http_call *call);
-static void describe(const struct raft_gate_input *input, struct raft_gate_message *message);
-
-struct raft_gate_input raft_http_input(void)
+static bool has_room(const struct raft_http *http, size_t bytes)
 {
-    static const struct raft_gate_input_ops ops = {
-        .deliver = deliver, .drop = drop, .describe = describe};
-    return (struct raft_gate_input){.ops = &ops, .kind = RAFT_GATE_REQUEST, .has_point = true};
+    return http->held_count < HELD_MAX && http->held_bytes + bytes <= HELD_BYTES_MAX;
 }
 
 void raft_http_hold(struct raft_http_call *call)
@@ -54,11 +46,6 @@ void raft_http_hold(struct raft_http_call *call)
     http->held_bytes += command.bytes;
 }
 
-static bool has_room(const struct raft_http *http, size_t bytes)
-{
-    return http->held_count < HELD_MAX && http->held_bytes + bytes <= HELD_BYTES_MAX;
-}
-
 void raft_http_unhold(struct raft_http_call *call)
 {
     if (call->is_held) {
@@ -71,6 +58,18 @@ void raft_http_unhold(struct raft_http_call *call)
 static struct raft_http_call *call_of(const struct raft_gate_input *input)
 {
     return (struct raft_http_call *)((char *)input - offsetof(struct raft_http_call, input));
+}
+
+/* Returns the copy of the command, which the caller frees; NULL = the call was not held. */
+static void *end_holding(struct raft_http_call *call)
+{
+    if (!call->is_held) {
+        return NULL;
+    }
+    call->is_held = false;
+    call->http->held_count--;
+    call->http->held_bytes -= call->command.bytes;
+    return (void *)call->command.data;
 }
 
 /* The node may call back before it returns; then the call has been freed. */
@@ -96,23 +95,18 @@ static void drop(struct raft_gate_input *input)
     free(end_holding(call_of(input)));
 }
 
-/* Returns the copy of the command, which the caller frees; NULL = the call was not held. */
-static void *end_holding(struct raft_http_call *call)
-{
-    if (!call->is_held) {
-        return NULL;
-    }
-    call->is_held = false;
-    call->http->held_count--;
-    call->http->held_bytes -= call->command.bytes;
-    return (void *)call->command.data;
-}
-
 static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
 {
     const struct raft_http_call *call = call_of(input);
     message->content_at =
         raft_gate_request_text(call->command, call->is_read, message->text, sizeof message->text);
+}
+
+struct raft_gate_input raft_http_input(void)
+{
+    static const struct raft_gate_input_ops ops = {
+        .deliver = deliver, .drop = drop, .describe = describe};
+    return (struct raft_gate_input){.ops = &ops, .kind = RAFT_GATE_REQUEST, .has_point = true};
 }
 
 /* -- what waits ---------------------------------------------------------------------------------*/

@@ -191,11 +191,8 @@ void raft_http_prune(struct raft_http *http);
 
 /* -- members.c ----------------------------------------------------------------------------------*/
 
-/* The endpoints of the other nodes, from the services in the table. */
-struct raft_server_peers {
-    struct raft_endpoint known[RAFT_NODES_MAX]; /* by slot; id 0 = none */
-};
-
+/* Gives a numeric endpoint to the transport. False: it has refused, and that was logged. */
+bool raft_server_introduce_peer(struct raft_server *server, const struct raft_endpoint *endpoint);
 /* Reads the table: adds the endpoints of new nodes, removes those of nodes that have left. */
 void raft_server_update_peers(struct raft_server *server);
 struct raft_json *raft_server_answer_change(struct raft_server *server,
@@ -257,9 +254,9 @@ struct raft_server {
     struct raft_server_errors *errors;
     struct raft_server_watchdog watchdog;
     struct raft_server_monitors monitors;
-    struct raft_watched_app app; /* options.app under the watchdog */
-    struct raft_server_peers peers;
-    struct raft_discovery *discovery; /* discovery.h */
+    struct raft_watched_app app;                /* options.app under the watchdog */
+    struct raft_endpoint peers[RAFT_NODES_MAX]; /* from the table, by slot; id 0 = none */
+    struct raft_discovery *discovery;           /* discovery.h */
     struct raft_server_control *control;
     struct raft_http *http;
     struct raft_server_mailbox *mailbox; /* mailbox.h */

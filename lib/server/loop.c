@@ -150,9 +150,6 @@ void raft_server_loop_stop(struct raft_server_loop *loop)
 
 void raft_server_loop_free(struct raft_server_loop **loop)
 {
-    if (*loop == NULL) {
-        return;
-    }
     (void)close((*loop)->timer_fd);
     event_free((*loop)->wake.event);
     event_base_free((*loop)->base);

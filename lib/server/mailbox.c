@@ -28,7 +28,7 @@ struct message {
     struct raft_server_mailbox *mailbox;
     enum kind kind;
     uint64_t number; /* in the order in which they came */
-    uint32_t slot;   /* of the thread that sent it */
+    uint32_t slot;   /* of the thread that sent it, see struct thread_slot */
     bool is_refused; /* its thread was blocked when it was posted */
     raft_server_done done;
     raft_server_task task;
@@ -363,9 +363,6 @@ void raft_mailbox_drop(struct raft_server *server)
 void raft_mailbox_free(struct raft_server_mailbox **mailbox)
 {
     struct raft_server_mailbox *ended = *mailbox;
-    if (ended == NULL) {
-        return;
-    }
     raft_mailbox_close(ended);
     raft_mailbox_drop(ended->server);
     raft_server_wait_for_users(ended->server);

@@ -25,7 +25,7 @@ static const struct {
 /* Forgets the peer in this slot of the table, unless it is still the node `id`. */
 static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft_id id)
 {
-    struct raft_endpoint *known = &server->peers.known[slot];
+    struct raft_endpoint *known = &server->peers[slot];
     if (known->id == id) {
         return;
     }
@@ -35,10 +35,20 @@ static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft
     *known = (struct raft_endpoint){.id = 0};
 }
 
+bool raft_server_introduce_peer(struct raft_server *server, const struct raft_endpoint *endpoint)
+{
+    enum raft_error error = raft_comms_introduce(server->comms, endpoint);
+    if (error != RAFT_OK) {
+        raft_errors_say(server->errors, RAFT_LINE_ERROR, "cannot reach n%u at %s:%u: %s",
+                        endpoint->id, endpoint->host, endpoint->port, raft_error_text(error));
+    }
+    return error == RAFT_OK;
+}
+
 static void add_peer(struct raft_server *server, uint32_t slot,
                      const struct raft_shm_service *service)
 {
-    struct raft_endpoint *known = &server->peers.known[slot];
+    struct raft_endpoint *known = &server->peers[slot];
     raft_id self = server->options.node.core.id;
     bool is_known = known->id == service->id && known->port == service->port &&
                     strcmp(known->host, service->host) == 0;
@@ -47,13 +57,9 @@ static void add_peer(struct raft_server *server, uint32_t slot,
     }
     struct raft_endpoint endpoint = {.id = service->id, .port = service->port};
     (void)snprintf(endpoint.host, sizeof endpoint.host, "%s", service->host);
-    enum raft_error error = raft_comms_introduce(server->comms, &endpoint);
-    if (error != RAFT_OK) {
-        raft_errors_say(server->errors, RAFT_LINE_ERROR, "cannot reach n%u at %s:%u: %s",
-                        endpoint.id, endpoint.host, endpoint.port, raft_error_text(error));
-        return;
+    if (raft_server_introduce_peer(server, &endpoint)) {
+        *known = endpoint;
     }
-    *known = endpoint;
 }
 
 /* Removes before it adds, because the number of peers is limited. Without a supervisor the table

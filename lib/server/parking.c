@@ -21,9 +21,6 @@
  * it sends SIGUSR1. */
 #define PARKED_SLEEP_NS UINT64_C(1000000000)
 
-static void publish_parked(struct raft_server *server, bool is_closed);
-static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost);
-
 static bool must_stop(const struct raft_server *server)
 {
     return raft_shm_is_gated(server->options.shm, server->options.slot);
@@ -58,16 +55,22 @@ void raft_parking_run_timers(struct raft_server *server)
     }
 }
 
-uint64_t raft_parking_end(struct raft_server *server)
+/* Reports that the gate has lost messages. Reports it again only after the gate has been empty. */
+static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost)
 {
-    raft_time delayed = raft_gate_run(server->gate);
-    raft_time deadline = raft_node_deadline(server->node);
-    bool is_closed = raft_gate_is_closed(server->gate);
-    publish_parked(server, is_closed);
-    if (!is_closed) {
-        return raft_shm_real_until(server->options.shm, delayed < deadline ? delayed : deadline);
+    struct raft_server_parking *parking = &server->parking;
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
+                                   .a = 2}; /* 2: messages are lost */
+    if (held == 0) {
+        parking->is_loss_reported = false;
     }
-    return must_stop(server) ? PARKED_SLEEP_NS : 0; /* 0: it was thawed during this turn */
+    if (lost > server->publisher.record.held_lost && !parking->is_loss_reported) {
+        parking->is_loss_reported = true;
+        (void)snprintf(event.text, sizeof event.text,
+                       "messages are lost: %u wait already, and at most %u or %u MiB can", held,
+                       RAFT_GATE_HELD_MAX, RAFT_GATE_BYTES_MAX >> 20);
+        (void)raft_server_publish_event(&server->publisher, &event);
+    }
 }
 
 /* Publishes for which freeze (its epoch) the node is parked, and how many inputs are held. Reads
@@ -103,22 +106,16 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     }
 }
 
-/* Reports that the gate has lost messages. Reports it again only after the gate has been empty. */
-static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost)
+uint64_t raft_parking_end(struct raft_server *server)
 {
-    struct raft_server_parking *parking = &server->parking;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
-                                   .a = 2}; /* 2: messages are lost */
-    if (held == 0) {
-        parking->is_loss_reported = false;
+    raft_time delayed = raft_gate_run(server->gate);
+    raft_time deadline = raft_node_deadline(server->node);
+    bool is_closed = raft_gate_is_closed(server->gate);
+    publish_parked(server, is_closed);
+    if (!is_closed) {
+        return raft_shm_real_until(server->options.shm, delayed < deadline ? delayed : deadline);
     }
-    if (lost > server->publisher.record.held_lost && !parking->is_loss_reported) {
-        parking->is_loss_reported = true;
-        (void)snprintf(event.text, sizeof event.text,
-                       "messages are lost: %u wait already, and at most %u or %u MiB can", held,
-                       RAFT_GATE_HELD_MAX, RAFT_GATE_BYTES_MAX >> 20);
-        (void)raft_server_publish_event(&server->publisher, &event);
-    }
+    return must_stop(server) ? PARKED_SLEEP_NS : 0; /* 0: it was thawed during this turn */
 }
 
 /* -- breakpoints --------------------------------------------------------------------------------*/

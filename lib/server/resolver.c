@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs getaddrinfo() on one thread for each lookup. */
+/* Runs getaddrinfo() on one thread for each lookup, and chooses among the addresses of a name. */
 #include "server/resolver.h"
 
 #include <netdb.h>
@@ -231,4 +231,35 @@ void raft_resolver_prepare_bind(struct raft_endpoint *endpoint)
         host = raft_resolver_is_local(&any_ipv6) ? "::" : "0.0.0.0";
     }
     (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
+}
+
+static bool was_tried(const struct raft_tried *tried, const union raft_socket_address *address)
+{
+    for (uint32_t i = 0; i < tried->count; i++) {
+        if (raft_endpoint_has_host(&tried->addresses[i], address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_resolver_add_tried(struct raft_tried *tried, const struct raft_endpoint *endpoint)
+{
+    union raft_socket_address address;
+    if (tried->count < RAFT_RESOLVED_MAX && raft_endpoint_parse(endpoint, &address) == RAFT_OK &&
+        !was_tried(tried, &address)) {
+        tried->addresses[tried->count++] = address;
+    }
+}
+
+bool raft_resolver_skip_tried(const struct raft_tried *tried, const struct raft_resolved *answer,
+                              uint32_t *attempt)
+{
+    for (uint32_t i = 0; tried->count < RAFT_RESOLVED_MAX && i < answer->count; i++) {
+        if (!was_tried(tried, &answer->addresses[(*attempt + i) % answer->count])) {
+            *attempt += i;
+            return true;
+        }
+    }
+    return false;
 }

@@ -48,4 +48,19 @@ const union raft_socket_address *raft_resolver_own(const struct raft_resolved *a
  * name is not resolved: in a container it may have no address yet, or an outdated one. */
 void raft_resolver_prepare_bind(struct raft_endpoint *endpoint);
 
+/* The addresses at which a node was asked and stayed silent. They are kept by value, because a name
+ * server may give them in another order each time. */
+struct raft_tried {
+    union raft_socket_address addresses[RAFT_RESOLVED_MAX];
+    uint32_t count;
+};
+
+/* Ignores an endpoint that is not numeric. */
+void raft_resolver_add_tried(struct raft_tried *tried, const struct raft_endpoint *endpoint);
+
+/* *attempt modulo answer->count is the index of an address. Increases *attempt until this address
+ * is an untried one. Returns false if all were tried, or if the list is full. */
+bool raft_resolver_skip_tried(const struct raft_tried *tried, const struct raft_resolved *answer,
+                              uint32_t *attempt);
+
 #endif

@@ -313,7 +313,7 @@ static void catch_signals(struct raft_server *server)
                            server);
 }
 
-/* Runs a turn whenever fd is readable; -1 = never. */
+/* Runs a turn whenever fd is readable; -1 = never. Only the node's own has the later priority. */
 static void watch(struct raft_server *server, int fd, enum raft_server_priority priority)
 {
     if (fd >= 0) {

@@ -7,7 +7,7 @@
 #include "comms/datagram.h"
 #include "server/differences.h"
 #include "server/mailbox.h"
-#include "server/tried.h"
+#include "server/resolver.h"
 #include "unit/stub_server_fixture.h"
 
 static struct raft_shm_cursor cursor;
@@ -351,19 +351,20 @@ static void an_address_counts_as_tried_wherever_it_is_in_the_answer(void **state
         (void)snprintf(endpoints[i].host, sizeof endpoints[i].host, "127.0.0.%u", i + 1);
         assert_true(i > 2 || raft_endpoint_parse(&endpoints[i], &answer.addresses[i]) == RAFT_OK);
     }
-    raft_tried_add(&tried, &(struct raft_endpoint){.host = "name", .port = 1});
-    assert_true(raft_tried_skip(&tried, &answer, &attempt) && attempt == 4);
+    raft_resolver_add_tried(&tried, &(struct raft_endpoint){.host = "name", .port = 1});
+    assert_true(raft_resolver_skip_tried(&tried, &answer, &attempt) && attempt == 4);
     for (uint32_t i = 0; i < 4; i++) {
-        raft_tried_add(&tried, &endpoints[1 + i % 2]);
+        raft_resolver_add_tried(&tried, &endpoints[1 + i % 2]);
     }
     assert_int_equal(tried.count, 2);
-    assert_true(raft_tried_skip(&tried, &answer, &attempt) && attempt == 6);
-    raft_tried_add(&tried, &endpoints[0]);
-    assert_false(raft_tried_skip(&tried, &answer, &attempt));
+    assert_true(raft_resolver_skip_tried(&tried, &answer, &attempt) && attempt == 6);
+    raft_resolver_add_tried(&tried, &endpoints[0]);
+    assert_false(raft_resolver_skip_tried(&tried, &answer, &attempt));
     tried.count = 0;
     for (uint32_t i = 3; i < COUNT(endpoints); i++) {
-        raft_tried_add(&tried, &endpoints[i]);
-        assert_int_equal(raft_tried_skip(&tried, &answer, &attempt), i - 2 < RAFT_RESOLVED_MAX);
+        raft_resolver_add_tried(&tried, &endpoints[i]);
+        assert_int_equal(raft_resolver_skip_tried(&tried, &answer, &attempt),
+                         i - 2 < RAFT_RESOLVED_MAX);
     }
     assert_int_equal(tried.count, RAFT_RESOLVED_MAX);
 
