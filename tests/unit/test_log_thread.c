@@ -3,8 +3,29 @@
  * The log's thread: persists complete in order, one write contains all waiting persists, a full
  * disk is retried, and any other error ends the thread.
  */
-#include "base/clock.h"
+#include <sys/syscall.h>
+
 #include "unit/log_thread_fixture.h"
+
+static _Atomic uint64_t write_ns;          /* how long each write seems to take */
+static _Thread_local bool is_timed;        /* this thread's next reading ends a write */
+static _Thread_local struct timespec last; /* its last reading of the clock */
+
+/* Replaces the function of the C library: the load of the machine makes no write slow. */
+int clock_gettime(clockid_t id, struct timespec *time)
+{
+    int result = is_timed ? 0 : (int)syscall(SYS_clock_gettime, id, &last);
+    *time = last;
+    time->tv_nsec += is_timed ? (long)write_ns : 0; /* Only the sum is used. */
+    is_timed = false;
+    return result;
+}
+
+static void note_writing(void *context, bool begins)
+{
+    (void)context;
+    is_timed = !begins;
+}
 
 static void test_waiting_persists_become_one_write(void **state)
 {
@@ -95,6 +116,8 @@ static void start_quick_thread(void)
 {
     struct raft_server_log_sink quick = sink;
     quick.is_quick = is_quick;
+    quick.writing = note_writing;
+    write_ns = 0;
     raft_server_log_free(&thread);
     thread = raft_server_log_create(&gate.log, &quick);
     raft_server_log_start(thread);
@@ -125,25 +148,15 @@ static void test_the_loop_writes_to_a_quick_log(void **state)
     assert_int_equal(told_entry.term, 3);
 }
 
-/* Lets a new thread write the first persist. Returns false if that may have taken over 2 ms: the
- * disk then counts as slow, and the loop leaves all writes to the thread. */
-static bool thread_writes_quickly(void)
-{
-    start_quick_thread();
-    struct pollfd finished = {.fd = raft_server_log_fd(thread), .events = POLLIN};
-    submit(1);
-    uint64_t began = raft_clock_ns();
-    raft_server_log_release(thread);
-    assert_int_equal(poll(&finished, 1, -1), 1);
-    return raft_clock_ns() - began <= 2000000;
-}
-
 /* Otherwise the node would hear of the later write first. */
 static void test_the_loop_writes_after_the_outcome_of_an_earlier_write(void **state)
 {
     (void)state;
-    while (!thread_writes_quickly()) {
-    }
+    start_quick_thread();
+    struct pollfd finished = {.fd = raft_server_log_fd(thread), .events = POLLIN};
+    submit(1);
+    raft_server_log_release(thread);
+    assert_int_equal(poll(&finished, 1, -1), 1);
     raft_server_log_gather(thread);
     submit(2);
     assert_false(raft_server_log_write(thread));
@@ -151,6 +164,41 @@ static void test_the_loop_writes_after_the_outcome_of_an_earlier_write(void **st
     assert_true(raft_server_log_write(thread));
     assert_int_equal(told_count, 1);
     assert_int_equal(told[0].number, 1);
+}
+
+static void test_the_loop_skips_more_writes_after_each_slow_one(void **state)
+{
+    static const struct {
+        uint32_t skipped; /* before this write */
+        bool is_slow;
+    } rows[] = {{0, false}, {0, true},  {0, false}, {0, true},   {0, true},  {1, true}, {3, true},
+                {7, true},  {15, true}, {31, true}, {32, false}, {0, false}, {0, true}, {30, true}};
+    (void)state;
+    start_quick_thread();
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_ns = 2000000 + rows[i].is_slow;
+        submit(i + 1);
+        for (uint32_t k = 0; k < rows[i].skipped; k++) {
+            assert_false(raft_server_log_write(thread));
+        }
+        assert_true(raft_server_log_write(thread));
+    }
+}
+
+static void test_the_loop_writes_only_if_the_last_write_of_the_thread_was_quick(void **state)
+{
+    (void)state;
+    start_quick_thread();
+    for (uint64_t seq = 1; seq <= 3; seq++) {
+        write_ns = 2000000 + (seq < 3);
+        submit(seq);
+        assert_true(seq == 1 || !raft_server_log_write(thread));
+        raft_server_log_release(thread);
+        wait_for('p', seq);
+        raft_server_log_gather(thread);
+    }
+    submit(4);
+    assert_true(raft_server_log_write(thread));
 }
 
 static void test_the_thread_retries_what_the_loop_could_not_write(void **state)
@@ -273,6 +321,8 @@ int main(void)
         TEST(test_a_read_sees_every_write_before_it),
         TEST(test_the_loop_writes_to_a_quick_log),
         TEST(test_the_loop_writes_after_the_outcome_of_an_earlier_write),
+        TEST(test_the_loop_skips_more_writes_after_each_slow_one),
+        TEST(test_the_loop_writes_only_if_the_last_write_of_the_thread_was_quick),
         TEST(test_the_thread_retries_what_the_loop_could_not_write),
         TEST(test_nothing_is_written_after_the_loop_failed),
         TEST(test_a_full_disk_is_retried),

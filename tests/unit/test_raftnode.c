@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * How raftnode makes the options of its node from its command line and the cluster's description.
- * The node is not started, and has no socket. And what it copies of a log.
+ * The node is not started, and has no socket. And what it copies of a log, and says after a failed
+ * start.
  */
+#include <fcntl.h>
 #include <ftw.h>
 #include <getopt.h>
+#include <sys/wait.h>
 
+#include "base/assert.h"
+#include "base/file.h"
 #include "copy.h"
 #include "parts.h"
 #include "unit/stub_server_fixture.h"
@@ -67,10 +72,9 @@ static enum raft_error prepare(const struct node_options *given, struct parts *o
     return open_store(given, opened);
 }
 
-static const struct raft_server_options *open_node(const char *words, void (*change)(void))
+/* path is a template for mkstemp(). */
+static void write_spec(char *path)
 {
-    char path[] = "/tmp/test_raftnode.XXXXXX";
-    char line[256];
     FILE *file = fdopen(mkstemp(path), "w");
     assert_non_null(file);
     (void)fputs(
@@ -84,6 +88,13 @@ static const struct raft_server_options *open_node(const char *words, void (*cha
             '\'', '"'),
         file);
     assert_int_equal(fclose(file), 0);
+}
+
+static const struct raft_server_options *open_node(const char *words, void (*change)(void))
+{
+    char path[] = "/tmp/test_raftnode.XXXXXX";
+    char line[256];
+    write_spec(path);
     (void)snprintf(line, sizeof line, "--spec %s --data d %s", path, words);
     close_parts(&parts);
     memset(&parts, 0, sizeof parts);
@@ -302,9 +313,78 @@ static void a_copy_has_all_entries_the_commit_index_and_another_folder_id(void *
     assert_int_equal(nftw(folder, remove_file, 4, FTW_DEPTH | FTW_PHYS), 0);
 }
 
+static const struct failed_start {
+    enum raft_error error; /* RAFT_OK: an assertion fails */
+    bool has_supervisor;
+    uint32_t voters; /* that the node knew before; 0 = it has not run */
+    bool has_lost_commit;
+    int exit_code;
+    const char *end; /* of its output */
+} * failed_start;
+
+static enum raft_error fail_to_prepare(const struct node_options *given, struct parts *opened)
+{
+    const struct raft_shm_node record = {
+        .id = 4, .config = {2, {{4, VOTER}, {7, failed_start->voters == 2 ? VOTER : LEARNER}}}};
+    ((struct node_options *)given)->table = failed_start->has_supervisor ? "table" : NULL;
+    if (failed_start->voters != 0) {
+        raft_shm_node_write(opened->shm, opened->self->slot, &record);
+    }
+    errno = 0;
+    ASSERT(failed_start->error != RAFT_OK);
+    return raft_text_fail(opened->message, sizeof opened->message, failed_start->error, "why");
+}
+
+/* Runs raftnode in a child, and returns its exit code. */
+static int run_child(char *spec, char *data, const char *output)
+{
+    char *words[] = {"raftnode", "--spec", spec, "--id", "4", "--data", data, NULL};
+    int status = 0;
+    pid_t child = fork();
+    if (child == 0) {
+        optind = 0;
+        (void)dup2(open(output, O_WRONLY | O_CREAT | O_TRUNC, 0600), STDERR_FILENO);
+        _exit(run_process(COUNT(words) - 1, words, fail_to_prepare));
+    }
+    assert_true(child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status));
+    return WEXITSTATUS(status);
+}
+
+static void a_failed_start_gives_only_advice_that_can_work(void **state)
+{
+    static const struct failed_start rows[] = {
+        {RAFT_VERSION, false, 0, false, 65, "the version of raftctl that wrote its data\n"},
+        {RAFT_VERSION, true, 2, false, 65, "the version of raftctl that wrote its data\n"},
+        {RAFT_CORRUPT, false, 2, false, 65, "raftnode: why\n"},
+        {RAFT_IO, true, 2, false, 74, "raftnode: why\n"},
+        {RAFT_CORRUPT, true, 0, false, 65, ": raftctl member replace n4\n"},
+        {RAFT_FOREIGN, true, 2, false, 65, ": raftctl member replace n4\n"},
+        {RAFT_CORRUPT, true, 1, false, 65, "raftctl start n4 --accept-loss)\n"},
+        {RAFT_CORRUPT, true, 2, true, 65, "raftnode: why\n"},
+        {RAFT_OK, true, 2, false, RAFT_SHM_EXIT_INVARIANT, "error != RAFT_OK\n"}};
+    char spec[] = "/tmp/test_raftnode.XXXXXX";
+    char data[] = "/tmp/test_raftnode.XXXXXX";
+    char output[64], marker[64], text[512];
+    (void)state;
+    write_spec(spec);
+    assert_non_null(mkdtemp(data));
+    (void)snprintf(output, sizeof output, "%s/output", data);
+    (void)snprintf(marker, sizeof marker, "%s/commit_lost", data);
+    for (failed_start = rows; failed_start < rows + COUNT(rows); failed_start++) {
+        assert_true(!failed_start->has_lost_commit || close(creat(marker, 0600)) == 0);
+        assert_int_equal(run_child(spec, data, output), failed_start->exit_code);
+        assert_true(raft_file_read(output, text, sizeof text) > 0);
+        check_part(text, failed_start->end);
+        (void)unlink(marker);
+    }
+    assert_int_equal(unlink(output) | rmdir(data) | unlink(spec), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(
+            a_failed_start_gives_only_advice_that_can_work), /* forks: before threads */
         cmocka_unit_test(each_option_sets_its_own_field),
         cmocka_unit_test(the_description_reaches_the_node),
         cmocka_unit_test(options_for_snapshots_take_precedence_over_the_file),
