@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT
+ *
  * The state that discovery.c and search.c share; read discovery.h first. "comms" is the transport.
  */
 #ifndef RAFT_SERVER_SEARCH_H
