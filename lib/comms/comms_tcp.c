@@ -88,6 +88,15 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
     self->counts.lost += !is_sent && !has_link;
 }
 
+/* Sends self->outgoing on the lane that vote requests use. */
+static void send_urgent(struct tcp_comms *self, raft_id to, const struct raft_address *address,
+                        size_t bytes)
+{
+    const struct raft_packet vote = {
+        .kind = RAFT_PACKET_MESSAGE, .to = to, .message.type = RAFT_MESSAGE_VOTE};
+    send_outgoing(self, &vote, address, bytes);
+}
+
 /* Writes a packet to self->outgoing. Returns its size, or 0 if that is impossible. */
 static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *packet,
                               const struct raft_address *address)
@@ -184,9 +193,6 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
     size_t bytes = raft_sealed_answer(self->net.peers.seal, header, self->net.peers.incarnation,
                                       &self->net.peers.verdict, self->outgoing);
     if (bytes > 0) {
-        /* Not sent: its type only selects the connection for urgent messages. */
-        const struct raft_packet answer = {
-            .kind = RAFT_PACKET_MESSAGE, .to = header->from, .message.type = RAFT_MESSAGE_VOTE};
         const struct raft_node_address *node = raft_peers_find(&self->net.peers, header->from);
         struct raft_address reply_address = {.bytes = 0};
         if (inbound != NULL &&
@@ -196,7 +202,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
         } else if (header->from != 0) {
             raft_tcp_links_reset_backoff(&self->links, header->from);
         }
-        send_outgoing(self, &answer, &reply_address, bytes);
+        send_urgent(self, header->from, &reply_address, bytes);
     }
     return drop == RAFT_DROP_NONE && header->type != RAFT_DATAGRAM_GREETING;
 }
@@ -208,12 +214,10 @@ static void greet_nodes(struct tcp_comms *self)
     self->has_greeted = true;
     for (uint32_t i = 0; i < self->net.peers.count; i++) {
         const struct raft_node_address node = self->net.peers.nodes[i];
-        const struct raft_packet greeting = {
-            .kind = RAFT_PACKET_MESSAGE, .to = node.id, .message.type = RAFT_MESSAGE_VOTE};
         for (uint32_t key = 0; key < RAFT_KEYS_MAX; key++) {
             size_t bytes = raft_peers_greet(&self->net.peers, &node, key, self->outgoing);
             if (bytes > 0) {
-                send_outgoing(self, &greeting, NULL, bytes);
+                send_urgent(self, node.id, NULL, bytes);
             }
         }
     }

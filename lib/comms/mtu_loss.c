@@ -67,7 +67,7 @@ bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet
         if (node->length == 0) {
             node->length = RAFT_MTU_LOSS_FRAGMENTED;
         } else if (node->whole > 0 && node->length < RAFT_MTU_LOSS_FRAGMENTED_MAX) {
-            node->length *= 2;
+            node->length *= 2; /* The last series has ended too early. */
         }
         node->fragmented_left = node->length;
         node->whole = 0;
@@ -75,7 +75,7 @@ bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet
     }
     node->fragmented_left -= node->fragmented_left > 0;
     if (node->fragmented_left == 0 && node->length > 0 && ++node->whole > RAFT_MTU_LOSS_HISTORY) {
-        node->length = 0;
+        node->length = 0; /* Whole packets pass again. */
     }
     return node->fragmented_left > 0;
 }

@@ -18,7 +18,7 @@ enum {
     GREETINGS = 1024                          /* slots in the hash table of sent greetings */
 };
 _Static_assert(RAFT_SEAL_BYTES == RAFT_CIPHER_NONCE_BYTES + RAFT_CIPHER_TAG_BYTES,
-               "the three numbers are the nonce: no two datagrams have the same");
+               "a seal is the nonce (two tokens and a number) and the tag");
 
 /* This bit of a datagram's number says that its sender can decrypt. The first release counts from 1
  * and ignores the bit. */

@@ -205,19 +205,16 @@ struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raf
 
 /* Extends the range of queued entries by those of an append. An append that leaves a gap after the
  * range is not recorded; at worst it is sent twice. */
-static void note_waiting(struct raft_bulk_append *waiting, const struct raft_message *message)
+static void note_waiting(struct raft_bulk_append *waiting, struct raft_bulk_append added)
 {
-    const struct raft_append *append = &message->append;
-    raft_index last = append->prev_index + append->count;
-    if (waiting->term != message->term || last < waiting->prev_index) {
-        *waiting =
-            (struct raft_bulk_append){message->term, append->prev_index, append->prev_term, last};
-    } else if (append->prev_index <= waiting->last) {
-        if (append->prev_index < waiting->prev_index) {
-            waiting->prev_index = append->prev_index;
-            waiting->prev_term = append->prev_term;
+    if (waiting->term != added.term || added.last < waiting->prev_index) {
+        *waiting = added;
+    } else if (added.prev_index <= waiting->last) {
+        if (added.prev_index < waiting->prev_index) {
+            waiting->prev_index = added.prev_index;
+            waiting->prev_term = added.prev_term;
         }
-        waiting->last = last > waiting->last ? last : waiting->last;
+        waiting->last = added.last > waiting->last ? added.last : waiting->last;
     }
 }
 
@@ -241,7 +238,7 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
                          which == RAFT_TCP_URGENT ? RAFT_STREAM_DROP_OLD : RAFT_STREAM_DROP_NEW);
     if (which == RAFT_TCP_BULK && packet->kind == RAFT_PACKET_MESSAGE &&
         links->counts->lost == lost) {
-        note_waiting(&link->waiting, &packet->message);
+        note_waiting(&link->waiting, raft_bulk_entries(packet));
     }
     update_lane(links, link, lane, is_intact);
 }

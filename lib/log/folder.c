@@ -33,7 +33,7 @@ struct raft_folder {
     _Atomic(const char *) fault;
 };
 
-enum comparison { SAME, OTHER, MISSING, BROKEN, UNKNOWN };
+enum comparison { SAME, OTHER, UNREACHABLE, UNKNOWN };
 
 static const char unmounted[] = "its data folder was unmounted while the node ran";
 
@@ -58,11 +58,10 @@ static enum comparison compare(int fd, const char *name, const struct identity *
         return found.device == known->device && found.inode == known->inode ? SAME : OTHER;
     case ENOENT:
     case ENOTDIR:
-        return MISSING;
     case EIO:
     case ESTALE:
     case ENOTCONN:
-        return BROKEN;
+        return UNREACHABLE;
     default: /* For example, the program has given up its privileges. */
         return UNKNOWN;
     }

@@ -23,7 +23,7 @@ enum {
 struct raft_table {
     struct raft_environment *environment;
     MDB_txn *txn;          /* the open write transaction, or NULL */
-    MDB_txn *fixed;        /* the read transaction of all views, or NULL */
+    MDB_txn *fixed;        /* after raft_table_pin(): the read transaction of all views */
     size_t txn_id_at_open; /* of the newest committed transaction */
     struct raft_directory_space space;
     uint64_t new_bytes; /* disk space that the transaction needs at most */
@@ -330,9 +330,7 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
         return raft_environment_error(code);
     }
     *record = make_span(&value);
-    bool is_wanted_key =
-        key.mv_size == sizeof number && memcmp(key.mv_data, &index, key.mv_size) == 0;
-    return is_wanted_key ? RAFT_OK : RAFT_CORRUPT;
+    return read_key(&key) == index ? RAFT_OK : RAFT_CORRUPT;
 }
 
 enum raft_error raft_table_view_named(struct raft_table_view *view, const char *name,
@@ -405,9 +403,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
     enum raft_error error =
         raft_environment_open(options, &self->environment, message, message_bytes);
     if (error == RAFT_OK) {
-        MDB_envinfo info;
-        self->txn_id_at_open =
-            mdb_env_info(self->environment->env, &info) == 0 ? info.me_last_txnid : 0;
+        self->txn_id_at_open = raft_table_transaction(self);
         self->space.bytes_max = self->environment->map_bytes;
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);

@@ -192,7 +192,7 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
         self->summary = *summary;
         self->is_marked = self->mark.salt != 0;
         if (!self->is_marked || summary->snapshot.index >= self->claimed) {
-            self->claimed = 0;
+            self->claimed = 0; /* No frame of the journal needs a newer image. */
         }
         self->is_mark_new = false;
         raft_origin_stored(&self->origin);

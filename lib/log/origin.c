@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Detects a copied store; read origin.h first. The empty file is replaced in three steps: renew
- * makes the next one, a transaction stores its record, and raft_origin_stored removes the old. */
+/* Detects a copied store by the inodes of data.mdb and of an empty file, which a copy cannot keep.
+ * The empty file has two names, used in turn. It is replaced in three steps: renew() makes the next
+ * one, a transaction stores its record, and stored() removes the old one. See origin.h. */
 #include "log/origin.h"
 
 #include <fcntl.h>

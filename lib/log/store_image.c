@@ -34,9 +34,9 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                : error;
 }
 
-/* *done moves on only if the part is stored. After the last failure the image is given up. */
+/* Advances *done if the part is stored. If the last attempt fails, the image is given up. */
 static enum raft_error try_part(struct raft_store *self, const struct raft_snapshot *snapshot,
-                                const void *image, uint64_t *done, bool is_last)
+                                const void *image, uint64_t *done, bool is_last_attempt)
 {
     raft_lock(&self->mutex);
     if (!raft_log_is_same_snapshot(&self->image, snapshot)) {
@@ -51,7 +51,7 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
     self->is_image_whole = error == RAFT_OK && end == snapshot->bytes;
     if (error == RAFT_OK) {
         *done = end;
-    } else if (error != RAFT_FULL || is_last) {
+    } else if (error != RAFT_FULL || is_last_attempt) {
         self->image.index = 0;
     }
     raft_unlock(&self->mutex);
@@ -61,8 +61,8 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
 enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_snapshot *snapshot,
                                    const void *image, uint64_t *done)
 {
-    /* A later part tries the file's space and the disk's once each. Freeing space lets the file
-     * grow a little, so with a third attempt an image that does not fit would fill the disk. */
+    /* A later part gets two attempts: with and without growth of the file. Freeing space grows the
+     * file a little, so with a third attempt an image that does not fit would fill the disk. */
     const int attempts = *done == 0 ? RAFT_STORE_ATTEMPTS : 2;
     enum raft_error error = RAFT_FULL;
     for (int attempt = 1; attempt <= attempts && error == RAFT_FULL; attempt++) {

@@ -275,7 +275,7 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
             forwards->has_large || reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
         answer_command(node, forward, reply->status, reply);
     } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only_packet) {
-        forward->is_expired = true;
+        forward->is_expired = true; /* Its only copy did not run, so the next batch takes it. */
         forwards->expired++;
         close_batch(node);
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
@@ -298,7 +298,8 @@ static void answer_command(struct raft_native *node, struct raft_forward *forwar
     done(context, status, reply->index, reply->result);
 }
 
-/* The leader refused this command and the later ones, or no longer leads: sends the batch again. */
+/* The leader refused this command and the later ones, or no longer leads: sends the batch again. If
+ * it has refused the first command of the only copy, no command of the batch can have run. */
 static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first)
 {
     struct raft_forwards *forwards = &node->forwards;

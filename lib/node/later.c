@@ -85,7 +85,7 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
            (node->options.copies != RAFT_COPIES_ASSUME && !raft_node_founding_listens(node));
 }
 
-/* Even a disk that is not known to be a copy may be from before the cluster grew. */
+/* A restarted only voter may have data from before the cluster grew, even on its own disk. */
 bool raft_node_later_may_be_outgrown(const struct raft_native *node)
 {
     const struct raft_config *others = &node->options.others;
@@ -93,11 +93,10 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
         return false;
     }
     for (uint32_t i = 0; i < others->count; i++) {
-        const struct raft_peer_info *peer_info =
-            raft_node_find_peer_info(node, others->members[i].id);
-        if (may_be_later(node, others->members[i].id) &&
-            (raft_node_founding_listens(node) ||
-             (peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail)))) {
+        raft_id id = others->members[i].id;
+        const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+        bool is_ahead = peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail);
+        if (may_be_later(node, id) && (is_ahead || raft_node_founding_listens(node))) {
             return true;
         }
     }

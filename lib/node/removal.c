@@ -55,12 +55,10 @@ void raft_node_removal_check(struct raft_native *node, raft_index reported)
     bool is_member = raft_config_flags(&status.config, node->options.core.id) != 0;
     bool was_removed = node->is_removed;
     node->was_member = node->was_member || (is_member && status.config_committed);
-    node->is_removed =
-        node->was_member && !is_member && node->removed_at != 0 && node->removed_at <= node->commit;
+    bool is_in_log = !is_member && node->removed_at != 0 && node->removed_at <= node->commit;
     /* A peer's report counts if no leader is known and this log has no newer configuration. */
-    if (node->was_member && status.leader == 0 && reported >= status.config_index) {
-        node->is_removed = node->is_removed || reported != 0;
-    }
+    bool is_reported = reported != 0 && status.leader == 0 && reported >= status.config_index;
+    node->is_removed = node->was_member && (is_in_log || is_reported);
     if (node->is_removed && !was_removed) {
         NOTIFY(node, removed, reported != 0 ? reported : status.config_index);
     }

@@ -73,7 +73,7 @@ void raft_native_release(struct raft_node *base)
     raft_index last = raft_tail_next(&node->tail) - 1;
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX && node->batches[i].peer != 0; i++) {
         struct raft_effect *batch = &node->batches[i].effect;
-        if (node->batches[i].waiting && batch->replicate.last_max > batch->replicate.prev_index &&
+        if (node->batches[i].waiting && !is_heartbeat(batch) &&
             batch->replicate.term == node->term) {
             batch->replicate.last_max = last;
             batch->replicate.commit = node->commit;

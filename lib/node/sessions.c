@@ -3,7 +3,7 @@
  * Remembers the last command of each client, so that a repeated one is not applied twice.
  *
  * Sessions lie in an array of slots, found by a hash of the client and linked from the least to the
- * most recently used.
+ * most recently used. The "watermark" is the log index of the last session that was evicted.
  */
 #include "node/sessions.h"
 

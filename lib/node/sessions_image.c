@@ -23,6 +23,7 @@ enum {
     IMAGE_SESSION_BYTES = 16 + 8 + 8 + 8 + 4 /* client, seq, index, term, result bytes */
 };
 
+/* A copy of the table for a snapshot. It shares the results until "thaw" frees it. */
 struct raft_sessions_frozen {
     bool is_begun; /* the head is written */
     uint32_t count;
@@ -121,8 +122,8 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
 {
     struct raft_sessions_frozen *old = *frozen;
-    for (uint32_t i = old != NULL ? old->next : 0; old != NULL && i < old->count; i++) {
-        raft_sessions_release(old->list[i].result);
+    while (old != NULL && old->next < old->count) {
+        raft_sessions_release(old->list[old->next++].result);
     }
     free(old);
     *frozen = NULL;

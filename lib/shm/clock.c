@@ -167,9 +167,8 @@ uint64_t raft_shm_real_until(const struct raft_shm *shm, raft_time deadline)
         return UINT64_MAX;
     }
     /* Round up, so that the deadline has passed at the end of the sleep. */
-    wide wanted = (wide)(deadline - clock.base_virtual) * NS_PER_US;
-    wide after_base = ((wanted << RATE_SHIFT) + clock.rate - 1) / clock.rate;
-    uint64_t passed = real > clock.base_real ? real - clock.base_real : 0;
-    wide left = after_base - passed + (real < clock.base_real ? clock.base_real - real : 0);
+    wide virtual_ns = (wide)(deadline - clock.base_virtual) * NS_PER_US;
+    wide real_ns = ((virtual_ns << RATE_SHIFT) + clock.rate - 1) / clock.rate;
+    wide left = clock.base_real + real_ns - real;
     return left < UINT64_MAX ? (uint64_t)left : UINT64_MAX - 1;
 }

@@ -65,7 +65,7 @@ void raft_shm_thaw(struct raft_shm *shm)
         return;
     }
     note_thaw(shm, ~atomic_load(&gate->slots));
-    for (uint32_t try = 0; frozen != 0; try++) {
+    for (uint32_t try = 0; frozen != 0; try++) { /* A failed exchange reads `frozen` again. */
         uint64_t real = set_clock(shm, frozen, clock.rate);
         bool is_late = raft_shm_boottime() - real > LATE_NS && try < TRIES_MAX;
         if (!is_late && atomic_compare_exchange_strong(&gate->frozen, &frozen, 0)) {

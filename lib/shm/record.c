@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and writes the double-buffered records of the status table without locks. */
+/* Reads and writes the records of the status table without locks. A "pair" is two copies of a
+ * record. A writer replaces the older one, so the newer one can always be read. */
 #include <sched.h>
 #include <string.h>
 
@@ -86,14 +87,14 @@ void raft_shm_node_write(struct raft_shm *shm, uint32_t slot, const struct raft_
     ASSERT(shm->writable && slot < RAFT_NODES_MAX);
     struct raft_shm_node_cell *cell = &shm->table->nodes[slot];
     /* The bell rings when the node parks or goes on, and when it starts or stops holding. */
-    uint64_t gate = record->parked << 1 | (record->held_in + record->held_out != 0);
+    uint64_t gate_state = record->parked << 1 | (record->held_in + record->held_out != 0);
     raft_shm_pair_write(&cell->pair, cell->words[0], record, sizeof *record, true);
     if (record->role == RAFT_ROLE_LEADER) {
         raft_shm_history_write(shm, record->commit);
     }
     raft_shm_word *last_rung = &shm->table->gate.told[slot];
-    if (atomic_load_explicit(last_rung, memory_order_relaxed) != gate) {
-        atomic_store_explicit(last_rung, gate, memory_order_relaxed);
+    if (atomic_load_explicit(last_rung, memory_order_relaxed) != gate_state) {
+        atomic_store_explicit(last_rung, gate_state, memory_order_relaxed);
         raft_shm_ring_now(shm);
     }
 }

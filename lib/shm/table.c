@@ -105,8 +105,8 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
 {
     *shm = NULL;
     /* /proc/PID/fd/N, the path of a removed table, is always a link. */
-    int links = strncmp(path, "/proc/", strlen("/proc/")) == 0 ? 0 : O_NOFOLLOW;
-    int fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | links | O_NONBLOCK);
+    int no_follow = strncmp(path, "/proc/", strlen("/proc/")) == 0 ? 0 : O_NOFOLLOW;
+    int fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | no_follow | O_NONBLOCK);
     if (fd < 0) {
         return raft_text_fail(message, message_bytes, raft_error_of_errno(errno),
                               "cannot open the status table %s: %s", path, strerror(errno));

@@ -36,8 +36,10 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
         if (other.role == RAFT_ROLE_CANDIDATE || other.election_deadline <= now) {
             return; /* This node's timeout is not the first. */
         }
-        id = other.election_deadline < first ? other.id : id;
-        first = other.election_deadline < first ? other.election_deadline : first;
+        if (other.election_deadline < first) {
+            id = other.id;
+            first = other.election_deadline;
+        }
     }
     event->b = id;
     event->d = id != 0 ? (first - now) / US_PER_MS : 0;
