@@ -2,7 +2,9 @@
  *
  * TCP comms: what they send to a peer, and how they reach it again.
  */
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/syscall.h>
 
 #include "comms/tcp_links.h"
 #include "unit/tcp_fixture.h"
@@ -234,6 +236,94 @@ static void the_pause_after_short_connections_doubles_up_to_its_limit(void **sta
     close_links(all);
 }
 
+static bool is_retransmitting;
+
+int getsockopt(int fd, int level, int name, void *value, socklen_t *bytes)
+{
+    int result = (int)syscall(SYS_getsockopt, fd, level, name, value, bytes);
+    if (is_retransmitting && level == IPPROTO_TCP && name == TCP_INFO) {
+        ((struct tcp_info *)value)->tcpi_retransmits = 1;
+    }
+    return result;
+}
+
+/* Connects the lane for entries, and returns the socket of node 2. */
+static int connect_lane(const struct fixture *fixture, struct links *all)
+{
+    raft_tcp_links_reset_backoff(&all->links, PEER);
+    send_entries(all, (struct raft_bulk_append){4, 9, 3, 10}, 100);
+    int fd = accept_one(fixture);
+    raft_tcp_links_run(&all->links, RAFT_TCP_BULK, EPOLLOUT);
+    assert_true(raft_tcp_links_is_connected(&all->links, PEER));
+    return fd;
+}
+
+static void a_connection_is_replaced_if_it_is_late_twice_in_a_row(void **state)
+{
+    static const bool lates[] = {true, false, true, true};
+    struct links *all = open_links(*state);
+    struct raft_tcp_lane_state *lane = &all->links.list[0].lanes[RAFT_TCP_BULK];
+    int fd = connect_lane(*state, all);
+    for (size_t i = 0; i < 4; i++) {
+        assert_true(lane->is_connected);
+        is_retransmitting = lates[i];
+        lane->check_ms = 0;
+        lane->began_ms = raft_clock_ms();
+        send_entries(all, (struct raft_bulk_append){4, 9, 3, 10}, 100);
+    }
+    is_retransmitting = false;
+    assert_true(lane->retry_ms != 0); /* Only the end of a connection sets it. */
+    close(fd);
+    close_links(all);
+}
+
+static void a_late_connection_is_closed_at_once_when_its_node_is_heard(void **state)
+{
+    struct links *all = open_links(*state);
+    int fd = connect_lane(*state, all);
+    for (int is_late = 0; is_late < 2; is_late++) {
+        is_retransmitting = is_late;
+        raft_tcp_links_reset_backoff(&all->links, PEER);
+        assert_int_equal(raft_tcp_links_is_connected(&all->links, PEER), !is_late);
+    }
+    is_retransmitting = false;
+    close(fd);
+    close_links(all);
+}
+
+static void an_answer_without_a_whole_header_ends_the_connection(void **state)
+{
+    static uint8_t frame[RAFT_STREAM_FRAME_MAX];
+    struct links *all = open_links(*state);
+    const struct raft_stream *stream = &all->links.list[0].lanes[RAFT_TCP_BULK].stream;
+    union raft_socket_address source;
+    int fd = connect_lane(*state, all);
+    for (size_t bytes = RAFT_HEADER_BYTES; bytes >= RAFT_HEADER_BYTES - 1; bytes--) {
+        bool is_whole = bytes == RAFT_HEADER_BYTES;
+        (void)raft_bytes_put(frame, bytes, RAFT_STREAM_LENGTH_BYTES);
+        assert_true(send(fd, frame, RAFT_STREAM_LENGTH_BYTES + bytes, MSG_NOSIGNAL) > 0);
+        assert_int_equal(poll(&(struct pollfd){.fd = stream->fd, .events = POLLIN}, 1, -1), 1);
+        raft_tcp_links_run(&all->links, RAFT_TCP_BULK, EPOLLIN);
+        assert_int_equal(raft_tcp_links_take(&all->links, RAFT_TCP_BULK, frame, &source),
+                         is_whole ? bytes : 0);
+        assert_int_equal(raft_tcp_links_is_connected(&all->links, PEER), is_whole);
+    }
+    close(fd);
+    close_links(all);
+}
+
+/* An IPv4 socket cannot have this source, so no packet leaves. */
+static void a_connection_that_the_system_refuses_is_counted(void **state)
+{
+    struct links *all = open_links(*state);
+    all->peers.sources[0] = (union raft_socket_address){.any.sa_family = AF_INET6};
+    send_entries(all, (struct raft_bulk_append){4, 9, 3, 10}, 100);
+    const struct raft_tcp_lane_state *lane = &all->links.list[0].lanes[RAFT_TCP_BULK];
+    assert_true(all->counts.refused == 1 && all->counts.refusal != 0 && all->counts.lost == 1);
+    assert_true(lane->stream.fd < 0 && lane->attempts == 1 && lane->pause_ms == 5);
+    close_links(all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +335,10 @@ int main(void)
         CASE(a_peer_that_moved_is_reached_at_its_new_port),
         CASE(the_range_of_waiting_entries_has_only_queued_ones),
         CASE(the_pause_after_short_connections_doubles_up_to_its_limit),
+        CASE(a_connection_is_replaced_if_it_is_late_twice_in_a_row),
+        CASE(a_late_connection_is_closed_at_once_when_its_node_is_heard),
+        CASE(an_answer_without_a_whole_header_ends_the_connection),
+        CASE(a_connection_that_the_system_refuses_is_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -355,6 +355,51 @@ static void sent_bytes_are_counted_and_a_key_cannot_be_added(void **state)
     assert_int_equal(recv(fixture->peer, buffer, sizeof buffer, MSG_DONTWAIT), counters.bytes_sent);
 }
 
+/* Returns how many datagrams node 2 has got, and the size of the largest one. */
+static unsigned count_arrived(const struct fixture *fixture, size_t *largest)
+{
+    static uint8_t buffer[RAFT_DATAGRAM_BYTES_MAX];
+    unsigned count = 0;
+    *largest = 0;
+    for (ssize_t got; (got = recv(fixture->peer, buffer, sizeof buffer, 0)) > 0; count++) {
+        *largest = (size_t)got > *largest ? (size_t)got : *largest;
+    }
+    return count;
+}
+
+/* The kernel delivers a datagram for 0.0.0.0 on the loopback, but comms expects a real network. */
+static void on_a_network_a_repeated_append_is_sent_in_small_fragments(void **state)
+{
+    static const uint8_t bytes[5000];
+    const struct raft_entry entry = {1, 1, RAFT_ENTRY_COMMAND, sizeof bytes, bytes};
+    const struct raft_packet append = {.kind = RAFT_PACKET_MESSAGE,
+                                       .to = PEER,
+                                       .message = {.type = RAFT_MESSAGE_APPEND,
+                                                   .term = 1,
+                                                   .append = {.count = 1, .entries = &entry}}};
+    struct fixture *fixture = *state;
+    const struct raft_endpoint far = {PEER, "0.0.0.0", fixture->endpoints[1].port};
+    size_t largest;
+    for (int i = 0; i < 3; i++) {
+        assert_true(i < 2 || raft_comms_introduce(fixture->comms, &far) == RAFT_OK);
+        raft_comms_send(fixture->comms, &append, NULL);
+        assert_true(count_arrived(fixture, &largest) == 1 && largest > sizeof bytes);
+    }
+    raft_comms_send(fixture->comms, &append, NULL);
+    assert_int_equal(count_arrived(fixture, &largest), 1 + 4); /* a heartbeat and the parts */
+    assert_in_range(largest, 1280, 1400);
+    raft_comms_send(fixture->comms,
+                    &(struct raft_packet){
+                        .to = PEER, .message.type = RAFT_MESSAGE_VOTE, .kind = RAFT_PACKET_MESSAGE},
+                    NULL);
+    assert_int_equal(count_arrived(fixture, &largest), 1); /* A vote does not wait for them. */
+    assert_true(raft_comms_due(fixture->comms) != UINT64_MAX);
+    raft_comms_forget(fixture->comms, PEER);
+    assert_int_equal(raft_comms_due(fixture->comms), UINT64_MAX);
+    assert_true(raft_comms_spoil(fixture->comms, &append, 1));
+    assert_int_equal(count_drops(fixture, RAFT_DROP_SEND), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +419,7 @@ int main(void)
         CASE(only_a_hello_is_answered_with_the_addresses),
         CASE(small_entries_wait_behind_large_ones_and_heartbeats_pass),
         CASE(sent_bytes_are_counted_and_a_key_cannot_be_added),
+        CASE(on_a_network_a_repeated_append_is_sent_in_small_fragments),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -323,6 +323,27 @@ static void a_removal_counts_when_it_is_committed(void **state)
     assert_false(raft_peers_is_removed(&config, true, 5));
 }
 
+static void an_address_list_with_one_bad_address_is_refused_as_a_whole(void **state)
+{
+    static const uint8_t good[] = {0, 0, 0, 1, 4, 127, 0, 0, 1, 0, 9};
+    static const size_t fields[] = {3, 4, 10}; /* the id, the size of the host, the port */
+    static uint8_t bytes[RAFT_NODES_MAX + 1][sizeof good];
+    struct raft_node_address list[RAFT_NODES_MAX];
+    (void)state;
+    for (size_t i = 0; i <= RAFT_NODES_MAX; i++) {
+        memcpy(bytes[i], good, sizeof good);
+    }
+    const struct raft_span full = {bytes, RAFT_NODES_MAX * sizeof good};
+    assert_int_equal(raft_address_list_read(full, list), RAFT_NODES_MAX);
+    assert_int_equal(raft_address_list_read((struct raft_span){bytes, sizeof bytes}, list), 0);
+    assert_int_equal(raft_address_list_read((struct raft_span){bytes, full.bytes - 1}, list), 0);
+    for (size_t i = 0; i < 3; i++) {
+        bytes[1][fields[i]] = 0;
+        assert_int_equal(raft_address_list_read(full, list), 0);
+        bytes[1][fields[i]] = good[fields[i]];
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +361,7 @@ int main(void)
         cmocka_unit_test(a_node_keeps_its_home_until_it_gets_another_one),
         cmocka_unit_test(a_node_on_both_families_may_know_both),
         cmocka_unit_test(a_removal_counts_when_it_is_committed),
+        cmocka_unit_test(an_address_list_with_one_bad_address_is_refused_as_a_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

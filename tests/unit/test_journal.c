@@ -243,6 +243,96 @@ static void the_journal_is_copied_before_it_is_full(void **state)
     }
 }
 
+/* The journal has 16 blocks. A frame with an eighth of its bytes takes three. */
+static void a_log_is_quick_only_with_a_journal_that_works(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(open_log(fixture), RAFT_OK);
+    assert_false(raft_log_is_quick(fixture->log));
+    assert_int_equal(raft_log_load(fixture->log, &fixture->state), RAFT_OK);
+    struct raft_log_journal *log = (struct raft_log_journal *)fixture->log;
+    const struct raft_journal_place head = log->journal->head;
+    for (uint64_t blocks = 13; blocks <= 14; blocks++) {
+        log->journal->head.position = blocks * BLOCK;
+        assert_int_equal(raft_log_is_quick(fixture->log), blocks == 13);
+    }
+    log->journal->head = head;
+    log->is_broken = true;
+    assert_false(raft_log_is_quick(fixture->log));
+    const struct raft_snapshot snapshot = {.index = 1, .term = 4, .bytes = 1};
+    assert_int_equal(raft_log_compact(fixture->log, &snapshot, "x", 1), RAFT_IO);
+}
+
+static void an_installed_snapshot_for_an_app_on_disk_goes_to_the_store(void **state)
+{
+    struct fixture *fixture = *state;
+    open_and_load(fixture);
+    const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
+    for (raft_index index = 1; index <= 2; index++) {
+        const struct raft_snapshot snapshot = {.index = index, .term = 4, .bytes = 1};
+        const struct raft_log_write write = {.term = 4, .install = &snapshot, .image = "x"};
+        raft_log_store_snapshots(fixture->log, index == 2);
+        assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
+        assert_int_equal(log->store->summary.snapshot.index, index == 2 ? 2 : 0);
+    }
+}
+
+static void snapshots_go_on_when_they_have_filled_the_journal(void **state)
+{
+    struct fixture *fixture = *state;
+    open_and_load(fixture);
+    const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
+    for (raft_index index = 1; index <= 12; index++) {
+        assert_int_equal(append_one(fixture->log, index), RAFT_OK);
+    }
+    for (raft_index index = 1; index <= 5; index++) {
+        const struct raft_snapshot snapshot = {.index = index, .term = 4, .bytes = 1};
+        assert_int_equal(raft_log_compact(fixture->log, &snapshot, "x", index), RAFT_OK);
+    }
+    assert_true(log->store->summary.snapshot.index == 4 && log->summary.snapshot.index == 5);
+}
+
+static void a_reader_notices_that_the_journal_was_copied_meanwhile(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_run run;
+    uint32_t count;
+    struct raft_store *reader;
+    char message[256];
+    open_and_load(fixture);
+    const struct raft_log_lmdb_options options = {.directory = fixture->directory,
+                                                  .read_only = true};
+    assert_int_equal(raft_store_open(&options, &reader, message, sizeof message), RAFT_OK);
+    assert_int_equal(append_one(fixture->log, 1), RAFT_OK);
+    assert_true(raft_store_is_mark_current(reader));
+    assert_int_equal(raft_log_runs(fixture->log, 1, &run, 1, &count), RAFT_OK); /* It copies. */
+    assert_false(raft_store_is_mark_current(reader));
+    struct raft_log *log = &reader->base;
+    raft_log_close(&log);
+}
+
+static void a_journal_that_cannot_be_made_is_tried_again_much_later(void **state)
+{
+    struct fixture *fixture = *state;
+    char path[PATH_MAX];
+    open_and_load(fixture);
+    raft_log_close(&fixture->log);
+    (void)snprintf(path, sizeof path, "%s/journal", fixture->directory);
+    assert_int_equal(unlink(path), 0);
+    (void)snprintf(path, sizeof path, "%s/journal.new", fixture->directory);
+    assert_int_equal(mkdir(path, 0700), 0);
+    open_and_load(fixture);
+    struct raft_log_journal *log = (struct raft_log_journal *)fixture->log;
+    for (raft_index round = 0; round < 2; round++) {
+        log->writes_left = 1;
+        assert_int_equal(append_one(fixture->log, 2 * round + 1), RAFT_OK);
+        raft_worker_wait(log->worker);
+        assert_int_equal(append_one(fixture->log, 2 * round + 2), RAFT_OK);
+        assert_int_equal(raft_log_is_quick(fixture->log), round == 1);
+        assert_true(round == 1 || (log->writes_left > 4000 && rmdir(path) == 0));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +345,11 @@ int main(void)
         CASE(a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal),
         cmocka_unit_test_setup_teardown(a_new_journal_has_whole_blocks, setup, teardown),
         CASE(the_journal_is_copied_before_it_is_full),
+        CASE(a_log_is_quick_only_with_a_journal_that_works),
+        CASE(an_installed_snapshot_for_an_app_on_disk_goes_to_the_store),
+        CASE(snapshots_go_on_when_they_have_filled_the_journal),
+        CASE(a_reader_notices_that_the_journal_was_copied_meanwhile),
+        CASE(a_journal_that_cannot_be_made_is_tried_again_much_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -443,6 +443,37 @@ static void an_encoded_entry_must_match_the_entry_that_holds_it(void **state)
     }
 }
 
+static void the_index_of_recent_entries_keeps_them_when_it_grows(void **state)
+{
+    struct raft_recent recent = {.ring = NULL};
+    (void)state;
+    raft_recent_clear(&recent, 99);
+    for (raft_index index = 100; index < 700; index++) {
+        const struct raft_entry entry = {.index = index, .term = index, .type = RAFT_ENTRY_NOOP};
+        raft_recent_add(&recent, &(struct raft_log_write){.entries = &entry, .count = 1}, 1, 0, 0);
+    }
+    for (raft_index index = 100; index < 700; index++) {
+        assert_int_equal(raft_recent_find(&recent, index)->term, index);
+    }
+    raft_recent_finish(&recent);
+}
+
+static void a_frame_that_is_cut_within_a_write_is_damaged(void **state)
+{
+    char frame[512];
+    struct raft_log_write write;
+    const size_t whole = raft_frame_bytes(&writes[2], 1);
+    (void)state;
+    raft_frame_put(frame, &writes[2], 1);
+    for (size_t bytes = 1; bytes < whole; bytes++) {
+        struct raft_frame_reader reader;
+        raft_frame_reader_init(&reader, (struct raft_span){frame, bytes});
+        assert_int_equal(raft_frame_next(&reader, &write),
+                         bytes == sizeof(struct raft_frame_end) ? RAFT_NOT_FOUND : RAFT_CORRUPT);
+        raft_frame_reader_finish(&reader);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,6 +490,8 @@ int main(void)
         cmocka_unit_test(a_log_in_memory_loses_entries_but_not_its_snapshot_or_its_copies),
         cmocka_unit_test(an_older_adapter_is_not_asked_what_its_version_lacks),
         cmocka_unit_test(an_encoded_entry_must_match_the_entry_that_holds_it),
+        cmocka_unit_test(the_index_of_recent_entries_keeps_them_when_it_grows),
+        cmocka_unit_test(a_frame_that_is_cut_within_a_write_is_damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

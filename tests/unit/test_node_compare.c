@@ -291,6 +291,73 @@ static void a_leader_reports_a_loss_once_for_each_process(void **state)
     assert_verdicts(f, "...");
 }
 
+/* Returns whether the node answers with a state packet. */
+static bool hear_reply(struct fixture *f, raft_time now)
+{
+    const struct raft_packet packet = {
+        .kind = RAFT_PACKET_MESSAGE,
+        .from = 2,
+        .to = 1,
+        .incarnation = THEIRS,
+        .message = {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 2, .to = 1, .term = 1}};
+    f->sent_count = 0;
+    raft_node_advance(f->node, now);
+    raft_comms_memory_deliver(f->comms, &packet, &(struct raft_address){.bytes = 0});
+    return find_sent(f, RAFT_PACKET_STATE, RAFT_MESSAGE_VOTE) != NULL;
+}
+
+/* The followers of an idle cluster send no more state packets. */
+static void any_message_ends_the_wait_for_a_majority_and_gets_the_verdict(void **state)
+{
+    struct fixture *f = *state;
+    unsigned verdicts = 0;
+    lead_all(f, 3);
+    (void)hear(f, 2, THEIRS, make_state(f, 'a'));
+    assert_false(hear_reply(f, 10 * T - 1));
+    assert_verdicts(f, "...");
+    assert_false(hear_reply(f, 10 * T));
+    assert_verdicts(f, ".?.");
+    (void)hear(f, 3, THEIRS, make_state(f, '='));
+    for (raft_time now = 10 * T; now < 20 * T; now += T) {
+        verdicts += hear_reply(f, now);
+        assert_false(hear_reply(f, now + 4 * T / 10 - 1));
+    }
+    assert_int_equal(verdicts, RAFT_NODE_STATE_REPEATS);
+}
+
+static void two_followers_are_compared_only_at_the_same_entry(void **state)
+{
+    struct fixture *f = *state;
+    lead_all(f, 3);
+    struct raft_state other = make_state(f, 'a');
+    (void)hear(f, 2, THEIRS, other);
+    apply_next(f);
+    other.digests[0].index++;
+    (void)hear(f, 3, THEIRS, other);
+    assert_verdicts(f, "...");
+    (void)hear(f, 2, THEIRS, other);
+    assert_verdicts(f, "S..");
+}
+
+static void older_digests_are_kept_at_longer_distances(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_digest digest;
+    const raft_index last = 1024 * (RAFT_NODE_DIGESTS + 16);
+    lead_all(f, 2);
+    apply_next(f);
+    struct raft_native *node = raft_native_of(f->node);
+    for (node->applied = 64; node->applied <= last; node->applied += 64) {
+        raft_node_state_keep_digest(node);
+    }
+    node->applied = 2;
+    assert_true(raft_node_state_find_digest(node, last - 64, &digest));
+    assert_true(raft_node_state_find_digest(node, 17 * 1024, &digest));
+    assert_false(raft_node_state_find_digest(node, 17 * 1024 + 64, &digest));
+    assert_true(raft_node_state_find_digest(node, 16384, &digest));
+    assert_false(raft_node_state_find_digest(node, 15 * 1024, &digest));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -303,6 +370,9 @@ int main(void)
         TEST(a_follower_differs_until_a_later_entry_is_equal),
         TEST(a_restart_keeps_a_fault_unless_the_log_is_new),
         TEST(a_leader_reports_a_loss_once_for_each_process),
+        TEST(any_message_ends_the_wait_for_a_majority_and_gets_the_verdict),
+        TEST(two_followers_are_compared_only_at_the_same_entry),
+        TEST(older_digests_are_kept_at_longer_distances),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);

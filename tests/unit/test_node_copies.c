@@ -210,6 +210,112 @@ static void a_winner_registers_copies_but_no_emptied_folder(void **state)
     assert_int_equal(reports[RAFT_WAIT_ELECTED], 1);
 }
 
+static const struct raft_packet *find_vote(raft_id to)
+{
+    for (unsigned i = 0; i < f->sent_count; i++) {
+        if (f->sent[i].kind == RAFT_PACKET_MESSAGE && f->sent[i].to == to) {
+            return &f->sent[i];
+        }
+    }
+    return NULL;
+}
+
+static void an_election_of_copies_needs_each_vote_and_registers_them(void **state)
+{
+    struct raft_packet asked[2];
+    (void)state;
+    begin_with("rcc", (struct raft_node_options){.founded = OURS});
+    f->sent_count = 0;
+    raft_node_campaign(f->node);
+    complete_all(f);
+    asked[0] = *find_vote(2);
+    asked[1] = *find_vote(3);
+    for (raft_id id = 2; id <= 3; id++) {
+        const struct raft_packet *request = &asked[id - 2];
+        const uint64_t copy = raft_folder_of_copy(raft_folder_derive(OURS, id), 7);
+        assert_int_equal(request->stamp.expects, copy);
+        assert_int_equal(read_status().role, RAFT_ROLE_CANDIDATE);
+        deliver(id, (struct raft_stamp){.founding = OURS, .folder = copy},
+                as_message((struct raft_message){.type = RAFT_MESSAGE_VOTE_REPLY,
+                                                 .term = request->message.term,
+                                                 .id = request->message.id,
+                                                 .vote_reply.granted = true}));
+    }
+    assert_true(read_status().role == RAFT_ROLE_LEADER && reports[RAFT_WAIT_ELECTED] == 1);
+    assert_int_equal(raft_native_of(f->node)->folders.voter_folders.voters[2].folder,
+                     asked[1].stamp.expects);
+}
+
+static void an_emptied_node_campaigns_among_copies_only_after_8_timeouts(void **state)
+{
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = 0});
+    deliver(2, stamp_of(2, OURS), make_append(1, 1));
+    hear(2, 'c', (struct raft_state){.commit = 1});
+    hear(3, 'c', (struct raft_state){.commit = 1});
+    raft_node_advance(f->node, 8 * T - 1);
+    assert_false(needs_all());
+    raft_node_advance(f->node, 8 * T);
+    assert_true(needs_all());
+}
+
+static void without_a_leader_a_node_names_the_lost_folder(void **state)
+{
+    (void)state;
+    begin_with("rr", (struct raft_node_options){.founded = OURS});
+    assert_waits(RAFT_WAIT_NOTHING, 0);
+    begin_with("rre", (struct raft_node_options){.founded = OURS});
+    assert_waits(RAFT_WAIT_VOTERS, 3);
+    begin_with("rcee", (struct raft_node_options){.founded = OURS}); /* The copy cannot help. */
+    assert_waits(RAFT_WAIT_VOTERS, 3);
+    begin(3, (struct raft_node_options){.founded = 0});
+    deliver(2, stamp_of(2, OURS), make_append(1, 1));
+    assert_waits(RAFT_WAIT_VOTE, 2);
+    run_until(3 * T);
+    assert_waits(RAFT_WAIT_LEADER, 0);
+}
+
+static void a_new_configuration_keeps_the_folders_of_its_voters(void **state)
+{
+    struct raft_config config;
+    (void)state;
+    begin_with("rre", (struct raft_node_options){.founded = OURS});
+    struct raft_native *node = raft_native_of(f->node);
+    raft_config_voters(&config, 5);
+    assert_true(raft_config_set(&config, 6, RAFT_MEMBER_LEARNER));
+    raft_node_peer_info(node, 4)->folder = 41; /* It has got entries with another folder. */
+    raft_node_peer_info(node, 4)->counted_folder = 40;
+    raft_node_peer_info(node, 5)->folder = 50;
+    raft_node_folders_assign(node, &config, 2);
+    const struct raft_voter_folders *named = &node->folders.voter_folders;
+    assert_true(named->count == 5 && named->founding == OURS);
+    assert_int_equal(named->voters[2].folder, raft_folder_derive(OURS, 3));
+    assert_true(named->voters[3].folder == 40 && named->voters[4].folder == 50);
+}
+
+static void no_entry_is_stored_before_its_founding(void **state)
+{
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = 0});
+    raft_log_memory_fail(f->log, RAFT_FULL);
+    deliver(2, stamp_of(2, OURS), make_append(1, 1));
+    raft_log_memory_fail(f->log, RAFT_OK);
+    assert_int_equal(read_status().last, 0);
+    raft_node_advance(f->node, T);
+    deliver(2, stamp_of(2, OURS), make_append(1, 1));
+    assert_true(read_status().last == 1 && read_founding() == OURS);
+}
+
+static void a_node_whose_disk_has_lost_all_entries_is_not_empty(void **state)
+{
+    (void)state;
+    begin_member();
+    raft_log_memory_lose(f->log, 0);
+    restart_on(0, 3, (struct raft_node_options){.founded = 0});
+    deliver(3, stamp_of(3, THEIRS), make_append(2, 1));
+    assert_true(read_founding() == OURS && read_status().last == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +326,12 @@ int main(void)
         cmocka_unit_test(a_copy_names_what_it_waits_for_and_campaigns_after_8_timeouts),
         cmocka_unit_test(a_restarted_only_voter_leads_unless_the_cluster_may_have_grown),
         cmocka_unit_test(a_winner_registers_copies_but_no_emptied_folder),
+        cmocka_unit_test(an_election_of_copies_needs_each_vote_and_registers_them),
+        cmocka_unit_test(an_emptied_node_campaigns_among_copies_only_after_8_timeouts),
+        cmocka_unit_test(without_a_leader_a_node_names_the_lost_folder),
+        cmocka_unit_test(a_new_configuration_keeps_the_folders_of_its_voters),
+        cmocka_unit_test(no_entry_is_stored_before_its_founding),
+        cmocka_unit_test(a_node_whose_disk_has_lost_all_entries_is_not_empty),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

@@ -175,6 +175,50 @@ static void an_app_ahead_of_a_damaged_log_takes_no_snapshot(void **state)
     assert_int_equal(disk.applies, 2);
 }
 
+static void a_lost_entry_that_the_app_contains_does_not_run_again(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_entry entry;
+    uint8_t payload[256];
+    uint32_t count = 1;
+    raft_index index = 0;
+    disk.every = 1;
+    start(f, 1);
+    repeat(f, 1);
+    const uint64_t digest = status_of(f).digest;
+    destroy(f);
+    assert_int_equal(raft_log_read(f->log, 2, 2, sizeof payload, &entry, &count, payload), RAFT_OK);
+    raft_log_memory_lose(f->log, 1);
+    start(f, 3);
+    struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 2};
+    packet.message = (struct raft_message){
+        .type = RAFT_MESSAGE_APPEND,
+        .term = 2,
+        .append = {.prev_index = 1, .prev_term = 1, .commit = 2, .count = 1, .entries = &entry}};
+    deliver(f, packet);
+    complete(f);
+    assert_true(disk.applies == 1 && disk.recalls == 1 && status_of(f).digest == digest);
+    assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
+}
+
+/* The node checks an image in parts, each of the size of the largest entry. */
+static void an_app_on_disk_starts_beside_a_large_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    disk.every = 50;
+    start(f, 1);
+    for (unsigned key = 0; key < disk.every; key++) {
+        put(f, key, VALUE_BYTES);
+        complete(f);
+    }
+    store_snapshot(f);
+    assert_true(status_of(f).core.snapshot.bytes >
+                RAFT_SESSION_NAME_BYTES + RAFT_COMMAND_BYTES_MAX);
+    destroy(f);
+    start(f, 1);
+    assert_true(disk.restores == 0 && status_of(f).applied > disk.every);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, clean_up)
 
 int main(void)
@@ -185,6 +229,8 @@ int main(void)
         TEST(no_app_starts_from_a_snapshot_with_a_changed_byte),
         TEST(an_entry_is_applied_after_it_is_on_the_own_disk),
         TEST(an_app_ahead_of_a_damaged_log_takes_no_snapshot),
+        TEST(a_lost_entry_that_the_app_contains_does_not_run_again),
+        TEST(an_app_on_disk_starts_beside_a_large_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * When an empty founder may vote, and when a backup founds a cluster anew. test_sim_founding.c has
  * whole clusters.
  */
+#include "node/internal.h"
 #include "unit/node_stamps_fixture.h"
 
 static void say_empty(raft_id id)
@@ -259,6 +260,73 @@ static void the_id_of_a_founding_tells_its_term(void **state)
     }
 }
 
+/* A node that was added later may have the only data. */
+static void a_founder_that_needs_all_nodes_also_waits_for_later_ones(void **state)
+{
+    struct raft_node_options options = {.founding = RAFT_FOUNDING_ALL};
+    (void)state;
+    assert_true(raft_config_set(&options.others, 1, RAFT_MEMBER_VOTER));
+    assert_true(raft_config_set(&options.others, 7, RAFT_MEMBER_LEARNER));
+    begin(2, options);
+    run_until(SECOND);
+    assert_waits(RAFT_WAIT_ALL, 2);
+    say_empty(2);
+    run_until(now + T / 5);
+    assert_waits(RAFT_WAIT_ALL, 7);
+    assert_int_equal(reports[RAFT_WAIT_ALL], 2);
+    say_empty(7);
+    assert_waits(RAFT_WAIT_NOTHING, 0);
+}
+
+static void a_founder_of_an_older_version_prevents_the_id_of_a_founding(void **state)
+{
+    (void)state;
+    for (uint64_t folder = 0; folder < 2; folder++) {
+        begin(2, (struct raft_node_options){.founding = RAFT_FOUNDING_MAJORITY});
+        deliver(2, (struct raft_stamp){.folder = folder}, make_vote(1, 0));
+        raft_node_advance(f->node, SECOND);
+        assert_int_equal(raft_node_founding_standing(raft_native_of(f->node)),
+                         folder != 0 ? RAFT_STANDING_FOUNDS : RAFT_STANDING_NORMAL);
+    }
+}
+
+static void the_offer_of_a_snapshot_stops_a_founder_for_ever(void **state)
+{
+    const struct raft_message offer = {
+        .type = RAFT_MESSAGE_SNAPSHOT, .term = 1, .snapshot = {.index = 9, .term = 1, .bytes = 9}};
+    (void)state;
+    begin(3, (struct raft_node_options){.founding = RAFT_FOUNDING_MAJORITY});
+    deliver(2, (struct raft_stamp){.folder = 2}, as_message(offer));
+    raft_node_advance(f->node, 100 * SECOND);
+    assert_true(raft_node_founding_listens(raft_native_of(f->node)));
+}
+
+static void a_node_that_joins_names_its_leader_until_that_is_silent(void **state)
+{
+    (void)state;
+    begin(0, (struct raft_node_options){.founding = RAFT_FOUNDING_NEVER});
+    deliver(2, (struct raft_stamp){.folder = 2, .founding = OURS, .is_settled = true},
+            make_append(1, 1));
+    assert_waits(RAFT_WAIT_JOINS, 2);
+    assert_string_equal(raft_node_timer_name(f->node, raft_node_timer(f->node)), "contact timer");
+    run_until(T - 1);
+    assert_int_equal(read_status().leader, 2);
+    run_until(T);
+    assert_true(read_status().leader == 0 && read_status().term == 1);
+}
+
+static void a_voter_that_never_founds_calls_others_only_if_they_may_found(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        struct raft_node_options options = {.founded = OURS, .founding = RAFT_FOUNDING_NEVER};
+        (void)raft_config_set(&options.others, 4, i > 0 ? RAFT_MEMBER_LEARNER : 0);
+        begin(3, options);
+        raft_native_of(f->node)->options.has_launcher = i == 2;
+        assert_int_equal(raft_node_founding_due(raft_native_of(f->node)), i == 1 ? T : UINT64_MAX);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +339,11 @@ int main(void)
         cmocka_unit_test(an_added_node_awaits_the_only_founder_until_another_one_has_entries),
         cmocka_unit_test(a_backup_founds_anew_only_if_all_others_await_it),
         cmocka_unit_test(the_id_of_a_founding_tells_its_term),
+        cmocka_unit_test(a_founder_that_needs_all_nodes_also_waits_for_later_ones),
+        cmocka_unit_test(a_founder_of_an_older_version_prevents_the_id_of_a_founding),
+        cmocka_unit_test(the_offer_of_a_snapshot_stops_a_founder_for_ever),
+        cmocka_unit_test(a_node_that_joins_names_its_leader_until_that_is_silent),
+        cmocka_unit_test(a_voter_that_never_founds_calls_others_only_if_they_may_found),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

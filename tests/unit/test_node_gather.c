@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "node/proposals.h"
 #include "unit/node_fixture.h"
 
 enum { T = 100000, COMMANDS = 10 };
@@ -183,6 +184,40 @@ static void a_command_does_not_overtake_a_refused_batch(void **state)
     assert_int_equal(busy, 2);
 }
 
+/* The leader has room for the first command and for the third one. */
+static void a_refused_batch_is_proposed_up_to_its_first_refused_command(void **state)
+{
+    enum { KIB = 1024 };
+    static const uint8_t bytes[1024 * KIB];
+    static const size_t sizes[] = {100, 100, 1};
+    struct fixture *f = *state;
+    int busy[3] = {0};
+    for (int i = 0; i < 16; i++) {
+        size_t size = i == 0 ? sizeof bytes - 150 * (size_t)KIB : sizeof bytes;
+        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, NULL);
+    }
+    raft_node_gather(f->node);
+    for (int i = 0; i < 3; i++) {
+        raft_node_submit(f->node, (struct raft_span){bytes, sizes[i] * KIB}, count_busy, &busy[i]);
+    }
+    raft_node_release(f->node);
+    raft_node_destroy(&f->node); /* It ends the first command, whose counter is on this stack. */
+    assert_true(busy[0] == 0 && busy[1] == 1 && busy[2] == 1);
+}
+
+static void more_commands_than_one_batch_holds_are_all_proposed(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_node_status status;
+    raft_node_gather(f->node);
+    for (int i = 0; i <= RAFT_PROPOSALS_MAX; i++) {
+        raft_node_submit(f->node, (struct raft_span){"x", 1}, ignore_answer, NULL);
+    }
+    raft_node_release(f->node);
+    raft_node_status(f->node, &status);
+    assert_int_equal(status.clients, RAFT_PROPOSALS_MAX + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +226,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_commit_index_leaves_with_the_next_entries, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_command_does_not_overtake_a_refused_batch, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_refused_batch_is_proposed_up_to_its_first_refused_command,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(more_commands_than_one_batch_holds_are_all_proposed, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

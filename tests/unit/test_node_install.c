@@ -259,6 +259,80 @@ static void a_snapshot_brings_its_addresses_and_a_restart_finds_them(void **stat
     raft_image_buffer_finish(&buffer);
 }
 
+/* The node gets the entries 1 to 32 of term 2. */
+static void hear_entries(struct fixture *f, raft_index commit)
+{
+    struct raft_entry entries[32];
+    struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 2};
+    for (raft_index i = 0; i < 32; i++) {
+        entries[i] = (struct raft_entry){.index = i + 1, .term = 2, .type = RAFT_ENTRY_NOOP};
+    }
+    packet.message =
+        (struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                              .term = 2,
+                              .append = {.commit = commit, .count = 32, .entries = entries}};
+    deliver(f, packet);
+    complete(f);
+}
+
+static void entries_that_came_during_a_fetch_stay_after_the_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_image_buffer buffer;
+    struct raft_entry kept[4];
+    build(f, 3, 0);
+    offer(f, 2, make_image(&buffer));
+    hear_entries(f, 0);
+    answer_all(f, &buffer);
+    complete_load(f);
+    complete(f);
+    assert_true(status_of(f).applied == 30 && status_of(f).core.last == 32);
+    assert_int_equal(raft_node_tail(f->node, 31, 40, kept, 4), 2);
+    raft_image_buffer_finish(&buffer);
+}
+
+static void a_leaders_image_waits_until_the_own_snapshot_is_stored(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_image_buffer buffer;
+    raft_index index = 0;
+    build(f, 3, 0);
+    const struct raft_snapshot snapshot = make_image(&buffer);
+    offer(f, 2, snapshot);
+    for (raft_index commit = 5; commit <= 6; commit++) { /* The second request joins the first. */
+        hear_entries(f, commit);
+        assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
+        assert_int_equal(index, 5);
+    }
+    answer_all(f, &buffer);
+    raft_node_run(f->node);
+    assert_int_equal(f->stored.index, 5);
+    complete_store(f);
+    raft_node_run(f->node);
+    complete_load(f);
+    assert_int_equal(status_of(f).applied, 30);
+    raft_image_buffer_finish(&buffer);
+}
+
+static void a_node_does_not_start_if_the_app_refuses_its_stored_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    const struct raft_node_options options = choose_node_options(3, T);
+    static struct raft_app_ops ops;
+    build(f, 3, 0);
+    fetch_image(f, 0);
+    complete(f);
+    destroy(f);
+    f->app = raft_app_kv_create();
+    ops = *f->app->ops;
+    ops.restore = refuse;
+    f->app->ops = &ops;
+    f->comms = raft_comms_memory_create(1, keep_sent, f);
+    const struct raft_node_ports ports = {.log = f->log, .writer = &f->writer, .comms = f->comms};
+    f->node = make_node(&options, ports, &f->app);
+    assert_int_equal(raft_node_start(f->node, 0), RAFT_CORRUPT);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, clean_up)
@@ -273,6 +347,9 @@ int main(void)
         TEST(a_snapshot_keeps_as_many_entries_as_requested),
         TEST(a_snapshot_is_due_after_each_16_mib_of_entries),
         TEST(a_snapshot_brings_its_addresses_and_a_restart_finds_them),
+        TEST(entries_that_came_during_a_fetch_stay_after_the_snapshot),
+        TEST(a_leaders_image_waits_until_the_own_snapshot_is_stored),
+        TEST(a_node_does_not_start_if_the_app_refuses_its_stored_snapshot),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);

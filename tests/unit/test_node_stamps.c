@@ -2,6 +2,7 @@
  *
  * Which packets a node takes, by their stamp and the label of its log.
  */
+#include "node/internal.h"
 #include "unit/node_stamps_fixture.h"
 
 /* -- a member of a founded cluster --------------------------------------------------------------*/
@@ -285,6 +286,65 @@ static void a_loss_is_shown_by_a_present_leader_and_ends_after_the_catch_up(void
     }
 }
 
+static void note_contradiction(void *context, enum raft_error error, const char *why)
+{
+    (void)context;
+    assert_int_equal(error, RAFT_CORRUPT);
+    assert_non_null(strstr(why, "leader n3 lacks entry 1,"));
+    f->done_calls++;
+}
+
+static void a_leader_that_replaces_a_committed_entry_ends_the_node(void **state)
+{
+    static const struct raft_entry other = {.index = 1, .term = 2, .type = RAFT_ENTRY_NOOP};
+    struct raft_packet append = make_append(2, 0);
+    (void)state;
+    begin_member();
+    f->observer.failed = note_contradiction;
+    deliver(3, stamp_of(3, OURS), append);
+    assert_int_equal(f->done_calls, 0);
+    append.message.append.entries = &other;
+    deliver(3, stamp_of(3, OURS), append);
+    assert_int_equal(f->done_calls, 1);
+}
+
+/* Raft would take the first entries of two foundings of one term for the same entry. */
+static void an_uncommitted_founding_gives_way_only_to_one_of_another_term(void **state)
+{
+    (void)state;
+    for (uint64_t later = 0; later < 2; later++) {
+        begin(3, (struct raft_node_options){.founded = 0});
+        deliver(3, (struct raft_stamp){.folder = 3}, as_state((struct raft_state){0}));
+        raft_native_of(f->node)->folders.voter_folders.founding = OURS;
+        deliver(3, (struct raft_stamp){.folder = 3, .founding = THEIRS + later}, make_append(2, 0));
+        assert_int_equal(read_status().last, later);
+    }
+}
+
+static void a_learner_with_a_new_folder_begins_without_entries(void **state)
+{
+    (void)state;
+    begin(1, (struct raft_node_options){.founded = OURS});
+    run_until(SECOND);
+    struct raft_config target = read_status().config;
+    assert_true(raft_config_set(&target, 4, RAFT_MEMBER_LEARNER));
+    assert_int_equal(raft_node_change(f->node, &target, 0, NULL), RAFT_REFUSAL_NONE);
+    complete_all(f);
+    for (uint64_t round = 0; round < 3; round++) {
+        run_until(now + T / 10);
+        const struct raft_message *sent =
+            &find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_APPEND)->message;
+        const struct raft_message reply = {
+            .type = RAFT_MESSAGE_APPEND_REPLY,
+            .term = sent->term,
+            .id = sent->id,
+            .append_reply = {.ok = true, .index = round == 0 ? 2 : 0}};
+        deliver(4, (struct raft_stamp){.folder = round < 2 ? 40 : 41, .founding = OURS},
+                as_message(reply));
+        assert_int_equal(read_status().peers[0].match, round < 2 ? 2 : 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +361,9 @@ int main(void)
         cmocka_unit_test(a_read_index_below_the_own_commit_ends_the_node),
         cmocka_unit_test(an_empty_node_changes_its_founding_for_a_leader_only),
         cmocka_unit_test(a_loss_is_shown_by_a_present_leader_and_ends_after_the_catch_up),
+        cmocka_unit_test(a_leader_that_replaces_a_committed_entry_ends_the_node),
+        cmocka_unit_test(an_uncommitted_founding_gives_way_only_to_one_of_another_term),
+        cmocka_unit_test(a_learner_with_a_new_folder_begins_without_entries),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

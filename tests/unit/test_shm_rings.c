@@ -248,6 +248,34 @@ static void damaged_data_of_an_event_is_limited(void **state)
     assert_int_equal(strlen(event.data.kind), RAFT_FAULT_KIND - 1);
 }
 
+static void the_next_timeout_is_the_earliest_unless_one_has_passed(void **state)
+{
+    static const struct {
+        raft_time left[2]; /* of n3 and n4 */
+        uint32_t role;     /* of n4 */
+        raft_id next;
+    } rows[] = {{{2000, 3000}, RAFT_ROLE_FOLLOWER, 3},
+                {{3000, 2000}, RAFT_ROLE_FOLLOWER, 4},
+                {{2000, 0}, RAFT_ROLE_FOLLOWER, 0},
+                {{2000, 3000}, RAFT_ROLE_CANDIDATE, 0}};
+    struct raft_shm_node own = fixture_record(&fixture, 2);
+    (void)state;
+    (void)raft_shm_freeze(fixture.shm);
+    raft_config_voters(&own.config, 4);
+    raft_shm_node_write(fixture.shm, 1, &own);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_shm_event event = {.seq = 0};
+        for (raft_id id = 3; id <= 4; id++) {
+            struct raft_shm_node other = fixture_record(&fixture, id);
+            other.role = id == 4 ? rows[i].role : RAFT_ROLE_FOLLOWER;
+            other.election_deadline = raft_shm_now(fixture.shm) + rows[i].left[id - 3];
+            raft_shm_node_write(fixture.shm, id - 1, &other);
+        }
+        raft_shm_add_next_timer(fixture.shm, 1, &event);
+        assert_true(event.b == rows[i].next && event.d == (rows[i].next != 0 ? 2 : 0));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +292,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_a_running_voter_has_the_next_timeout, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(damaged_data_of_an_event_is_limited, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_next_timeout_is_the_earliest_unless_one_has_passed,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
