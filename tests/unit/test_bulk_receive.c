@@ -318,6 +318,37 @@ static void a_fragment_with_other_sizes_is_not_stored(void **state)
     raft_fragment_in_finish(&in);
 }
 
+static void count_datagram(void *context, const struct raft_node_address *to,
+                           const struct raft_datagram_header *header, struct raft_span head,
+                           struct raft_span part)
+{
+    (void)to, (void)header, (void)head, (void)part;
+    ++*(unsigned *)context;
+}
+
+static void a_packet_that_makes_progress_is_neither_given_up_nor_split(void **state)
+{
+    static const uint8_t body[16 * 1280];
+    const struct raft_node_address peer = {.id = 2};
+    const struct raft_bulk_packet packet = {
+        .body = {body, sizeof body}, .part_bytes = 1280, .may_drop_large = true};
+    unsigned sent = 0;
+    struct raft_bulk *bulk =
+        raft_bulk_create(&(struct raft_bulk_options){.context = &sent, .send = count_datagram});
+    (void)state;
+    assert_true(raft_bulk_put(bulk, &peer, &packet));
+    for (unsigned parts = 1; parts < 16; parts++) {
+        const unsigned bits = (1U << parts) - 1;
+        const uint8_t report[] = {
+            0, 0, 0, 1, 0, 0, 0, 1, 0, 16, (uint8_t)bits, (uint8_t)(bits >> 8)};
+        raft_bulk_run(bulk, raft_bulk_due(bulk));
+        raft_bulk_report(bulk, &peer, (struct raft_span){report, sizeof report});
+        assert_true(raft_bulk_is_sending(bulk, 2) && !raft_bulk_is_narrow(bulk, 2));
+    }
+    assert_true(sent > 16);
+    raft_bulk_destroy(&bulk);
+}
+
 int main(void)
 {
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -334,6 +365,7 @@ int main(void)
         cmocka_unit_test(only_entries_of_the_same_leader_count_as_queued),
         cmocka_unit_test(only_lost_fragments_are_sent_again_and_give_no_round_trip),
         cmocka_unit_test(a_fragment_with_other_sizes_is_not_stored),
+        cmocka_unit_test(a_packet_that_makes_progress_is_neither_given_up_nor_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

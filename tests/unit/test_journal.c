@@ -275,6 +275,9 @@ static void an_installed_snapshot_for_an_app_on_disk_goes_to_the_store(void **st
         assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
         assert_int_equal(log->store->summary.snapshot.index, index == 2 ? 2 : 0);
     }
+    raft_log_close(&fixture->log);
+    open_and_load(fixture);
+    assert_true(((const struct raft_log_journal *)fixture->log)->store->has_images_format);
 }
 
 static void snapshots_go_on_when_they_have_filled_the_journal(void **state)
@@ -331,6 +334,9 @@ static void a_journal_that_cannot_be_made_is_tried_again_much_later(void **state
         assert_int_equal(raft_log_is_quick(fixture->log), round == 1);
         assert_true(round == 1 || (log->writes_left > 4000 && rmdir(path) == 0));
     }
+    (void)snprintf(path, sizeof path, "%s/journal", fixture->directory);
+    assert_int_equal(unlink(path), 0); /* The log watches the new file too. */
+    assert_int_equal(append_one(fixture->log, 5), RAFT_IO);
 }
 
 int main(void)

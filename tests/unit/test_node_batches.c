@@ -180,8 +180,14 @@ static void a_clients_command_is_not_gathered(void **state)
     lead_and_settle(f);
     raft_node_gather(f->node);
     request(f, 1, 1, put_command("a"));
-    request(f, 1, 2, put_command("a"));
+    const struct raft_packet again = {
+        .kind = RAFT_PACKET_REQUEST,
+        .to = 1,
+        .request = {.client = "bob", .seq = 1, .command = put_command("a")}};
+    raft_node_receive(f->node, &again, &(struct raft_address){.data = {8}, .bytes = 1});
     raft_node_release(f->node);
+    assert_int_equal(raft_clients_first(&raft_native_of(f->node)->clients)->caller.address.data[0],
+                     8);
     assert_int_equal(raft_tail_next(&raft_native_of(f->node)->tail), 3);
 }
 
@@ -241,6 +247,47 @@ static void sessions_outlive_a_snapshot_that_is_given_up(void **state)
     raft_sessions_destroy(&sessions);
 }
 
+static void an_answered_read_does_not_shorten_the_time_of_the_next_one(void **state)
+{
+    struct fixture *f = *state;
+    f->adjust = forward_commands;
+    build(f, 3, 0);
+    raft_node_probe(f->node, note_done, f);
+    assert_int_equal(raft_node_forward_due(raft_native_of(f->node)), 10 * T);
+    hear_new_leader(f);
+    complete_all(f);
+    const struct raft_packet *asked = find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_READ);
+    receive(f,
+            &(struct raft_message){
+                .type = RAFT_MESSAGE_READ_REPLY, .from = 2, .to = 1, .term = 9, .id = asked->id});
+    assert_true(f->done_calls == 1 && f->done_status == RAFT_REPLY_OK);
+    assert_int_equal(raft_node_forward_due(raft_native_of(f->node)), UINT64_MAX);
+}
+
+static void a_node_that_joined_counts_as_removed_by_each_committed_removal(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t bytes[RAFT_CONFIG_BYTES_MAX];
+    struct raft_config config;
+    build(f, 0, 0);
+    for (raft_index index = 1; index <= 4; index++) {
+        bool is_member = index % 2 == 1;
+        raft_config_voters(&config, 3);
+        assert_true(raft_config_set(&config, 1, is_member ? RAFT_MEMBER_LEARNER : 0));
+        const struct raft_entry entry = {index, 1, RAFT_ENTRY_CONFIG,
+                                         (uint32_t)raft_config_encode(&config, bytes), bytes};
+        for (raft_index commit = index - 1; commit <= index; commit++) {
+            receive(f, &(struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                                              .from = 2,
+                                              .to = 1,
+                                              .term = 1,
+                                              .append = {index - 1, index > 1, commit, 1, &entry}});
+            complete_all(f);
+            assert_int_equal(raft_node_is_removed(f->node), !is_member && commit == index);
+        }
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -255,6 +302,8 @@ int main(void)
         TEST(a_former_leader_keeps_only_its_own_commands_pending),
         TEST(the_first_time_limit_of_commands_and_reads_wakes_the_node),
         cmocka_unit_test(sessions_outlive_a_snapshot_that_is_given_up),
+        TEST(an_answered_read_does_not_shorten_the_time_of_the_next_one),
+        TEST(a_node_that_joined_counts_as_removed_by_each_committed_removal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

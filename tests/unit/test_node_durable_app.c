@@ -83,6 +83,7 @@ static void a_state_older_than_the_snapshot_is_replaced(void **state)
     destroy(f);
     start(f, 1);
     complete_load(f);
+    assert_int_equal(((struct kept_app *)f->app)->applied, status_of(f).core.snapshot.index);
     complete_entries(f);
     assert_int_equal(disk.restores, 1);
     assert_int_equal(status_of(f).digest, digest);
@@ -169,7 +170,7 @@ static void an_app_ahead_of_a_damaged_log_takes_no_snapshot(void **state)
     destroy(f);
     raft_log_memory_lose(f->log, 2);
     start(f, 3);
-    assert_int_equal(status_of(f).applied, 2);
+    assert_true(status_of(f).applied == 2 && status_of(f).applied_term == 1);
     assert_int_equal(status_of(f).core.commit, 2);
     assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_BUSY);
     assert_int_equal(disk.applies, 2);

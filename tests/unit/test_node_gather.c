@@ -138,6 +138,8 @@ static void gathered_entries_leave_together(void **state)
     assert_int_equal(f->appends, 1);
     assert_int_equal(f->entries, COMMANDS);
     confirm(f);
+    propose(f);
+    assert_int_equal(f->appends, 1 + COMMANDS);
     raft_node_release(f->node);
 }
 

@@ -147,6 +147,7 @@ static void an_app_on_disk_gets_a_snapshot_when_it_is_durable(void **state)
     assert_int_equal(status_of(f).applied, 30);
     assert_int_equal(disk.restores, 1);
     assert_int_equal(((struct kept_app *)f->app)->applied, 30);
+    assert_true(raft_node_has_state(raft_native_of(f->node)));
 }
 
 static void an_app_on_disk_must_not_be_ahead_of_the_log(void **state)
@@ -306,8 +307,9 @@ static void a_leaders_image_waits_until_the_own_snapshot_is_stored(void **state)
     }
     answer_all(f, &buffer);
     raft_node_run(f->node);
-    assert_int_equal(f->stored.index, 5);
+    assert_true(f->stored.index == 5 && status_of(f).taking_snapshot);
     complete_store(f);
+    assert_false(status_of(f).taking_snapshot);
     raft_node_run(f->node);
     complete_load(f);
     assert_int_equal(status_of(f).applied, 30);

@@ -345,6 +345,24 @@ static void a_learner_with_a_new_folder_begins_without_entries(void **state)
     }
 }
 
+static void note_end_of_loss(void *context, const struct raft_node_difference *difference)
+{
+    (void)context;
+    f->done_calls += difference->is_over && difference->heals && difference->lost == 1;
+}
+
+static void a_loss_from_before_a_restart_is_reported_as_over_once(void **state)
+{
+    (void)state;
+    begin(3, (struct raft_node_options){.founded = OURS});
+    raft_node_recall_loss(f->node, 1);
+    f->observer.differs = note_end_of_loss;
+    for (raft_index commit = 0; commit < 3; commit++) {
+        deliver(2, stamp_of(2, OURS), make_append(1, commit > 0));
+        assert_int_equal(f->done_calls, commit > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,6 +382,7 @@ int main(void)
         cmocka_unit_test(a_leader_that_replaces_a_committed_entry_ends_the_node),
         cmocka_unit_test(an_uncommitted_founding_gives_way_only_to_one_of_another_term),
         cmocka_unit_test(a_learner_with_a_new_folder_begins_without_entries),
+        cmocka_unit_test(a_loss_from_before_a_restart_is_reported_as_over_once),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
