@@ -113,7 +113,7 @@ static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote,
         *promised = (struct raft_program_promise){.term = term};
     }
     promised->vote = vote != 0 ? vote : promised->vote;
-    promised->last = acked > promised->last ? acked : promised->last;
+    promised->last = MAX(promised->last, acked);
     NOTIFY(facts, promise, promised->term, promised->vote, promised->last);
 }
 
@@ -262,13 +262,12 @@ static void note_vote_reply(struct raft_facts *facts, const struct raft_program_
 static raft_index find_acked(const struct raft_facts *facts)
 {
     raft_index promised = facts->promised.term == facts->term ? facts->promised.last : 0;
-    return promised > facts->rules.success.index ? promised : facts->rules.success.index;
+    return MAX(promised, facts->rules.success.index);
 }
 
 void raft_facts_follow_commit(struct raft_facts *facts, raft_index commit, raft_index match)
 {
-    match = match > find_acked(facts) ? match : find_acked(facts);
-    raft_facts_take_commit(facts, commit < match ? commit : match);
+    raft_facts_take_commit(facts, MIN(commit, MAX(match, find_acked(facts))));
 }
 
 /* Adds the entries of an accepted request to the log, up to the index `match`. Then frees the
@@ -318,11 +317,11 @@ static void note_append_reply(struct raft_facts *facts, const struct raft_progra
     raft_facts_report_leader(facts);
     /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
      * appended". That does not count as a refusal. */
-    raft_index had = find_acked(facts);
+    raft_index acked = find_acked(facts);
     bool is_heartbeat = is_read && request->last.index == request->prev.index &&
                         raft_facts_has_prev(request->missing);
     facts->accepts_heartbeats |= is_heartbeat && reply->ok;
-    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= had &&
+    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= acked &&
         !facts->rules.is_exact) {
         raft_facts_follow_commit(facts, request->commit, 0);
         is_read = false;
@@ -338,7 +337,7 @@ static void note_append_reply(struct raft_facts *facts, const struct raft_progra
     }
     /* It may have taken the commit index before it refused. */
     facts->is_commit_doubted |=
-        request->prev.index <= had && request->commit > facts->commit && had > facts->commit;
+        request->prev.index <= acked && request->commit > facts->commit && acked > facts->commit;
     if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index, RAFT_UNREAD);
     }

@@ -4,6 +4,8 @@
  * because the program may not have read it yet; facts.c uses it when the program answers. A reply
  * updates the program's votes, or the progress of a follower.
  */
+#include <sys/param.h>
+
 #include "program/facts_state.h"
 
 /* The memory for entries that were delivered but not yet acknowledged. Beyond this limit a request
@@ -89,16 +91,15 @@ static void receive_append_reply(struct raft_facts *facts,
     if (reply->ok && meaning->term > facts->term) {
         claimed = reply->index; /* It is no acknowledgement, but a leader may count it. */
     } else if (reply->ok) {
-        peer->match = reply->index > peer->match ? reply->index : peer->match;
-        peer->next = peer->match + 1 > peer->next ? peer->match + 1 : peer->next;
+        peer->match = MAX(peer->match, reply->index);
+        peer->next = MAX(peer->next, peer->match + 1);
     } else if (meaning->term <= facts->term && reply->index > peer->match) {
         peer->next = reply->index;
         peer->refused = request->last.index > reply->index ? request->last.index : peer->refused;
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
     }
-    claimed = claimed > message->claimed ? claimed : message->claimed;
-    claimed = claimed > peer->match ? claimed : peer->match;
-    peer->acked = claimed > peer->acked ? claimed : peer->acked;
+    claimed = MAX(claimed, message->claimed);
+    peer->acked = MAX(peer->acked, MAX(claimed, peer->match));
     raft_rules_acknowledged(facts);
 }
 

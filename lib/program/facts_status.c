@@ -38,6 +38,10 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
                        facts->rules.asked != 0 && facts->rules.appends_seq == 0;
     facts->known |= request != NULL || meaning->term != 0 || leads_first ? state_fields : 0;
+    if (meaning->type == RAFT_MESSAGE_SNAPSHOT && meaning->term == facts->term &&
+        meaning->snapshot.index > raft_program_log_last(&facts->log)) {
+        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT); /* Both reach further. */
+    }
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;
@@ -96,8 +100,7 @@ static void copy_peers(const struct raft_facts *facts, struct raft_status *core)
  * not show its last entry. */
 static bool may_hide_entries(const struct raft_facts *facts)
 {
-    return raft_program_log_last(&facts->log) == 0 && facts->assumed_last == 0 &&
-           facts->shown_last == 0 &&
+    return raft_program_log_last(&facts->log) == 0 && facts->shown_last == 0 &&
            (facts->role == RAFT_ROLE_LEADER ||
             (facts->rules.process == 1 && facts->rules.restart_term > 0));
 }
@@ -107,8 +110,9 @@ static bool may_hide_entries(const struct raft_facts *facts)
 static uint32_t find_unknown(const struct raft_facts *facts)
 {
     const struct raft_program_rules *rules = &facts->rules;
-    bool has_log = (facts->known & RAFT_KNOWN_LOG) != 0 && !may_hide_entries(facts) &&
-                   facts->claimed_last == 0;
+    raft_index last = raft_program_log_last(&facts->log);
+    bool has_unseen_end = facts->claimed_last != 0 || facts->assumed_last > last;
+    bool has_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
     uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
     if (has_log && facts->log.base == 0) {
@@ -118,8 +122,7 @@ static uint32_t find_unknown(const struct raft_facts *facts)
         unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
     }
     unknown |= has_log ? 0 : RAFT_KNOWN_LOG;
-    bool lacks_commit = facts->commit > raft_program_log_last(&facts->log);
-    unknown |= facts->is_commit_doubted || lacks_commit ? RAFT_KNOWN_COMMIT : 0;
+    unknown |= facts->is_commit_doubted || facts->commit > last ? RAFT_KNOWN_COMMIT : 0;
     /* An earlier process may have given a vote that does not bind this one. */
     bool may_have_voted =
         facts->vote == 0 && facts->term != 0 && facts->term == rules->restart_term;

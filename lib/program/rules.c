@@ -33,6 +33,12 @@ void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdi
     facts->options.broken(facts->options.context, verdict, text);
 }
 
+const char *raft_rules_describe_id(int64_t id, char text[24])
+{
+    (void)snprintf(text, 24, "%lld", (long long)id);
+    return id >= 0 ? text : "without msg_id";
+}
+
 /* -- votes --------------------------------------------------------------------------------------*/
 
 /* Writes "for n2 (its answer to message 1841)". */
@@ -47,9 +53,9 @@ static const char *describe_vote(const struct raft_facts *facts,
     if (vote->id < 0) {
         (void)snprintf(words, PHRASE_BYTES, "for %s", name);
     } else {
-        (void)snprintf(words, PHRASE_BYTES, "for %s (its %s %lld)", name,
+        (void)snprintf(words, PHRASE_BYTES, "for %s (its %s %s)", name,
                        is_for_itself ? "first append as leader, message" : "answer to message",
-                       (long long)vote->id);
+                       ID_TEXT(vote->id));
     }
     return words;
 }
@@ -109,8 +115,8 @@ static bool report_if_term_forgotten(struct raft_facts *facts, raft_term term, c
         return false;
     }
     raft_rules_report(facts, VERDICT(TERM_KEPT, known, {from, id}),
-                      "n%u had term %llu, but after a restart %s %lld", facts->options.self,
-                      (ull)known, what, (long long)id);
+                      "n%u had term %llu, but after a restart %s %s", facts->options.self,
+                      (ull)known, what, ID_TEXT(id));
     return true;
 }
 
@@ -161,11 +167,11 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
         raft_rules_report(facts,
                           VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
                                   {message->meaning.to, request->id}),
-                          "n%u voted for n%u in term %llu (its answer to message %lld), whose log "
+                          "n%u voted for n%u in term %llu (its answer to message %s), whose log "
                           "ends with entry %llu of term %llu, although it had entry %llu of term "
                           "%llu%s",
                           facts->options.self, message->meaning.to, (ull)request->term,
-                          (long long)request->id, (ull)request->last.index, (ull)request->last.term,
+                          ID_TEXT(request->id), (ull)request->last.index, (ull)request->last.term,
                           (ull)had->last.index, (ull)had->last.term,
                           had->process == facts->rules.process ? "" : " before a restart");
     }
@@ -209,12 +215,11 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
     char told[PHRASE_BYTES] = "";
     char late[PHRASE_BYTES] = "";
     if (had->id >= 0) {
-        (void)snprintf(told, sizeof told, " (message %lld of n%u)", (long long)had->id,
-                       had->leader);
+        (void)snprintf(told, sizeof told, " (message %s of n%u)", ID_TEXT(had->id), had->leader);
     }
     if (is_same_process && had->late >= 0) {
-        (void)snprintf(late, sizeof late, "; between them it accepted the shorter message %lld",
-                       (long long)had->late);
+        (void)snprintf(late, sizeof late, "; between them it accepted the shorter message %s",
+                       ID_TEXT(had->late));
     }
     struct raft_program_verdict *verdict =
         VERDICT(LOG_KEPT, had->term, {had->leader, had->id}, {from, id}, {had->leader, had->late});
@@ -260,8 +265,8 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
     }
     if (last.index < had->last.index &&
         lacks_certain_entry(rules, meaning->term, last, message->missing)) {
-        (void)snprintf(proof, sizeof proof, "its message %lld says that its log ends at %llu",
-                       (long long)message->id, (ull)meaning->vote.last_index);
+        (void)snprintf(proof, sizeof proof, "its message %s says that its log ends at %llu",
+                       ID_TEXT(message->id), (ull)meaning->vote.last_index);
         report_lost(facts, proof, facts->options.self, message->id);
     }
 }
@@ -327,8 +332,8 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
     struct raft_program_had *had = &facts->rules.had;
     if (!reply->ok) {
         if (refuses_next_entries(facts, &message->meaning, request)) {
-            (void)snprintf(proof, sizeof proof, "it refuses message %lld of n%u, which follows it",
-                           (long long)request->id, message->meaning.to);
+            (void)snprintf(proof, sizeof proof, "it refuses message %s of n%u, which follows it",
+                           ID_TEXT(request->id), message->meaning.to);
             report_lost(facts, proof, message->meaning.to, request->id);
         }
         return;
@@ -375,9 +380,9 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
         if (!facts->rules.success.is_log_unsure &&
             raft_program_log_term(&facts->log, index + 1, &next_term) && next_term != term) {
             raft_rules_report(facts, VERDICT(LAST_ENTRY, facts->term, {message->from, message->id}),
-                              "n%u says in its message %lld that its log ends with entry %llu of "
+                              "n%u says in its message %s that its log ends with entry %llu of "
                               "term %llu, but it had a committed one of term %llu there",
-                              facts->options.self, (long long)message->id, (ull)index, (ull)term,
+                              facts->options.self, ID_TEXT(message->id), (ull)index, (ull)term,
                               (ull)committed_term);
         }
     } else {
@@ -386,10 +391,10 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
         raft_rules_report(
             facts,
             VERDICT(COMMITTED_STAY, facts->term, {is_reply ? message->to : message->from, id}),
-            "n%u %s entry %llu with term %llu (its %s %lld), but it had a committed one of term "
+            "n%u %s entry %llu with term %llu (its %s %s), but it had a committed one of term "
             "%llu there",
             facts->options.self, message->meaning.type == RAFT_MESSAGE_APPEND ? "sends" : "accepts",
-            (ull)index, (ull)term, is_reply ? "answer to message" : "message", (long long)id,
+            (ull)index, (ull)term, is_reply ? "answer to message" : "message", ID_TEXT(id),
             (ull)committed_term);
     }
 }

@@ -163,5 +163,8 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
     (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* The words after "message" in a report: its msg_id, or that it has none. */
+const char *raft_rules_describe_id(int64_t id, char text[24]);
+#define ID_TEXT(id) raft_rules_describe_id(id, (char[24]){0})
 
 #endif

@@ -53,16 +53,16 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
     if (higher->repeats >= REPEATS && facts->now >= higher->late + timeout / 2) {
         char told[64];
         (void)snprintf(told, sizeof told,
-                       higher->is_reply ? "the answer to its message %lld to n%u"
-                                        : "message %lld of n%u",
-                       (long long)higher->id, higher->from);
+                       higher->is_reply ? "the answer to its message %s to n%u"
+                                        : "message %s of n%u",
+                       ID_TEXT(higher->id), higher->from);
         raft_rules_report(facts,
                           VERDICT(STEP_BACK, higher->led,
                                   {higher->is_reply ? message->from : higher->from, higher->id},
                                   {message->from, message->id}),
-                          "n%u still leads term %llu (its message %lld), %llu ms after it read of "
+                          "n%u still leads term %llu (its message %s), %llu ms after it read of "
                           "term %llu in %s",
-                          facts->options.self, (ull)higher->led, (long long)message->id,
+                          facts->options.self, (ull)higher->led, ID_TEXT(message->id),
                           (ull)((facts->now - higher->read) / 1000), (ull)higher->term, told);
     }
 }
@@ -229,16 +229,16 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     if (commit <= majority_index) {
         raft_rules_report(facts, VERDICT(COMMIT_TERM, facts->term, {message->from, message->id}),
                           "n%u leads term %llu and committed entry %llu of term %llu (its message "
-                          "%lld), but no majority has acknowledged an entry of its own term",
+                          "%s), but no majority has acknowledged an entry of its own term",
                           facts->options.self, (ull)facts->term, (ull)commit, (ull)term,
-                          (long long)message->id);
+                          ID_TEXT(message->id));
     } else {
-        raft_rules_report(
-            facts, VERDICT(COMMIT_MAJORITY, facts->term, {message->from, message->id}),
-            "n%u committed entry %llu in term %llu (its message %lld), but only %u of "
-            "%u nodes have acknowledged it, itself included",
-            facts->options.self, (ull)commit, (ull)facts->term, (long long)message->id, copies,
-            facts->options.config.count);
+        raft_rules_report(facts,
+                          VERDICT(COMMIT_MAJORITY, facts->term, {message->from, message->id}),
+                          "n%u committed entry %llu in term %llu (its message %s), but only %u of "
+                          "%u nodes have acknowledged it, itself included",
+                          facts->options.self, (ull)commit, (ull)facts->term, ID_TEXT(message->id),
+                          copies, facts->options.config.count);
     }
 }
 
@@ -254,10 +254,10 @@ static void judge_length(struct raft_facts *facts, const struct raft_program_mes
                           VERDICT(APPEND_ONLY, facts->term, {message->from, rules->campaign_id},
                                   {message->from, message->id}),
                           "n%u leads term %llu and sends entry %llu with this term (its message "
-                          "%lld), but as a candidate it said that its log already reaches so far "
-                          "(its message %lld)",
+                          "%s), but as a candidate it said that its log already reaches so far "
+                          "(its message %s)",
                           facts->options.self, (ull)facts->term, (ull)last.index,
-                          (long long)message->id, (long long)rules->campaign_id);
+                          ID_TEXT(message->id), ID_TEXT(rules->campaign_id));
     }
 }
 
@@ -274,16 +274,16 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     }
     if (are_votes_known && votes <= count_voters(facts) / 2) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
-                          "n%u leads term %llu (its message %lld) with %u of %u votes, its own "
+                          "n%u leads term %llu (its message %s) with %u of %u votes, its own "
                           "included",
-                          facts->options.self, (ull)facts->term, (long long)message->id, votes,
+                          facts->options.self, (ull)facts->term, ID_TEXT(message->id), votes,
                           facts->options.config.count);
     } else if (rules->asked_term < facts->term && !rules->has_unread_votes &&
                !rules->has_unread_commit && raft_facts_has_prev(message->missing)) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
-                          "n%u leads term %llu (its message %lld), in which it has not asked for "
+                          "n%u leads term %llu (its message %s), in which it has not asked for "
                           "votes",
-                          facts->options.self, (ull)facts->term, (long long)message->id);
+                          facts->options.self, (ull)facts->term, ID_TEXT(message->id));
     }
 }
 
