@@ -428,9 +428,10 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
-    struct kv_request *request = NULL;
-    while ((request = &requests[next_place++ % REQUESTS_MAX])->is_open) {
+    while (requests[next_place % REQUESTS_MAX].is_open) {
+        next_place++;
     }
+    struct kv_request *request = &requests[next_place++ % REQUESTS_MAX];
     *request = *wanted;
     if (!confirm_cluster(request, command, take_cluster_before)) {
         send_command(request, command);

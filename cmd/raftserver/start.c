@@ -76,9 +76,9 @@ static bool is_later(struct timespec a, struct timespec b)
 }
 
 /* Marks the node as edited if its folder has changed since its server ended, as by a restore. Lost
- * data is then not the server's mistake. The time of the end is that of the file FOLDER.ended,
- * which gets a byte then; the time in the status table is too early if raftserver was killed.
- * Creates that file anew, and returns its descriptor or -1. */
+ * data is then not the server's mistake. The file FOLDER.ended gets a byte when the server ends, so
+ * it has that time; the status table has too early a time if raftserver was killed.
+ * Then creates an empty FOLDER.ended for the next server, and returns its descriptor or -1. */
 static int note_edited_folder(void)
 {
     char path[PATH_MAX];

@@ -3,6 +3,7 @@
 #include "app/fifo.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -15,7 +16,7 @@ struct raft_fifo_block {
     uint32_t begin;  /* offset of the oldest message */
     uint32_t end;    /* offset after the newest message */
     uint32_t count;  /* messages between them */
-    uint64_t number; /* of the first message that was put here */
+    uint64_t number; /* of the first message that was put here; the queue counts from 1 */
     uint8_t bytes[]; /* each message after its length */
 };
 
@@ -163,8 +164,7 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message)
 static void add_block(struct raft_fifo *fifo, uint32_t bytes)
 {
     uint32_t room = fifo->last != NULL ? fifo->last->room * 2 : ROOM_MIN;
-    room = room > ROOM_MAX ? ROOM_MAX : room;
-    room = room < bytes ? bytes : room;
+    room = MAX(MIN(room, ROOM_MAX), bytes);
     struct raft_fifo_block *block = raft_malloc(sizeof *block + room);
     *block = (struct raft_fifo_block){.room = room, .number = fifo->taken + fifo->count + 1};
     if (fifo->last != NULL) {

@@ -66,8 +66,8 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
     const unsigned long long protect[6] = {(unsigned long long)page + RAFT_INSIDE_CLOCK,
                                            bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
     raft_tracee_force(thread, (uintptr_t)page, syscall_instruction, sizeof syscall_instruction);
-    return raft_tracee_call(thread, (uintptr_t)page, SYS_mprotect, protect) == 0 ? (uintptr_t)page
-                                                                                 : 0;
+    bool is_writable = raft_tracee_call(thread, (uintptr_t)page, SYS_mprotect, protect) == 0;
+    return is_writable ? (uintptr_t)page : 0;
 }
 
 /* The symbol table of the vDSO. The traced program has the same vDSO as this process. */
@@ -153,8 +153,6 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
     struct raft_inside copy = *clock;
     struct raft_inside_code code;
     raft_tracee_registers registers;
-    thread->page = 0;
-    thread->vdso = 0;
     if (!raft_tracee_step(thread)) { /* After execve() the stack is that of the new program. */
         return;
     }

@@ -32,7 +32,7 @@ enum { STOP_MS = 1000, STOP_STEP_NS = 10000000 };
 struct keeper {
     pid_t program;
     struct raft_tracer *tracer; /* NULL: the program has real time */
-    sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request, which is taken first */
+    sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request; Linux gives SIGUSR1 first */
     struct raft_program_time (*read_time)(void);
 };
 
@@ -174,8 +174,8 @@ static bool needs_time(const struct keeper *keeper)
     return keeper->tracer != NULL && raft_tracer_needs_time(keeper->tracer);
 }
 
-/* Sets the time after a pause, and each time that waits in the socket. False: the socket is closed
- * or the program has ended. */
+/* Sets the clock if it has missed a change during a pause, and then once for each request in the
+ * socket. Returns false if the socket is closed or the program has ended. */
 static bool take_requests(const struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
@@ -207,8 +207,11 @@ _Noreturn static void serve(struct keeper *keeper)
     fcntl(SOCKET_FD, F_SETSIG, SIGUSR1);
     fcntl(SOCKET_FD, F_SETOWN, getpid());
     fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
-    while ((events = reap_events(keeper, &end_status)) >= 0 &&
-           ((woken_by == SIGCHLD && !needs_time(keeper)) || take_requests(keeper, &end_status))) {
+    while ((events = reap_events(keeper, &end_status)) >= 0) {
+        bool may_have_request = woken_by != SIGCHLD || needs_time(keeper);
+        if (may_have_request && !take_requests(keeper, &end_status)) {
+            break;
+        }
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);

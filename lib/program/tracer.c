@@ -27,9 +27,9 @@ enum { THREADS_MAX = 4096, CALL_BIT = 0x80, CALL_STOP = SIGTRAP | CALL_BIT, EVEN
 struct raft_tracer {
     struct raft_inside clock;
     struct raft_timer_fds timers;
-    bool is_light; /* the filter, see calls.h */
-    bool is_stopping;
-    uint64_t paused_at; /* real time since which no thread has run, after a pause; 0 = one has */
+    bool is_light;      /* the filter, see calls.h */
+    bool is_stopping;   /* threads that stop are held until raft_tracer_set() */
+    uint64_t paused_at; /* real time at which the last thread was paused; 0 = one runs */
     struct raft_program_time (*read_time)(void);
     int count; /* threads from here on are unused */
     struct raft_tracee threads[THREADS_MAX];
@@ -119,8 +119,8 @@ static bool are_all_paused(const struct raft_tracer *tracer)
     return true;
 }
 
-/* Has the clock missed a change during a pause? A stopped clock cannot get ahead, so it waits for
- * the next raft_tracer_set(). */
+/* Returns whether the cluster's clock was changed while the program was paused. If the program's
+ * clock is stopped, it cannot run ahead, so the next raft_tracer_set() is early enough. */
 static bool has_missed_change(const struct raft_tracer *tracer)
 {
     const struct raft_inside *clock = &tracer->clock;

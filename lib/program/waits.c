@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 
 #include "base/clock.h"
@@ -28,9 +29,9 @@ enum {
     STATUS_BYTES = 4096,
     NS_PER_MS = 1000000,
     NS_PER_US = 1000,
-    SHORT_NS = 100000,
-    CALL_BYTES = 2,  /* of the syscall instruction */
-    TIMER_VALUE = 2, /* argument of timerfd_settime() and timer_settime() */
+    SHORT_NS = 100000, /* see is_short_sleep() */
+    CALL_BYTES = 2,    /* of the syscall instruction */
+    TIMER_VALUE = 2,   /* argument of timerfd_settime() and timer_settime() */
     /* What an interrupted call returns inside the kernel: ERESTARTSYS, ERESTARTNOINTR,
      * ERESTARTNOHAND, ERESTART_RESTARTBLOCK. */
     RESTART_FIRST = 512,
@@ -53,11 +54,10 @@ struct wait {
 /* Converts seconds and their fraction to ns. False: invalid, so the kernel refuses them. */
 static bool convert_to_ns(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
 {
-    bool is_time = seconds >= 0 && parts >= 0 && (uint64_t)parts * part_ns < SECOND;
     *ns = seconds < (int64_t)(LONGEST / SECOND)
               ? (uint64_t)seconds * SECOND + (uint64_t)parts * part_ns
               : LONGEST;
-    return is_time;
+    return seconds >= 0 && parts >= 0 && (uint64_t)parts * part_ns < SECOND;
 }
 
 /* Reads the clock of a timer from /proc. Returns -1, which is no controlled clock, if it is not
@@ -154,7 +154,7 @@ static void change_timeout(struct raft_tracee *thread, const struct raft_calls *
 {
     if (call->kind == RAFT_CALLS_MS) {
         uint64_t ms = (left + NS_PER_MS - 1) / NS_PER_MS;
-        change_argument(thread, call->timeout, ms < INT_MAX ? ms : INT_MAX);
+        change_argument(thread, call->timeout, MIN(ms, INT_MAX));
     } else {
         write_time(thread, call, data,
                    left + (wait->is_absolute ? raft_timers_read_clock(wait->clock) : 0));
@@ -191,19 +191,6 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
     raft_tracee_set(thread, registers);
 }
 
-/* Remembers when a wait ends, by the program's clock. */
-static void note_deadline(struct raft_tracee *thread, const struct raft_inside *clock,
-                          const struct wait *wait, uint64_t real)
-{
-    uint64_t ahead = 0;
-    thread->deadline = wait->ns;
-    if (!wait->is_absolute) {
-        thread->deadline += raft_inside_shown(clock, real);
-    } else if (raft_inside_offset(clock, wait->clock, &ahead)) {
-        thread->deadline = wait->ns > ahead ? wait->ns - ahead : 0;
-    }
-}
-
 /* The runtime of Go sleeps for microseconds while one thread waits for another. On a stopped clock
  * the program would hang there. */
 static bool is_short_sleep(const struct raft_calls *call, const struct wait *wait)
@@ -238,14 +225,15 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         emulate_clock_read(thread, clock, &registers);
         return false;
     }
-    /* A watched thread with both filters comes here twice; then `changed` is set already. */
+    /* The filter and `is_watched` may both stop one call. The first stop has set `changed`. */
     if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
         return false;
     }
     uint64_t real = raft_clock_read(CLOCK_BOOTTIME);
+    uint64_t shown = raft_inside_shown(clock, real);
     if (!is_again) {
-        note_deadline(thread, clock, &wait, real);
+        thread->deadline = wait.is_absolute ? wait.ns - MIN(wait.ns, ahead) : shown + wait.ns;
         thread->wait = registers;
     }
     uint64_t left = raft_timers_left(clock, real, thread->deadline);
@@ -257,7 +245,6 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         raft_tracee_write(thread, data, &value, sizeof value);
         change_argument(thread, TIMER_VALUE, data);
     } else if (call->kind == RAFT_CALLS_POSIX_TIMER) {
-        uint64_t shown = raft_inside_shown(clock, real);
         left = thread->deadline > shown ? thread->deadline - shown : 0;
         write_time(thread, call, data, wait.interval);
         write_time(thread, call, data + sizeof(struct timespec),
