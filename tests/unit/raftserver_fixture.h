@@ -10,6 +10,7 @@
 
 #include <sys/epoll.h>
 
+#include "app/kv.h"
 #include "base/process.h"
 #include "probes.h"
 #include "shm/cause.h"
@@ -156,6 +157,14 @@ static inline void keep_sent(void *context, const struct raft_packet *packet,
     if (bytes.bytes > 0) {
         memcpy(sent_bytes, bytes.data, bytes.bytes);
     }
+}
+
+/* The int at `context` gets the status of the result, or minus that of a failed reply. */
+static inline void keep_outcome(void *context, enum raft_reply_status status, raft_index index,
+                                struct raft_span result)
+{
+    (void)index;
+    *(int *)context = status == RAFT_REPLY_OK ? *(const uint8_t *)result.data : -(int)status;
 }
 
 static inline void begin(int where, const char *recipe)

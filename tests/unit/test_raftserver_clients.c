@@ -5,8 +5,6 @@
  */
 #include "raftserver_fixture.h"
 
-#include "app/kv.h"
-
 #define PUT "'put':{'http':'PUT {port}/kv/{key}','body':'{value}','ok':'done','refused':'421'}"
 #define GET "'get':{'http':'GET {port}/kv/{key}','value':'=(.*)','missing':'410','base64':true}"
 #define CAS                                                                                        \
@@ -177,6 +175,18 @@ static void setup_runs_when_all_are_up_until_it_succeeds(void **state)
     assert_true(find_asked("/init") == NULL && has_file("n2/.raftctl-setup"));
     assert_int_equal(read_status().core.leader, 2);
     expect_events("");
+}
+
+static void a_failed_setup_may_count_as_done(void **state)
+{
+    (void)state;
+    begin(LOCAL, "'setup':{'http':'POST {port}/init','ok':'exists'}," PROBE());
+    show("{" LEADS "}");
+    expect_events("");
+    respond("/init", 409, "exists");
+    assert_true(probes.is_set_up);
+    expect_events("setup has failed, but counts as done because ok matches: n2 answered setup with "
+                  "HTTP 409 'exists'");
 }
 
 /* -- the right server -------------------------------------------------------------------------- */
@@ -474,6 +484,7 @@ int main(void)
         TEST(only_the_failure_of_a_leader_ends_a_get),
         TEST(open_requests_are_limited_and_keep_their_place),
         TEST(setup_runs_when_all_are_up_until_it_succeeds),
+        TEST(a_failed_setup_may_count_as_done),
         TEST(the_cluster_is_what_a_majority_shows),
         TEST(the_cluster_is_read_before_and_after_a_request),
         TEST(news_of_another_probe_waits_for_the_cluster),

@@ -455,6 +455,27 @@ static void without_a_role_no_event_has_the_term_of_a_leader(void **state)
     expect_observed("leader>follower@0 n9@0 0/0 follower>follower@4 0/0 ");
 }
 
+/* `member` and `transfer` reach a raftnode in this way. */
+static void a_rest_request_has_no_effect_only_after_307_and_503(void **state)
+{
+    static const int rows[][2] = {{200, RAFT_KV_OK},
+                                  {409, RAFT_KV_BAD},
+                                  {307, -RAFT_REPLY_NO_LEADER},
+                                  {503, -RAFT_REPLY_NO_LEADER},
+                                  {NO_ANSWER, -RAFT_REPLY_UNKNOWN}};
+    const struct raft_kv_command command = {RAFT_KV_PUT, {"leader", 6}, {"", 0}, {"n5", 2}};
+    uint8_t bytes[64] = {RAFT_RECIPE_REST_MARK};
+    const struct raft_span marked = {bytes, 1 + raft_kv_encode(&command, bytes + 1, 63)};
+    (void)state;
+    begin(LOCAL, "'rest':true," PROBE());
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        int outcome = 99;
+        clients_submit(NULL, NULL, marked, keep_outcome, &outcome);
+        respond("PUT http://127.0.0.1:7002/leader [n5]", rows[i][0], "");
+        assert_int_equal(outcome, rows[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +493,7 @@ int main(void)
         TEST(etcd_is_removed_if_its_log_and_exit_code_say_so),
         TEST(a_server_may_start_slowly_and_restart_unseen),
         TEST(without_a_role_no_event_has_the_term_of_a_leader),
+        TEST(a_rest_request_has_no_effect_only_after_307_and_503),
     };
     return run_each_alone(tests, COUNT(tests));
 }
