@@ -59,6 +59,18 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   assert_output --partial "cannot make d: Input/output error"
 }
 
+@test "own nodes: only a program that fails after it has read init gets init with fewer keys" {
+  echo 'read -r init; echo "$init" >> inits; exit "$1"' > strict.sh
+  run -1 raftctl up 1 -d --folder . -- sh strict.sh 3
+  run -0 jq -r '"\(has("id")) \(.body | keys - ["type", "msg_id", "node_id", "node_ids"] != [])"' inits
+  assert_equal "${lines[*]}" 'true true false true true false false false'
+  raftctl down --wipe --yes
+  rm inits
+  run -1 raftctl up 1 -d --folder . -- sh strict.sh 0
+  assert_output --partial 'it has not answered init'
+  assert_equal "$(wc -l < inits)" 1
+}
+
 @test "own nodes: a start that fails shows what stdout had, or names --folder" {
   printf '%s\n' 'read -r init; printf "$1"; read -r line' > wrong.sh
   local answer='{"src": "n1", "dest": "c1", "body": {"type": "init_ok"}}'

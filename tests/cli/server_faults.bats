@@ -195,11 +195,12 @@ END
 }
 
 @test "servers: stop gives time to clean up, and the log has a bound" {
-  up_script "trap 'echo clean > ended; exit' TERM; yes \$(printf %0999d 0) | head -n 10000; touch ready
+  unset PYTHONUNBUFFERED
+  up_script "trap 'echo clean \$TERM \$PYTHONUNBUFFERED > ended; exit' TERM; yes \$(printf %0999d 0) | head -n 10000; touch ready
 tail -f /dev/null & wait"
   until [[ -e ready ]]; do poll_pause; done
   raftctl stop n1 -t 60
-  assert_equal "$(cat ended)" clean
+  assert_equal "$(cat ended)" 'clean dumb 1'
   assert [ "$(cat data/default/n1.log* | wc -c)" -lt 9000000 ]
 }
 
