@@ -335,6 +335,24 @@ static void a_page_names_the_checkers_that_any_cluster_left_out(void **state)
     assert_non_null(strstr(page, "\"monotone\",\"state\":\"held\""));
 }
 
+static void liveness_has_held_only_if_it_was_checked_for_each_cluster(void **state)
+{
+    static const char *const rows[][2] = {
+        {"nodes 1\nstart all\n", "not_checked\",\"text\":\"it did not run for an earlier cluster"},
+        {"seed 1 nodes=1 time=10000ms faults=none\nrun for 11000ms\n", "held"}};
+    char text[200];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(text, sizeof text, "%sseed 1 nodes=1 time=10000ms faults=none\n", rows[i][0]);
+        write_file("l.story", text);
+        assert_int_equal(run_sim("--story l.story --report l.html"), 0);
+        raft_file_read("l.html", page, sizeof page);
+        snprintf(text, sizeof text, "\"liveness\",\"state\":\"%s", rows[i][1]);
+        assert_non_null(strstr(page, text));
+        assert_non_null(strstr(page, "\"monotone\",\"state\":\"held\""));
+    }
+}
+
 /* The seeds of such a range never end, so only the limits can end these searches. */
 static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state)
 {
@@ -400,6 +418,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_crash_is_minimised_in_child_processes),
         cmocka_unit_test(each_way_to_show_a_story_warns_of_a_wipe),
         cmocka_unit_test(a_page_names_the_checkers_that_any_cluster_left_out),
+        cmocka_unit_test(liveness_has_held_only_if_it_was_checked_for_each_cluster),
         cmocka_unit_test(a_search_ends_at_its_time_limit_or_when_it_has_a_result),
         cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
     };

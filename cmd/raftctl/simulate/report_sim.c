@@ -22,6 +22,19 @@ enum { IDLE_TIMEOUTS = 10 };
 /* Steps of a seed between two reads of the table, which are slow. */
 enum { STEPS_AT_ONCE = 50 };
 
+/* The page that is being made. It is static for the hook of a failed assertion. */
+static struct sim_page {
+    const struct call *call;
+    const struct raft_guest *guest;
+    const char *title;
+    const char *path;
+    struct raft_view *view;
+    struct report report;
+    struct record_sim sim;
+    raft_assert_hook former;
+    bool has_unjudged; /* a cluster has ended before its liveness was checked */
+} page;
+
 static void sample_table(struct record_sim *sim, struct raft_view *view)
 {
     uint64_t life;
@@ -43,8 +56,10 @@ static const char *explain_unchecked(struct raft_player *player, uint32_t checke
     if ((raft_player_left_out(player) >> checker & 1) != 0) {
         return "it was left out";
     }
-    bool has_run = !runs_at_end || (world != NULL && world->has_demanded);
-    return has_run ? NULL : "it runs only at the end of a seed of 10 s or more";
+    if (runs_at_end && (world == NULL || !world->has_demanded)) {
+        return "it runs only at the end of a seed of 10 s or more";
+    }
+    return runs_at_end && page.has_unjudged ? "it did not run for an earlier cluster" : NULL;
 }
 
 static void add_check(struct raft_json *checks, const char *name, const char *why_unchecked)
@@ -84,18 +99,6 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     return checks;
 }
 
-/* The page that is being made. It is static for the hook of a failed assertion. */
-static struct sim_page {
-    const struct call *call;
-    const struct raft_guest *guest;
-    const char *title;
-    const char *path;
-    struct raft_view *view;
-    struct report report;
-    struct record_sim sim;
-    raft_assert_hook former;
-} page;
-
 static int save(void)
 {
     (void)raft_assert_set_hook(page.former);
@@ -124,6 +127,17 @@ static void save_crash(const char *file, int line, const char *text)
     page.former(file, line, text);
 }
 
+/* Plays one step, and notes if it ends a cluster whose liveness was not checked. */
+static bool step(struct raft_player *player)
+{
+    const struct raft_sim *world = raft_player_world(player);
+    bool is_unjudged = world != NULL && !world->has_demanded;
+    uint32_t cluster = raft_player_clusters(player);
+    bool has_moved = raft_player_next(player);
+    page.has_unjudged |= is_unjudged && raft_player_clusters(player) != cluster;
+    return has_moved;
+}
+
 int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
                const char *title, const char *path)
 {
@@ -136,8 +150,7 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     (void)raft_player_go(player, 0);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;
-    while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
-           raft_player_next(player)) {
+    while ((raft_player_position(player) < end || raft_player_is_trial(player)) && step(player)) {
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
             sample_table(&page.sim, view);
