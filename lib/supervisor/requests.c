@@ -114,8 +114,9 @@ static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_
 {
     if (child->state != RAFT_SHM_PROCESS_UP && child->state != RAFT_SHM_PROCESS_PAUSED) {
         char why[64];
+        bool waits = child->state == RAFT_SHM_PROCESS_BACKOFF;
         snprintf(why, sizeof why, "is %s, not up", raft_shm_process_name(child->state));
-        fail_node(request, child, why);
+        fail_node(request, child, waits ? "is down and waits for its restart" : why);
         return;
     }
     raft_child_signal(supervisor, child, request->signal);
@@ -130,11 +131,10 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         return;
     }
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
-        char exit[RAFT_CHILD_TEXT];
+        char how[RAFT_CHILD_TEXT];
         char why[RAFT_CHILD_TEXT + 32];
-        raft_child_exit_text(child, exit, sizeof exit);
-        snprintf(why, sizeof why, "is down already (%s)",
-                 child->ended != 0 ? exit : "never started");
+        raft_child_exit_text(child, how, sizeof how);
+        snprintf(why, sizeof why, "is down already (%s)", child->ended > 0 ? how : "never started");
         fail_node(request, child, why);
         return;
     }

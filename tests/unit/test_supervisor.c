@@ -187,7 +187,7 @@ static void a_harmless_signal_does_not_cancel_a_backoff(void **state)
         json = request("kill", 1 << 1);
         raft_json_add_integer(json, "signal", SIGHUP);
     } while (send_request(place, json) == 0);
-    bool is_explained = strstr(error_text(place), "n1 is backoff, not up") != NULL;
+    bool is_explained = strstr(error_text(place), "n1 is down and waits for its restart") != NULL;
     go_down(place);
     assert_true(is_explained);
 }
