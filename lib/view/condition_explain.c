@@ -116,7 +116,7 @@ static void print_faults(const struct raft_view *view, FILE *file)
     }
 }
 
-/* "b1 role=leader: no hit" */
+/* "b1 role=leader: 0 hits" */
 static void print_breaks(const struct raft_condition_term *term, const struct raft_view *view,
                          FILE *file)
 {
@@ -124,8 +124,8 @@ static void print_breaks(const struct raft_condition_term *term, const struct ra
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *one = &view->breaks.list[i];
         if (one->id != 0 && (term->number == 0 || term->number == one->id)) {
-            fprintf(file, "%sb%" PRIu64 " %s: %" PRIu64 " hits", count == 0 ? "" : ", ", one->id,
-                    one->text, view->hits[i]);
+            fprintf(file, "%sb%" PRIu64 " %s: %" PRIu64 " hit%s", count == 0 ? "" : ", ", one->id,
+                    one->text, view->hits[i], view->hits[i] == 1 ? "" : "s");
             count++;
         }
     }

@@ -1,146 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * What `timeline`, `trace --election` and `web` make of a status table. The table is written here,
- * with exact times in ms.
+ * What `timeline` and `web` make of a status table.
  */
+#include "record_fixture.h"
+
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <time.h>
-
-#include <cmocka.h>
-
-#include "command.h"
-#include "output_fixture.h"
-#include "page/web.h"
-#include "shm/layout.h"
-#include "spec/running.h"
-#include "view_fixture.h"
-
-#define MS   UINT64_C(1000000)
-#define ZERO (3600000 * MS) /* 01:00:00 */
-
-static struct call call;
-static struct raft_running running;
-static struct raft_shm *shm;
-static struct web web;
-
-/* The nodes n2, n4 and n6 have the slots 2, 1 and 0. No process runs. */
-static uint32_t slot_of(raft_id id)
-{
-    return 3 - id / 2;
-}
-
-static void make_table(void)
-{
-    char why[256];
-    struct stat file;
-    struct raft_faults faults;
-    assert_int_equal(raft_shm_create(running.table, 1, &shm, why, sizeof why), RAFT_OK);
-    assert_int_equal(stat(running.table, &file), 0);
-    running.device = file.st_dev;
-    running.inode = file.st_ino;
-    raft_faults_init(&faults);
-    for (raft_id id = 2; id <= 6; id += 2) {
-        raft_shm_service_write(
-            shm, slot_of(id),
-            &(struct raft_shm_service){.id = id, .process = RAFT_SHM_PROCESS_DOWN});
-        faults.ids[slot_of(id)] = id;
-    }
-    raft_shm_faults_write(shm, &faults);
-}
-
-static int set_up(void **state)
-{
-    (void)state;
-    setenv("TZ", "UTC0", 1);
-    tzset();
-    running = (struct raft_running){.run = "/tmp/raft-record-XXXXXX"};
-    assert_non_null(mkdtemp(running.run));
-    snprintf(running.table, sizeof running.table, "%.100s/table", running.run);
-    snprintf(running.sockets, sizeof running.sockets, "%.100s", running.run);
-    make_table();
-    call = (struct call){.paths = {.name = "demo", .running = &running}};
-    snprintf(call.paths.data, sizeof call.paths.data, "%.100s", running.run);
-    assert_int_equal(raft_shm_open(running.table, false, &call.shm, output, sizeof output),
-                     RAFT_OK);
-    call_refresh(&call);
-    web = (struct web){.call = &call, .shared = -1, .key = "key", .stream.file.paths = &call.paths};
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    web_stream_close(&web.stream);
-    raft_json_free(&web.nodes);
-    options_free(&call.options);
-    free(call.view);
-    raft_shm_close(&call.shm);
-    raft_shm_close(&shm);
-    return unlink(running.table) + rmdir(running.run);
-}
-
-/* The second word of an event and of a message is its time. */
-static void tell(uint64_t ms, enum raft_shm_event_type type, raft_id id, uint64_t state,
-                 raft_term term)
-{
-    struct raft_shm_ring_cell *ring = &shm->table->rings[slot_of(id)];
-    const struct raft_shm_event event = {
-        .type = type, .node = id, .a = state, .b = state, .c = term};
-    uint64_t place = ring->head;
-    (void)raft_shm_event_write(shm, slot_of(id), &event);
-    ring->records[place][1] = raft_shm_wall_store(call.shm, ZERO + ms * MS);
-}
-
-static void turn(uint64_t ms, raft_id id, enum raft_role role, raft_term term)
-{
-    tell(ms, RAFT_SHM_EVENT_ROLE, id, role, term);
-}
-
-static void pass(uint64_t ms, bool is_outgoing, const struct raft_message *message)
-{
-    uint32_t slot = slot_of(is_outgoing ? message->from : message->to);
-    struct raft_shm_messages_cell *ring = &shm->table->messages[slot];
-    uint64_t place = ring->head;
-    raft_shm_message_write(shm, slot, is_outgoing, message);
-    ring->records[place][1] = raft_shm_wall_store(call.shm, ZERO + ms * MS);
-}
-
-/* Runs a command line, and compares its output, with ' for each ". */
-static void expect(const char *line, const char *wanted)
-{
-    static char copy[100];
-    char *words[10];
-    char *rest = copy;
-    int count = 0;
-    snprintf(copy, sizeof copy, "%s", line);
-    call.command = command_find(strsep(&rest, " "));
-    while (rest != NULL) {
-        words[count++] = strsep(&rest, " ");
-    }
-    options_free(&call.options);
-    call.options = (struct options){.count = 0};
-    options_add(&call.options, call.command->options);
-    options_add(&call.options, global_options);
-    assert_true(options_parse(&call.options, count, words, false, output, sizeof output));
-    call.json = options_given(&call.options, "json");
-    output_begin();
-    int code = call.command->run(&call);
-    output_end();
-    assert_int_equal(code, EXIT_DONE);
-    for (char *at = strchr(output, '"'); at != NULL; at = strchr(at, '"')) {
-        *at = '\'';
-    }
-    assert_string_equal(output, wanted);
-}
 
 /* -- timeline -----------------------------------------------------------------------------------*/
 
@@ -181,92 +46,7 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "1970-01-01T01:00:00.074Z','state':'paused','detail':'paused','term':9}]}]}\n");
 }
 
-/* -- trace --------------------------------------------------------------------------------------*/
-
-/* n2 asks for votes at 10 ms, and wins at 20 ms. */
-static void write_election(void)
-{
-    static const struct {
-        uint64_t sent, received; /* 0 = there is no record */
-        struct raft_message message;
-    } flows[] = {
-        {7, 8, {.type = RAFT_MESSAGE_TIMEOUT_NOW, .from = 6, .to = 2, .term = 2}},
-        {8, 11, {.type = RAFT_MESSAGE_VOTE, .from = 2, .to = 4, .term = 3}},
-        {0, 12, {.type = RAFT_MESSAGE_VOTE, .from = 2, .to = 4, .term = 3}},
-        {13, 0, {.type = RAFT_MESSAGE_VOTE, .from = 4, .to = 6, .term = 3}},
-        {14, 15, {.type = RAFT_MESSAGE_APPEND, .from = 6, .to = 4, .term = 2}},
-        {16, 17, {.type = RAFT_MESSAGE_APPEND_REPLY, .from = 4, .to = 6, .append_reply.ok = true}},
-        {18, 19, {.type = RAFT_MESSAGE_APPEND_REPLY, .from = 4, .to = 6, .id = 1}},
-        {20, 21, {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 4, .term = 3, .append.count = 1}},
-        {22, 23, {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 4, .term = 3, .append.count = 2}},
-        {24, 25, {.type = RAFT_MESSAGE_APPEND, .from = 4, .to = 6, .term = 4, .append.count = 3}},
-        {26, 27, {.type = RAFT_MESSAGE_APPEND, .from = 2, .to = 6, .term = 3, .append.count = 4}},
-        {28, 29, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 2, .term = 3}},
-        {30, 31, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 2, .term = 4}},
-        {32, 0, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 4, .to = 2, .term = 3}},
-        {32, 33, {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 6, .to = 4, .term = 3}},
-    };
-    turn(10, 2, RAFT_ROLE_CANDIDATE, 3);
-    turn(20, 2, RAFT_ROLE_LEADER, 3);
-    for (size_t i = 0; i < sizeof flows / sizeof flows[0]; i++) {
-        if (flows[i].sent != 0) {
-            pass(flows[i].sent, true, &flows[i].message);
-        }
-        if (flows[i].received != 0) {
-            pass(flows[i].received, false, &flows[i].message);
-        }
-    }
-}
-
-static void a_trace_selects_the_messages_of_the_election(void **state)
-{
-    (void)state;
-    write_election();
-    expect("trace -e",
-           "01:00:00.008  n2>n4    3.00 ms  vote          term 3, log ends with 0^0\n"
-           "01:00:00.012  n2>n4      again  vote          term 3, log ends with 0^0\n"
-           "01:00:00.018  n4>n6    1.00 ms  append_reply  term 0, refuses 0, may agree at 0^0\n"
-           "01:00:00.020  n2>n4    1.00 ms  append        term 3, 1 after 0^0, commit 0\n"
-           "01:00:00.026  n2>n6    1.00 ms  append        term 3, 4 after 0^0, commit 0\n"
-           "01:00:00.028  n6>n2    1.00 ms  vote_reply    term 3, refused\n"
-           "01:00:00.013  n4>n6       LOST  vote          term 3, log ends with 0^0\n"
-           "01:00:00.032  n4>n2   not seen  vote_reply    term 3, refused\n");
-    expect("trace -e -a --type append_reply",
-           "01:00:00.016  n4>n6    1.00 ms  append_reply  term 0, has up to 0\n"
-           "01:00:00.018  n4>n6    1.00 ms  append_reply  term 0, refuses 0, may agree at 0^0\n");
-    expect("trace -e --link n4:n2 --json",
-           "{'schema':'raftctl.message/"
-           "1','time':'1970-01-01T01:00:00.032Z','from':'n4','to':'n2','type':'vote_reply','term':"
-           "3,'lost':null,'ms':null,'text':'term 3, refused'}\n");
-    expect("trace -e --type heartbeat",
-           "01:00:00.014  n6>n4    1.00 ms  append        term 2, 0 after 0^0, commit 0\n");
-    expect("trace -e --link n2:n6",
-           "01:00:00.026  n2>n6    1.00 ms  append        term 3, 4 after 0^0, commit 0\n");
-    expect("trace -e -n 1",
-           "01:00:00.008  n2>n4    3.00 ms  vote          term 3, log ends with 0^0\n");
-    expect("trace -e --type vote --json",
-           "{'schema':'raftctl.message/"
-           "1','time':'1970-01-01T01:00:00.008Z','from':'n2','to':'n4','type':'vote','term':3,'"
-           "lost':false,'ms':3.0,'text':'term 3, log ends with 0^0'}\n"
-           "{'schema':'raftctl.message/"
-           "1','time':'1970-01-01T01:00:00.012Z','from':'n2','to':'n4','type':'vote','term':3,'"
-           "lost':false,'ms':null,'text':'term 3, log ends with 0^0'}\n"
-           "{'schema':'raftctl.message/"
-           "1','time':'1970-01-01T01:00:00.013Z','from':'n4','to':'n6','type':'vote','term':3,'"
-           "lost':true,'ms':null,'text':'term 3, log ends with 0^0'}\n");
-}
-
 /* -- web ----------------------------------------------------------------------------------------*/
-
-/* Makes this process the supervisor. */
-static void supervise(uint32_t lacks)
-{
-    const struct raft_shm_cluster cluster = {.supervisor_pid = (uint32_t)getpid(),
-                                             .supervisor_start_ticks =
-                                                 fixture_ticks((uint32_t)getpid()),
-                                             .lacks = lacks};
-    raft_shm_cluster_write(shm, &cluster);
-}
 
 /* Sends a request in two parts. The output is the whole answer. */
 static void ask(const char *request, bool is_shared)
@@ -461,8 +241,6 @@ int main(int argc, char **argv)
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_timeline_shows_each_state_in_its_columns, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_trace_selects_the_messages_of_the_election, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_request_needs_its_method_path_and_key, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_present_has_what_each_node_hears, set_up, tear_down),

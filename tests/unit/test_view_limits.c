@@ -380,6 +380,8 @@ static void an_explanation_has_the_breakpoints_and_the_frozen_nodes(void **state
     (void)judge();
     expect_explanation("break", ": b4 one: 0 hits, b5 two: 7 hits\n");
     expect_explanation("break=b5", ": b5 two: 7 hits\n");
+    view.hits[2] = 1;
+    expect_explanation("break=b5", ": b5 two: 1 hit\n");
     expect_explanation("break=b6", ": it does not exist\n");
     expect_explanation("frozen n2,n3", ": n2 up still works, n3 up frozen\n");
     expect_explanation("stable", ": none (term 3, 2 of 3 up, n1 paused) for 0 ms\n");

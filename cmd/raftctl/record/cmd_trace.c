@@ -55,7 +55,7 @@ struct trace {
     raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
     uint32_t types;                         /* mask of 1 << type; 0 = all */
     uint64_t messages_left;                 /* messages to print */
-    uint64_t end;                           /* the time at which the trace ends; 0 = it goes on */
+    uint64_t end;                           /* wall time of its end, in ns; 0 = it goes on */
     bool is_empty;                          /* no message was shown yet */
     bool has_hidden;                        /* heartbeats or successful replies were hidden */
     struct diagram *diagram;                /* NULL = print */
@@ -272,18 +272,19 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
 {
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     uint64_t for_ms = options_number(&trace->call->options, "for", 0);
-    uint64_t end = raft_clock_ms() + for_ms;
+    uint64_t end_ms = raft_clock_ms() + for_ms;
     enum { OUTPUT, SIGNALS };
     struct pollfd ends[] = {
         [OUTPUT] = output_reader(),
         [SIGNALS] = {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
     bool is_last = false;
+    bool is_explained = false;
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
-        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
+        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0; /* ^C counts once. */
         refresh_view(trace);
-        if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end))) {
+        if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end_ms))) {
             trace->end = raft_shm_wall(shm);
         }
         is_last = !view_runs(trace->call->view) ||
@@ -294,16 +295,16 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         bool is_output_closed = ends[OUTPUT].revents != 0 || fflush(stdout) != 0;
         is_last = is_last || trace->messages_left == 0 || is_output_closed ||
                   (trace->end != 0 && !awaits_message(trace, flows));
-        if (trace->is_empty && explain_ms != UINT64_MAX &&
-            (is_last || raft_clock_ms() >= explain_ms)) {
-            explain_ms = explain_silence(trace, is_last) ? UINT64_MAX : explain_ms;
+        if (trace->is_empty && !is_explained && (is_last || raft_clock_ms() >= explain_ms)) {
+            is_explained = explain_silence(trace, is_last);
         }
     }
     raft_file_close(&ends[SIGNALS].fd);
-    if (flows->reader.cursor.lost > 0) {
-        (void)complain(trace->call, EXIT_DONE,
-                       "warning: %" PRIu64 " messages were overwritten before they were read",
-                       flows->reader.cursor.lost);
+    uint64_t lost = flows->reader.cursor.lost;
+    if (lost > 0) {
+        (void)complain(trace->call, EXIT_DONE, "warning: %" PRIu64 " %s read", lost,
+                       lost == 1 ? "message was overwritten before it was"
+                                 : "messages were overwritten before they were");
     }
 }
 

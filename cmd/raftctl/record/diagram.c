@@ -231,7 +231,8 @@ int diagram_save(const struct call *call, struct diagram *diagram, const char *p
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
     if (file != stdout) {
-        say(call, "%u messages drawn in %s", diagram->arrows_count, path);
+        say(call, "%u message%s drawn in %s", diagram->arrows_count,
+            diagram->arrows_count == 1 ? "" : "s", path);
     }
     return EXIT_DONE;
 }
