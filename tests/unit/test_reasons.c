@@ -138,6 +138,8 @@ static void a_refusal_is_explained(void **state)
     expect_refusal(3, "it had voted for n1");
     expect_refusal(4, "its log was newer than that of n2");
     expect_refusal(5, "it had voted for another node");
+    trace(6, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_REPAIRING, 0);
+    expect_refusal(6, "its disk had lost entries that n2 does not have");
     trace(1, RAFT_TRACE_WON, 0, 3, 5);
     trace(4, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8, 0);
     trace(1, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);

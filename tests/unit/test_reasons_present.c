@@ -89,7 +89,9 @@ static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
 {
     (void)state;
     struct raft_view_node *nodes = begin();
-    expect(RAFT_REASON_TIMEOUT, "n4 starts an election in 40 ms.");
+    expect(RAFT_REASON_TIMEOUT, "n4 starts an election in 40 ms. Each node waits for a random");
+    nodes[2].node.election_deadline = 0; /* Its timer does not run. */
+    expect(RAFT_REASON_TIMEOUT, "n4 starts");
     nodes[3].frozen = true;
     nodes[0].process = RAFT_SHM_PROCESS_PAUSED;
     expect(RAFT_REASON_TIMEOUT, "n2 starts an election in 200 ms.");
@@ -101,6 +103,20 @@ static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
     elections.leader.ending =
         (struct raft_ending){.kind = RAFT_ENDING_STEPPED_DOWN, .reason = RAFT_STEP_DOWN_QUORUM};
     expect(RAFT_REASON_TIMEOUT, "n1 has stopped leading term 2. No majority answers");
+}
+
+static void without_a_timer_no_election_is_announced(void **state)
+{
+    (void)state;
+    struct raft_view_node *nodes = begin();
+    for (uint32_t i = 0; i < 5; i++) {
+        nodes[i].node.election_deadline = i % 2 == 0 ? 0 : UINT64_MAX;
+    }
+    expect(RAFT_REASON_STARTING, "The nodes are starting.");
+    nodes[2].node.unknown = RAFT_KNOWN_TIMER;
+    expect(RAFT_REASON_STARTING, "No leader is known.");
+    nodes[2].process = RAFT_SHM_PROCESS_DOWN;
+    expect(RAFT_REASON_STARTING, "The nodes are starting.");
 }
 
 static void votes_are_split_when_no_candidate_can_win(void **state)
@@ -257,6 +273,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(the_first_timer_is_that_of_a_voter_that_runs, tear_down),
+        cmocka_unit_test_teardown(without_a_timer_no_election_is_announced, tear_down),
         cmocka_unit_test_teardown(votes_are_split_when_no_candidate_can_win, tear_down),
         cmocka_unit_test_teardown(a_missing_quorum_is_counted, tear_down),
         cmocka_unit_test_teardown(a_change_of_members_needs_the_old_voters_too, tear_down),

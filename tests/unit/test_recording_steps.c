@@ -216,6 +216,7 @@ static void only_messages_with_news_are_recorded_and_each_has_its_label(void **s
                 {MESSAGE(APPEND_REPLY, .id = 8), "no"},
                 {MESSAGE(APPEND_REPLY, .id = 7), ""}, /* Its request is not shown. */
                 {MESSAGE(SNAPSHOT, .id = 1), "snapshot"},
+                {MESSAGE(TIMEOUT_NOW, .id = 1), "lead!"},
                 {MESSAGE(READ, .id = 1), ""}};
     const struct raft_message request = {
         .type = RAFT_MESSAGE_APPEND, .from = 2, .to = 1, .id = 8, .append.count = 1};
@@ -363,6 +364,66 @@ static void a_message_to_a_node_that_is_down_is_lost(void **state)
     assert_int_equal(change->b, 0); /* It is not only overdue. */
 }
 
+static void a_real_run_without_its_first_event_says_so(void **state)
+{
+    for (uint64_t seq = 1; seq <= 2; seq++) {
+        const struct raft_shm_event start = {
+            .seq = seq, .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .a = RAFT_SHM_PROCESS_UP};
+        table.recording = raft_recording_create(false);
+        raft_recording_event(table.recording, &start, 1);
+        raft_recording_end(table.recording, 1);
+        assert_has(table.recording, seq == 1 ? "\"begins\":null" : "\"begins\":\"Older events");
+        assert_int_equal(finish(state), 0);
+    }
+}
+
+static void many_entries_are_shown_as_a_snapshot_or_a_count(void **state)
+{
+    const struct raft_message few = MESSAGE(APPEND, .append = {.prev_index = 35, .count = 10});
+    const struct raft_message many = MESSAGE(APPEND, .append = {.prev_index = 34, .count = 11});
+    struct raft_recording *recording = table.recording = raft_recording_create(true);
+    (void)state;
+    raft_recording_append(recording, 1, &(struct raft_entry){.index = 1, .term = 2}, 43, 1);
+    raft_recording_append(recording, 1, &(struct raft_entry){.index = 44, .term = 3}, 2, 1);
+    raft_recording_message(recording, true, &few, 1);
+    raft_recording_message(recording, true, &many, 1);
+    raft_recording_commit(recording, 1, 1, 1);
+    raft_recording_end(recording, 1);
+    assert_has(recording, "\"snapshot\",1,3,2],[0.0,\"log\",1,4,[2,");
+    assert_has(recording, "{\"from\":36,\"terms\":[2,2,2,2,2,2,2,2,3,3]}");
+    assert_has(recording, "{\"text\":\"11 entries\"}");
+    assert_int_equal(raft_recording_find(recording, 2)->append.count, 11);
+    raft_recording_set_fate(recording, 0, RAFT_RECORDING_LOST, 1);
+    assert_null(raft_recording_find(recording, 1));
+    assert_int_equal(raft_recording_find(recording, 2)->append.count, 11);
+}
+
+static void a_candidate_of_a_program_shows_the_end_of_its_log(void **state)
+{
+    static const struct {
+        bool is_etcd; /* Other programs may send the length of their log. */
+        struct raft_last shown, last;
+    } rows[] = {{false, {2, 1}, {2, 1}},
+                {false, {3, 2}, {3, 2}},
+                {false, {5, 2}, {4, 1}},
+                {false, {7, 2}, {6, 0}},
+                {true, {5, 2}, {5, 2}}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct raft_message vote =
+            MESSAGE(VOTE, .term = 3,
+                    .vote = {.last_index = rows[i].shown.index, .last_term = rows[i].shown.term});
+        struct raft_recording *recording = table.recording = raft_recording_create(false);
+        recording->has_own_protocol = rows[i].is_etcd;
+        raft_recording_append(recording, 1, &(struct raft_entry){.index = 1, .term = 1}, 4, 1);
+        raft_recording_set_node(recording, 1, RAFT_SCENE_CANDIDATE, 3, 1);
+        raft_recording_unknown(recording, 1, RAFT_KNOWN_TIMER);
+        raft_recording_message(recording, true, &vote, 1);
+        assert_int_equal(recording->present.nodes[0].log.last, rows[i].last.index);
+        assert_int_equal(raft_terms_last(&recording->present.nodes[0].log), rows[i].last.term);
+        assert_int_equal(finish(state), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +444,9 @@ int main(void)
         cmocka_unit_test_teardown(a_voter_that_has_lost_its_data_was_a_voter_at_the_beginning,
                                   finish),
         cmocka_unit_test_teardown(a_message_to_a_node_that_is_down_is_lost, finish),
+        cmocka_unit_test_teardown(a_real_run_without_its_first_event_says_so, finish),
+        cmocka_unit_test_teardown(many_entries_are_shown_as_a_snapshot_or_a_count, finish),
+        cmocka_unit_test_teardown(a_candidate_of_a_program_shows_the_end_of_its_log, finish),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
