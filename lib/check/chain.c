@@ -151,6 +151,7 @@ static struct raft_check_slot *find_place(struct raft_check_map *map, uint64_t a
     return place->a == 0 || place->b == b ? place : NULL;
 }
 
+/* Returns the slot of the pair in the hash table, or the free slot where it belongs. */
 static struct raft_check_slot *find_slot(const struct raft_check_map *map, uint64_t a, uint64_t b)
 {
     uint64_t hash = raft_hash_word(raft_hash_word(RAFT_HASH_SEED, a), b);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Catch-up: some time after a set of nodes was healed, each of them is up and has applied
- * everything up to the index that the world gives.
+ * all entries that are committed at that time (event->index).
  */
 #include "check/check.h"
 
@@ -18,7 +18,7 @@ static void on_healed(struct raft_audit *audit, const struct raft_check_event *e
 static void on_due(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct catch_up_state *s = audit->state;
-    if (s->set != 0 && event->set != 0) {
+    if (s->set != 0 && event->set != 0) { /* The members may have changed since the healing. */
         s->set = event->set;
     }
     for (raft_id id = 1; id <= RAFT_AUDIT_NODES_MAX; id++) {

@@ -44,8 +44,7 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
         raft_audit_fail(audit, "n%u commits %llu, which only these have on disk: %s", node->id,
                         (ull)commit, raft_check_names(holders).text);
     }
-    bool more = true;
-    while (more) {
+    for (;;) {
         if (!raft_check_config_is_met(config, holders)) {
             raft_audit_fail(audit,
                             "n%u commits %llu on the disks of %s, which a quorum of "
@@ -53,10 +52,10 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
                             node->id, (ull)commit, raft_check_names(holders).text,
                             (ull)config->index);
         }
-        more = config->index > node->commit;
-        if (more) {
-            config = raft_audit_config(audit, &node->chain, config->index - 1);
+        if (config->index <= node->commit) {
+            return;
         }
+        config = raft_audit_config(audit, &node->chain, config->index - 1);
     }
 }
 

@@ -13,7 +13,7 @@ struct election_state {
     uint64_t asked;                /* nodes that got a vote request since they started */
 };
 
-/* A vote is seen as a message and as a promise. */
+/* Notes who has voted for whom. A request for votes and a promise can both show a vote. */
 static void on_vote(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct election_state *s = audit->state;
@@ -63,7 +63,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
         raft_audit_fail(audit, "n%u and n%u both lead term %llu", (raft_id)other, event->id,
                         (ull)event->term);
     }
-    if (node->given == event->term) {
+    if (node->given == event->term) { /* A start state has made it the leader of this term. */
         return;
     }
     uint64_t *voters = raft_check_map_at(&s->voters, event->term, event->id);

@@ -23,7 +23,7 @@ enum { TEXT_BYTES = 360 };
 
 /* The result of an operation. */
 struct outcome {
-    bool ran;
+    bool ran; /* false: the entry has no command, or repeats one that ran earlier */
     uint8_t status;
     uint64_t value; /* hash; 0 = none */
 };
@@ -43,7 +43,7 @@ struct key {
 
 /* What this checker knows of an operation besides its record in the history. */
 struct checked_op {
-    size_t key;
+    size_t key;                /* index into linear_state.keys */
     raft_index answered_index; /* newest index that was answered before the call */
 };
 
@@ -194,7 +194,7 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     }
 }
 
-/* Searches for another order and reports the error. */
+/* Reports the error, and whether another order of this key's operations would explain it. */
 static void report(struct linear_state *s, struct raft_audit *audit,
                    const struct raft_check_call *call, uint32_t number, const char *what)
 {

@@ -63,7 +63,7 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
     if (s->set == 0) {
         return;
     }
-    s->set = event->set != 0 ? event->set : s->set;
+    s->set = event->set != 0 ? event->set : s->set; /* The members may have changed. */
     if (!has_leader(audit, s->set)) {
         raft_audit_fail(audit, "healed, and without a leader: %s", raft_check_names(s->set).text);
     }

@@ -65,9 +65,7 @@ static void on_match(struct raft_audit *audit, const struct raft_check_event *ev
         return;
     }
     if (event->index < *match) {
-        raft_audit_fail(audit,
-                        "the match index of n%u at leader n%u goes back from %llu to "
-                        "%llu",
+        raft_audit_fail(audit, "the match index of n%u at leader n%u goes back from %llu to %llu",
                         event->peer, event->id, (ull)*match, (ull)event->index);
     }
     *match = event->index;

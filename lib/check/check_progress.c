@@ -5,6 +5,8 @@
  * others have stored, and no entry waits for a later one. This is checked at each reply to an
  * append, using only the earlier replies: the leader has processed those.
  */
+#include <string.h>
+
 #include "check/check.h"
 
 struct progress_state {
@@ -68,9 +70,7 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
 {
     struct progress_state *s = audit->state;
     s->term[event->id - 1] = event->term;
-    for (uint32_t i = 0; i < RAFT_AUDIT_NODES_MAX; i++) {
-        s->acked[event->id - 1][i] = 0;
-    }
+    memset(s->acked[event->id - 1], 0, sizeof s->acked[0]);
 }
 
 /* A new member begins with nothing acknowledged. */

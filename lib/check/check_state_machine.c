@@ -43,13 +43,13 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
 static void on_snapshot(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct applied_state *s = audit->state;
-    uint64_t digest = event->digest;
+    uint64_t known = 0;
     if (event->index > audit->committed.count && event->kind == RAFT_ON_INSTALL) {
         raft_audit_fail(audit, "n%u installs a snapshot up to %llu, which is not committed",
                         event->id, (ull)event->index);
     }
-    if (event->index > 0 && digest != 0 &&
-        raft_check_map_find(&s->digests, event->index, 0, &digest) && digest != event->digest) {
+    if (event->index > 0 && event->digest != 0 &&
+        raft_check_map_find(&s->digests, event->index, 0, &known) && known != event->digest) {
         raft_audit_fail(audit, "n%u has another state at %llu, by a snapshot", event->id,
                         (ull)event->index);
     }

@@ -34,9 +34,8 @@ struct thrift_state {
 static void count_repeat(struct link *link, struct raft_audit *audit,
                          const struct raft_check_event *event)
 {
-    bool may_repeat = link->may_repeat;
-    link->may_repeat = false;
-    if (may_repeat) {
+    if (link->may_repeat) {
+        link->may_repeat = false;
         return;
     }
     if (*audit->now - link->repeats_since >= audit->heartbeat) {

@@ -14,10 +14,8 @@ static void on_vote(struct raft_audit *audit, const struct raft_check_event *eve
     struct votes_state *s = audit->state;
     uint64_t other = 0;
     uint64_t voter = (uint64_t)raft_audit_node(audit, event->id)->wipes << 32 | event->id;
-    if (raft_audit_repeats(audit, event)) {
-        return;
-    }
-    if (event->peer == 0 || raft_check_map_note(&s->votes, event->term, voter, event->peer)) {
+    if (event->peer == 0 || raft_audit_repeats(audit, event) ||
+        raft_check_map_note(&s->votes, event->term, voter, event->peer)) {
         return;
     }
     (void)raft_check_map_find(&s->votes, event->term, voter, &other);

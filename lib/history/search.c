@@ -40,12 +40,12 @@ struct cache {
 struct order_search {
     const struct raft_history_part *part;
     struct node *nodes;
-    uint32_t open; /* answers in the list */
+    uint32_t open; /* answers that are left in the list; at 0 an order is found */
     size_t state_bytes;
     uint8_t *states; /* by depth: before each try; the present one last */
     uint32_t *tries; /* call nodes, by depth */
     uint32_t depth;
-    uint64_t set; /* of what has taken place */
+    uint64_t set; /* the operations that have taken place, as an exclusive or */
     struct cache cache;
 };
 

@@ -47,7 +47,8 @@ static int compare_orders(const void *a, const void *b)
     return x->call < y->call ? -1 : x->call > y->call;
 }
 
-/* Two changes with the same order are a contradiction. */
+/* Fails if an operation was answered before one with a lower order was called, or if two writes
+ * have the same order. */
 static bool respects_time(const struct raft_history_operation *const *sorted, uint32_t count)
 {
     uint64_t newest_call = 0;

@@ -237,11 +237,10 @@ void raft_facts_end_step(struct raft_recording *recording, size_t place)
     insert_sentence(recording, place);
     recording->facts.count = 0;
     recording->facts_end = recording->told;
-    if (was_routine) {
-        recording->routine_left -= recording->routine_left > 0 ? 1 : 0;
-    } else {
-        recording->routine_left =
-            recording->routine_left > ROUTINE_STEPS ? recording->routine_left : ROUTINE_STEPS;
+    if (was_routine && recording->routine_left > 0) {
+        recording->routine_left--;
+    } else if (!was_routine && recording->routine_left < ROUTINE_STEPS) {
+        recording->routine_left = ROUTINE_STEPS;
     }
 }
 

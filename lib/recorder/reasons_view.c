@@ -79,9 +79,8 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     } else if (can_return) {
         set_advice(reason, "The other voters must elect a leader: bring them back.");
     } else {
-        set_advice(
-            reason,
-            "See LOST DISKS and COPIES in raftctl-hosts(7), and raftctl-troubleshooting(7).");
+        set_advice(reason, "See LOST DISKS and COPIES in raftctl-hosts(7), and "
+                           "raftctl-troubleshooting(7).");
     }
     return set_reason(
         reason, RAFT_REASON_DOWN,
@@ -248,7 +247,7 @@ static bool reaches_majority(const struct raft_view *view, const struct raft_vie
            (old == 0 || raft_reasons_reached(view, node, RAFT_MEMBER_OLD_VOTER) > old / 2);
 }
 
-/* Names the majority that is missing. A joint configuration needs two. */
+/* Names the majority that is missing. A joint configuration needs two. ways: " both ways" or "". */
 static bool describe_missing_majority(const struct raft_view *view, const char *ways,
                                       struct raft_reason *reason)
 {

@@ -205,8 +205,7 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
         set_member(recording, node, member);
     }
     bool is_shown = node != NULL && node->votes == (member == RAFT_RECORDING_VOTER);
-    if (is_shown &&
-        (!is_joining || node->votes)) { /* A joining learner gets its step as a voter. */
+    if (is_shown && (!is_joining || node->votes)) { /* A joining learner waits until it votes. */
         raft_facts_record(recording, &fact, NULL);
     }
 }

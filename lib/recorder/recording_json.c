@@ -9,6 +9,7 @@
  *   snapshot n index term         timer n ms          send number from to term {text | from, terms}
  *   got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
  *   say text why entry            late n true|false   unseen number
+ *   members [voters] [learners]   frozen all [n, ..]
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
@@ -29,7 +30,7 @@
 
 enum { STEPS_SHOWN = 2000, CHANGE_BYTES = 34 /* estimated size of one change in JSON */ };
 
-/* -- the whole ----------------------------------------------------------------------------------*/
+/* -- a whole recording at once ------------------------------------------------------------------*/
 
 /* Returns the first change to write, so that only the newest steps that fit are written. */
 static size_t find_begin(const struct raft_recording *recording, size_t bytes_max)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records how the logs of the nodes change: appends, truncations, snapshots and commits. The log of
- * a user's program is inferred from its messages, which may repeat entries or have gaps.
+ * a user's program is inferred from its messages, which may repeat entries or have gaps. Such a
+ * node is recognised by its unknown timer (RAFT_KNOWN_TIMER).
  */
 #include "recorder/recording_internal.h"
 

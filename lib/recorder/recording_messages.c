@@ -84,8 +84,9 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
     } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
         shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
     }
-    if (node == NULL || raft_scene_knows(node, RAFT_KNOWN_TIMER) || shown.term == RAFT_UNREAD ||
-        (node->unknown & RAFT_SHM_POLLED) != 0 || message->term < node->term ||
+    bool is_program = node != NULL && !raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
+                      (node->unknown & RAFT_SHM_POLLED) == 0;
+    if (!is_program || shown.term == RAFT_UNREAD || message->term < node->term ||
         (shows_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
@@ -168,7 +169,7 @@ static bool note_if_new_append(struct raft_recording_peer *peer, const struct ra
 static bool note_if_new(struct raft_recording_info *from, const struct raft_message *message)
 {
     struct raft_recording_peer *peer = raft_recording_peer(from, message->to);
-    uint64_t request = 2 * message->term;
+    uint64_t request = 2 * message->term; /* identifies a request for votes; + 1 for pre-votes */
     bool is_new = false;
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
@@ -179,7 +180,7 @@ static bool note_if_new(struct raft_recording_info *from, const struct raft_mess
     case RAFT_MESSAGE_APPEND:
         return note_if_new_append(peer, &message->append);
     case RAFT_MESSAGE_APPEND_REPLY:
-        return peer->processed == message->id;
+        return peer->processed == message->id; /* Its request is shown. */
     case RAFT_MESSAGE_VOTE_REPLY:
     case RAFT_MESSAGE_TIMEOUT_NOW:
     case RAFT_MESSAGE_SNAPSHOT:

@@ -13,7 +13,7 @@
 #include "shm/event_fields.h"
 #include "shm/timers.h"
 
-/* The field `last` of a stored answer says whether it is in a step. */
+/* An answer has no entries, so its field `last` is free. It says whether a step has the answer. */
 enum { HELD_BACK = 0, RECORDED = 1 };
 
 /* -- elections ----------------------------------------------------------------------------------*/

@@ -93,10 +93,9 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
                          const struct raft_scene_node *node)
 {
     struct raft_json *event = add_node_event(writer, time, "commit", node->id);
-    raft_json_add_known(
-        event, NULL, raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0,
-        (int64_t)node->commit);
-    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
+    bool is_known = raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0;
+    raft_json_add_known(event, NULL, is_known, (int64_t)node->commit);
+    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER)) { /* Only our own nodes show their timers. */
         raft_json_add_string(event, NULL,
                              (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
     }
@@ -105,8 +104,7 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
 static void write_late(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
-    struct raft_json *event = add_node_event(writer, time, "late", node->id);
-    raft_json_add_bool(event, NULL, node->is_late);
+    raft_json_add_bool(add_node_event(writer, time, "late", node->id), NULL, node->is_late);
 }
 
 static void write_votes(const struct raft_recording_writer *writer,
@@ -227,7 +225,7 @@ static void write_say(const struct raft_recording_writer *writer,
     if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) {
         raft_json_add_number(event, NULL, (double)(int64_t)(change->b - writer->begin) / 1e6);
     } else if (change->count == 1 + RAFT_FACT_PROCESS && change->c != 0) {
-        raft_json_add_bool(event, NULL, true);
+        raft_json_add_bool(event, NULL, true); /* The process has ended with an error. */
     }
     event = add_event(writer, change->time, "say");
     raft_json_add_string(event, NULL, change->text);
@@ -294,7 +292,7 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         write_flight(writer, change);
         break;
     case RAFT_RECORDING_SIDE:
-        writer->sides_at = change->time;
+        writer->sides_at = change->time; /* The sides of all nodes are written together, later. */
         break;
     case RAFT_RECORDING_MEMBER:
         raft_recording_write_members(writer, change->time);

@@ -125,7 +125,7 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
     if (node->count > 0 && last_state(node) == state && last_term(node) == term) {
         return;
     }
-    if (node->count == RAFT_TIMELINE_SPANS) {
+    if (node->count == RAFT_TIMELINE_SPANS) { /* Forgets the older half. */
         node->count /= 2;
         memmove(node->spans, node->spans + node->count, node->count * sizeof *node->spans);
         node->has_forgotten = true;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault "usurp": a leader is cut off, delayed or paused, and at the same time others restart or
- * are told to campaign. So there are often two nodes that act as leader, and clients still use the
- * old one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
+ * The fault TAKEOVER ("usurp"): a leader is cut off, delayed or paused, while others restart or are
+ * told to campaign. So there are often two nodes that act as leader, and clients still use the old
+ * one. This finds bugs of leases, of reads, of transfers and of a leader's last entries.
  */
 #include "sim/inject.h"
 
-/* The steps of a takeover. The epoch of an event has the step in its low bits, the leader above. */
+/* The steps of this fault. The epoch of an event has the step in its low bits, the leader above. */
 enum step {
     CUT = 1,
     DELAY_EACH_SENDER,

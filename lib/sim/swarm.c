@@ -42,7 +42,7 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     swarm->options.limits = &swarm->limits;
     swarm->faults = draw_faults(swarm) & faults;
     if (churn) {
-        swarm->faults |= UINT64_C(1) << RAFT_SIM_FAULT_MEMBER;
+        swarm->faults |= BIT(MEMBER);
     }
     draw_members(swarm, nodes);
     draw_times(swarm);
@@ -116,7 +116,7 @@ static bool has_fault(const struct raft_sim_swarm *swarm, enum raft_sim_fault fa
 static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes)
 {
     if (!has_fault(swarm, RAFT_SIM_FAULT_MEMBER)) {
-        swarm->faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_SPLIT);
+        swarm->faults &= ~BIT(SPLIT);
         return;
     }
     swarm->options.voters = nodes;
@@ -148,7 +148,7 @@ static void draw_lease(struct raft_sim_swarm *swarm)
     swarm->options.lease_reads = true;
     swarm->options.clock_drift_permille = drift;
     swarm->options.check_quorum = true;
-    swarm->faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_FREEZE);
+    swarm->faults &= ~BIT(FREEZE);
 }
 
 /* Draws what the clock shows at the start: 0, a large random time, or a time shortly before a
@@ -307,7 +307,7 @@ static void draw_founding(struct raft_sim_swarm *swarm)
         swarm->workload.splits_permille = 0;
         swarm->workload.is_connected = true;
     }
-    if (founds_by_asking && has_fault(swarm, RAFT_SIM_FAULT_START)) {
+    if (founds_by_asking) {
         swarm->faults &= ~BIT(START);
     }
 }

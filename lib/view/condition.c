@@ -146,7 +146,7 @@ static bool join_terms(const struct raft_condition *condition, bool skips_hold, 
     return all && (any || run);
 }
 
-/* The leader is seen for less than the hold, but may have led longer. */
+/* The leader is seen for less time than `stable` needs (the hold), but may have led longer. */
 static bool is_stable_unknown(const struct raft_condition *condition)
 {
     return condition->is_older && condition->deadline != UINT64_MAX;

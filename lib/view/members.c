@@ -9,10 +9,10 @@
 #include "raft/config.h"
 #include "view/contact.h"
 
-/* -- the list that counts ---------------------------------------------------------------------- */
+/* -- whose configuration is used --------------------------------------------------------------- */
 
-/* The rule `voters` of a recipe gives no index. A server that has a list is then preferred, and
- * next one that runs. */
+/* Probes give the voters without an index. Of two servers, prefers the one that shows voters; if
+ * both do, the one that runs. */
 static bool has_better_list(const struct raft_view_node *a, const struct raft_view_node *b)
 {
     if (!raft_view_is_polled(a) || !raft_view_knows(a, RAFT_SHM_NO_VOTERS)) {

@@ -14,8 +14,8 @@
 #include "view/view.h"
 
 enum {
-    ANSWER_MS = 2000, /* for one node to answer */
-    REAL_PPM = 1000000,
+    ANSWER_MS = 2000,    /* for one node to answer */
+    REAL_PPM = 1000000,  /* the rate of a clock that runs in real time */
     NOW_US = 1000 * 1000 /* the moment of the view: only differences to it count */
 };
 

@@ -51,11 +51,11 @@ static bool has_room(const struct diagram *diagram, struct row *row, uint32_t pl
 {
     const struct drawn_item *lane = row->lanes[item->lane];
     const struct drawn_item *gap = *find_gap(diagram, row, item);
-    bool is_first = lane == NULL || (diagram->is_tight && lane->kind == RECEIVED);
+    bool is_free = lane == NULL || (diagram->is_tight && lane->kind == RECEIVED);
     if (item->kind == RECEIVED) {
-        return is_first && diagram->arrows[item->arrow].begin < place;
+        return is_free && diagram->arrows[item->arrow].begin < place;
     }
-    return (is_first || is_broadcast(diagram, lane, item)) &&
+    return (is_free || is_broadcast(diagram, lane, item)) &&
            (gap == NULL || is_broadcast(diagram, gap, item));
 }
 
@@ -229,8 +229,8 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
     }
 }
 
-/* A message to several nodes has one text. */
-static bool has_label_above(const struct diagram *diagram, uint32_t i)
+/* Does an earlier arrow leave this node in the same row and direction? Then both share its text. */
+static bool shares_label(const struct diagram *diagram, uint32_t i)
 {
     const struct arrow *arrow = &diagram->arrows[i];
     for (uint32_t j = i; j > 0; j--) {
@@ -295,7 +295,7 @@ void diagram_write(struct diagram *diagram, FILE *file)
         write_arrow(diagram, &diagram->arrows[i], file);
     }
     for (uint32_t i = 0; i < diagram->arrows_count; i++) {
-        if (!has_label_above(diagram, i)) {
+        if (!shares_label(diagram, i)) {
             write_label(diagram, &diagram->arrows[i], file);
         }
     }

@@ -49,7 +49,7 @@ void report_free(struct report *report)
     *report = (struct report){.interval = 0};
 }
 
-/* Ends the fault with the id of the event. If the event makes a fault, adds that one. */
+/* Ends the fault whose id is event->a. If the event makes a fault (b is 1), adds that one. */
 static void take_fault(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
     for (size_t i = 0; i < report->faults_count; i++) {
