@@ -3,7 +3,6 @@
  * Updates network faults (faults.h) when nodes are added or removed. Bit d of fault->row[s] is the
  * link from slot s to slot d. The extra slot RAFT_FAULT_LATER stands for nodes added later.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "faults/faults.h"
@@ -73,25 +72,15 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
-/* Does the target list a set such as "all" node by node? */
-static bool target_lists_nodes(const struct raft_fault *fault)
+/* Rewrites the target text, which named the former nodes. */
+static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
 {
-    enum raft_partition kind;
-    if (!raft_partition_parse(fault->kind, &kind)) {
-        return false;
+    if (target_lists_sides) {
+        raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
+    } else if (!raft_link_is_shaped(&fault->link)) {
+        /* Without arguments the text stays. */
+        (void)raft_fault_arguments(fault, fault->target, sizeof fault->target);
     }
-    bool are_later_isolated = (fault->row[RAFT_FAULT_LATER] & RAFT_FAULT_LATER_BIT) != 0;
-    return kind == RAFT_PARTITION_CUT || kind == RAFT_PARTITION_ONE_WAY ||
-           (kind == RAFT_PARTITION_ISOLATE && are_later_isolated);
-}
-
-/* Replaces the target by a text of the links that are cut at present. */
-static void renew_target(struct raft_fault *fault, const raft_id *ids)
-{
-    char text[RAFT_FAULT_TEXT];
-    fault->target[0] = '\0';
-    raft_fault_target(fault, ids, text, sizeof text);
-    (void)snprintf(fault->target, sizeof fault->target, "%s", text);
 }
 
 void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_MAX],
@@ -99,8 +88,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
 {
     enum raft_partition kind;
     char sides[RAFT_FAULT_TEXT];
-    uint64_t former_slots = raft_fault_slots(fault);
-    uint64_t changed = 0;
+    bool has_new = false;
     raft_fault_sides(fault, seen, sides, sizeof sides);
     bool target_lists_sides = strcmp(fault->target, sides) == 0;
     if (has_hub_left(fault, seen, ids)) {
@@ -109,20 +97,15 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
-            changed |= BIT(slot);
+            has_new |= ids[slot] != 0;
         }
     }
     if (depends_on_order(fault, &kind)) {
         rebuild_ordered(fault, kind, ids);
     }
-    if (raft_fault_is_over(fault)) {
-        return; /* It keeps its text for its last event. */
-    }
-    if (target_lists_sides) {
-        raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if ((changed & (former_slots | raft_fault_slots(fault))) != 0 &&
-               target_lists_nodes(fault)) {
-        renew_target(fault, ids);
+    /* A fault that is over keeps its text for its last event. */
+    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
+        renew_target(fault, target_lists_sides, ids);
     }
 }
 

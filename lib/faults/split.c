@@ -210,6 +210,23 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     }
 }
 
+bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes)
+{
+    char prefix[RAFT_FAULT_KIND + sizeof "partition  "] = "";
+    raft_text_append(prefix, sizeof prefix, "%s%.*s ",
+                     strcmp(fault->kind, "link") == 0 ? "" : "partition ", RAFT_FAULT_KIND,
+                     fault->kind);
+    const char *options = strstr(fault->rule, " --");
+    size_t first = strlen(prefix);
+    size_t end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
+    if (end <= first || strncmp(fault->rule, prefix, first) != 0) {
+        return false;
+    }
+    text[0] = '\0';
+    raft_text_append(text, bytes, "%.*s", (int)(end - first), fault->rule + first);
+    return true;
+}
+
 void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                          char *text, size_t bytes)
 {

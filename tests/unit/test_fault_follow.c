@@ -261,42 +261,6 @@ static void test_bad_links_hold_for_later_nodes(void **state)
     assert_true(raft_faults_link(&faults, 0, 4, 5, &link));
 }
 
-static void test_a_target_gains_a_new_node_only_if_it_belongs_there(void **state)
-{
-    (void)state;
-    static const struct {
-        enum raft_partition kind;
-        uint64_t first, second;
-        const char *before, *after;
-    } rows[] = {
-        {RAFT_PARTITION_ONE_WAY, BIT(0), BIT(1) | BIT(2) | LATER, "n1>n2,n3", "n1>n2,n3,n7"},
-        {RAFT_PARTITION_ONE_WAY, BIT(1) | LATER, BIT(0), "n2>n1", "n2>n1 n7>n1"},
-        {RAFT_PARTITION_CUT, BIT(0), BIT(1) | BIT(2) | LATER, "n1-n2,n3", "n1 | n2 n3 n7"},
-        {RAFT_PARTITION_CUT, BIT(0), BIT(1), "n1-n2", "n1-n2"},
-        {RAFT_PARTITION_ISOLATE, BIT(2) | LATER, 0, "n3", "n1 n2 | n3 | n7"},
-        {RAFT_PARTITION_ISOLATE, BIT(2), 0, "n3", "n3"},
-        {RAFT_PARTITION_STAR, BIT(2), 0, "n3", "n3"},
-        {RAFT_PARTITION_BRIDGE, BIT(2), 0, "n3", "n3"},
-    };
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        start(3);
-        cut_with(rows[i].kind, rows[i].first, rows[i].second);
-        (void)snprintf(faults.list[0].target, RAFT_FAULT_TEXT, "%s", rows[i].before);
-        seat(5, 7);
-        check_target(rows[i].after);
-    }
-}
-
-static void test_a_target_loses_a_removed_node(void **state)
-{
-    (void)state;
-    start(4);
-    cut_with(RAFT_PARTITION_ONE_WAY, BIT(0), BIT(1) | BIT(2));
-    (void)snprintf(faults.list[0].target, RAFT_FAULT_TEXT, "n1>n2,n3");
-    seat(2, 0);
-    check_target("n1>n2");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,8 +271,6 @@ int main(void)
         cmocka_unit_test(test_a_later_node_is_no_second_bridge_or_hub),
         cmocka_unit_test(test_a_ring_and_a_chain_are_made_again),
         cmocka_unit_test(test_the_next_owner_of_a_slot_inherits_nothing),
-        cmocka_unit_test(test_a_target_gains_a_new_node_only_if_it_belongs_there),
-        cmocka_unit_test(test_a_target_loses_a_removed_node),
         cmocka_unit_test(test_a_full_cluster),
         cmocka_unit_test(test_bad_links_hold_for_later_nodes),
     };

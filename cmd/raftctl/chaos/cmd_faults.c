@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* faults: lists the active partitions and bad links. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "command.h"
 #include "faults/split.h"
@@ -19,6 +20,16 @@ const struct command command_faults = {
     .run = run_faults,
 };
 
+/* Writes the links as the user named them, or the sides that a partition makes now. */
+static void describe(const struct raft_view *view, const struct raft_fault *fault, char *text,
+                     size_t bytes)
+{
+    if (strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0 ||
+        !raft_fault_arguments(fault, text, bytes)) {
+        raft_fault_describe(fault, view->faults.ids, text, bytes);
+    }
+}
+
 static void print_faults(const struct call *call)
 {
     struct table table;
@@ -33,7 +44,7 @@ static void print_faults(const struct call *call)
         }
         table_add(&table, PLAIN, "f%" PRIu64, fault->id);
         table_add(&table, PLAIN, "%.*s", RAFT_FAULT_KIND, fault->kind);
-        raft_fault_describe(fault, view->faults.ids, text, sizeof text);
+        describe(view, fault, text, sizeof text);
         table_add(&table, PLAIN, "%s", text);
         table_add(&table, PLAIN, "%.1f s", (double)(view->now - fault->made) / 1e6);
         if (fault->until == 0) {

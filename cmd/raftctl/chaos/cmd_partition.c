@@ -160,7 +160,7 @@ static void add_link(const struct call *call, struct shape *shape, const char *f
     fault_mask_text(call->view, b.mask, names[1], sizeof names[1]);
     append(fault->target, sizeof fault->target, "%s%s%c%s", fault->target[0] == 0 ? "" : " ",
            names[0], is_cut ? '-' : '>', names[1]);
-    append(fault->rule, sizeof fault->rule, " %s%c%s", a.words, is_cut ? '-' : ':', b.words);
+    append(fault->rule, sizeof fault->rule, " %s%c%s", a.words, is_cut ? '-' : '>', b.words);
     cut_links(call, shape);
 }
 

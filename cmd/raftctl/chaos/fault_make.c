@@ -44,7 +44,7 @@ void fault_find_nodes(const struct call *call, const char *text, struct fault_no
         }
     }
     if (nodes->words[0] == 0) {
-        snprintf(nodes->words, sizeof nodes->words, "all");
+        snprintf(nodes->words, sizeof nodes->words, "%s", strcmp(text, "*") == 0 ? "*" : "all");
     }
 }
 
@@ -192,6 +192,6 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
     }
     add_target(&ends, from.words, to.words, fault);
     bool is_short = strpbrk(text, ":>-") == NULL;
-    const char *sign = is_short ? "" : sides.both ? "-" : ":"; /* In a shell > redirects. */
+    const char *sign = is_short ? "" : sides.both ? "-" : strchr(text, '>') != NULL ? ">" : ":";
     append(fault->rule, sizeof fault->rule, " %s%s%s", from.words, sign, is_short ? "" : to.words);
 }
