@@ -25,12 +25,12 @@ enum { FIRST_IDS = 1000000000 };
 
 /* What stdout has shown during the wait for init_ok. */
 struct awaited {
-    bool is_wrong;              /* `seen` is about an attempt to answer */
+    bool is_wrong; /* the program has tried to answer, and `seen` says what was wrong */
     char seen[RAFT_SHM_DETAIL]; /* what stdout had instead of the answer; "" = nothing */
 };
 
-/* A program may refuse unknown keys. A failed start is tried with each combination of these
- * bits. */
+/* A program may refuse JSON keys that it does not know. So a failed start is repeated with each
+ * combination of these bits: without "id" in messages, and without the optional keys of init. */
 enum { WITHOUT_ID = 1, WITHOUT_EXTRAS = 2, TRIES = 4 };
 
 static struct raft_json *make_init(const struct raft_spec *spec, const char *folder)
@@ -75,23 +75,24 @@ static bool take_answer(struct raft_span line, struct awaited *awaited)
 }
 
 /* Returns whether the program has been idle too long. Always writes to `why` what is missing. */
-static bool is_late(const struct awaited *awaited, uint64_t slept_ms, char *why, size_t why_bytes)
+static bool is_late(const struct awaited *awaited, uint64_t idle_ms, char *why, size_t why_bytes)
 {
     const struct lines *lines = &adapter.lines;
     struct raft_span rest = {lines->read + lines->read_from, lines->read_bytes - lines->read_from};
-    bool lacks_end = looks_like_answer(rest);
+    bool lacks_newline = looks_like_answer(rest);
     const char *fault = rest.bytes > 0
                             ? "its last line on stdout has no line end (\\n)"
                             : "no output came for 10 s; print init_ok, then flush stdout";
     (void)snprintf(why, why_bytes, "the program has read init, but not answered it: %s",
-                   awaited->seen[0] != 0 && !lacks_end ? awaited->seen : fault);
-    return slept_ms >= (lacks_end || awaited->is_wrong ? WRONG_MS : INIT_MS);
+                   awaited->seen[0] != 0 && !lacks_newline ? awaited->seen : fault);
+    return idle_ms >= (lacks_newline || awaited->is_wrong ? WRONG_MS : INIT_MS);
 }
 
 /* Returns a hint at a difference from a start by hand that may have ended the program, or "". */
 static const char *find_hint(const struct raft_spec *spec, int signal)
 {
     const char *errors = adapter_errors();
+    /* The text of ENOSYS is searched without its first letter, which may be F or f. */
     bool lacks_call = strstr(errors, "unction not implemented") != NULL ||
                       strstr(errors, "ENOSYS") != NULL || strstr(errors, "io_uring") != NULL;
     if (lacks_call && !spec->program_real_time) {
@@ -105,10 +106,10 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
 {
     struct lines *lines = &adapter.lines;
     struct awaited awaited = {.is_wrong = false};
-    bool is_read = false; /* init has left the pipe */
+    bool is_read = false; /* the program has read init from its pipe */
     struct raft_span line;
     uint64_t next_poll_ms = raft_clock_ms();
-    uint64_t slept_ms = 0;
+    uint64_t idle_ms = 0;
     uint64_t work = 0;
     int code = 0;
     int signal = 0;
@@ -136,15 +137,16 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
         }
         if (is_read && raft_clock_ms() >= next_poll_ms) {
             next_poll_ms = raft_clock_ms() + POLL_MS;
-            slept_ms +=
+            idle_ms +=
                 raft_family_sleeps((pid_t)raft_program_pid(lines->program), &work) ? POLL_MS : 0;
         }
-    } while (!is_late(&awaited, slept_ms, why, why_bytes));
+    } while (!is_late(&awaited, idle_ms, why, why_bytes));
     /* A thread of it may have died. */
     raft_adapter_add_cause(adapter_errors(), "; its stderr has: ", why, why_bytes);
     return RAFT_INVALID;
 }
 
+/* Starts the program and exchanges init with it. without: a mask of the WITHOUT_* bits. */
 static enum raft_error run_init(const struct raft_spec *spec, int without, char *why,
                                 size_t why_bytes)
 {
@@ -178,7 +180,7 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
     adapter.common.id = options->id;
     adapter.common.host = &adapter_host;
     adapter.common.names = &adapter.names;
-    /* In case no file tells which ids former processes have used. */
+    /* This start value of msg_id counts unless a file has a higher one (adapter/requests.c). */
     adapter.common.request_id = (int64_t)(raft_clock_ms() % FIRST_IDS);
     adapter.slot = parts->self->slot;
     adapter.shm = parts->shm;

@@ -24,6 +24,7 @@ const struct command command_names = {
     .run = run_names,
 };
 
+/* Prints the commands, and the other topics of `help`. */
 static void print_commands(struct call *call)
 {
     (void)call;
@@ -97,7 +98,7 @@ static void print_targets(struct call *call)
 static void print_message_types(struct call *call)
 {
     (void)call;
-    for (uint32_t type = 0; type < 64; type++) {
+    for (uint32_t type = 0; type < 64; type++) { /* The numbers of the types have gaps. */
         const char *name = raft_break_type_name(type);
         if (strcmp(name, "unknown") != 0) {
             printf("%s\n", name);
@@ -325,12 +326,13 @@ static const struct option_row *find_option(const struct line *line, const char 
         for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
             for (const struct option_row *row = tables[i];
                  found == NULL && row != NULL && row->kind != OPTION_END; row++) {
-                found =
-                    (is_long ? has_long_name(row, name, bytes) : row->letter == *name) ? row : NULL;
+                bool matches = is_long ? has_long_name(row, name, bytes) : row->letter == *name;
+                found = matches ? row : NULL;
             }
         }
         bool has_value = found != NULL && found->kind != OPTION_FLAG;
-        if (is_long || found == NULL || has_value || name[1] == 0) {
+        bool is_last_option = is_long || found == NULL || has_value || name[1] == 0;
+        if (is_last_option) {
             const char *rest = name + bytes + (is_long && name[bytes] == '=' ? 1 : 0);
             *value = name[bytes] != 0 ? rest : NULL;
             return found;

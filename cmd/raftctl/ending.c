@@ -8,6 +8,7 @@
 
 #include "command.h"
 
+/* The running command and its arguments, from ending_prepare(). */
 static struct {
     const struct call *call;
     int argc;

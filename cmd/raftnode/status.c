@@ -54,7 +54,7 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
          address = address->ai_next) {
         fd = connect_to(address);
     }
-    *reason = errno == EINPROGRESS ? "no answer" : strerror(errno);
+    *reason = errno == EINPROGRESS ? "no answer" : strerror(errno); /* EINPROGRESS: timed out */
     freeaddrinfo(addresses);
     return fd;
 }
@@ -83,7 +83,8 @@ static const char *request_status(int fd, const struct raft_spec *spec, char ans
     return got == 0 && end != NULL ? end + 4 : NULL;
 }
 
-/* Returns why the body is not the status of this node; NULL = it is. It may be in `text`. */
+/* Returns NULL if the body is the status of this node. Else returns the reason, for which it may
+ * use the buffer `text`. */
 static const char *check_sender(const char *body, raft_id id, char *text, size_t text_bytes)
 {
     struct raft_json *json = NULL;

@@ -38,8 +38,8 @@ static void report_fact(const struct chaos *chaos, struct raft_json *json, const
 }
 
 /* Reports four counts in the same two ways. A count whose key is NULL is left out. */
-static void print_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
-                         const char *const *keys, const uint64_t *counts)
+static void report_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
+                          const char *const *keys, const uint64_t *counts)
 {
     char line[160] = "";
     for (int i = 0; i < 4; i++) {
@@ -54,7 +54,7 @@ static void print_counts(const struct chaos *chaos, struct raft_json *json, cons
 }
 
 /* Names the oldest key that had a value and could not be read again. */
-static void print_unread(const struct chaos *chaos, struct raft_json *json)
+static void report_unreadable_key(const struct chaos *chaos, struct raft_json *json)
 {
     const struct chaos_key *keys = chaos->clients->answers.keys;
     const struct chaos_key *oldest = NULL;
@@ -74,7 +74,7 @@ static void print_unread(const struct chaos *chaos, struct raft_json *json)
 }
 
 /* Says under which leaders the keys were read at the end. */
-static void print_readers(const struct chaos *chaos, struct raft_json *json)
+static void report_final_leaders(const struct chaos *chaos, struct raft_json *json)
 {
     char text[600];
     chaos_write_nodes(&chaos->before, chaos->readers, text, sizeof text);
@@ -88,7 +88,8 @@ static void print_readers(const struct chaos *chaos, struct raft_json *json)
     }
 }
 
-static void print_answers(const struct chaos *chaos, int code, struct raft_json *json)
+/* Reports what the clients have got, and which of their checks could not be made. */
+static void report_answers(const struct chaos *chaos, int code, struct raft_json *json)
 {
     static const char *const verbs[] = {
         [RAFT_HISTORY_GET] = "get", [RAFT_HISTORY_PUT] = "put", [RAFT_HISTORY_CAS] = "cas"};
@@ -102,7 +103,7 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         (void)snprintf(node, sizeof node, "n%u", clients->nodes.ids[i]);
         (void)snprintf(title, sizeof title, "%s, last", node);
         struct raft_json *outcomes = raft_json_add_object(last, node);
-        for (int j = 0; j < 2; j++) {
+        for (int j = 0; j < 2; j++) { /* put, then get */
             const char *text = clients->last_outcome[i][j];
             report_fact(chaos, outcomes, title, j == 0 ? "put" : "get",
                         text[0] != 0 ? text
@@ -110,12 +111,12 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
         }
     }
     if (code == EXIT_NOT_LIVE) {
-        print_unread(chaos, json);
+        report_unreadable_key(chaos, json);
     }
-    print_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
-                 chaos->answered);
+    report_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
+                  chaos->answered);
     if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
-        print_readers(chaos, json);
+        report_final_leaders(chaos, json);
     }
     if (chaos->answered[RAFT_HISTORY_CAS] == 0) {
         const char *said = clients->unclear[RAFT_HISTORY_CAS];
@@ -146,7 +147,7 @@ static void print_answers(const struct chaos *chaos, int code, struct raft_json 
 }
 
 /* Prints a line for each kind of traffic that the faults missed. In JSON they are one text. */
-static void print_network(const struct chaos *chaos, struct raft_json *not_checked)
+static void report_missed_traffic(const struct chaos *chaos, struct raft_json *not_checked)
 {
     char all[RAFT_SHM_NOTE_BYTES] = "";
     if (chaos->lacks_links) {
@@ -214,8 +215,8 @@ static void warn_of_short_run(const struct chaos *chaos)
     }
 }
 
-/* Prints the verdict of a run in which nothing failed, and its limits. RAFT_LIVE_SELF is not
- * counted, because it is no rule of Raft. */
+/* Prints the verdict of a run in which nothing failed, and its limits. The check RAFT_LIVE_SELF is
+ * left out of the counts, because it is no rule of Raft. */
 static void print_passed(const struct chaos *chaos)
 {
     uint32_t unchecked = 0;
@@ -227,28 +228,28 @@ static void print_passed(const struct chaos *chaos)
     bool has_clients = chaos->clients != NULL;
     bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
     bool may_kill = !chaos->lacks_files && (chaos->faults & CHAOS_BIT(CRASH)) != 0;
-    bool has_kept = false;
+    bool has_kept_data = false;
     if (judges_reads && may_kill) {
         pthread_mutex_lock(&chaos->clients->lock);
-        has_kept = chaos->clients->answers.has_kept;
+        has_kept_data = chaos->clients->answers.has_kept;
         pthread_mutex_unlock(&chaos->clients->lock);
     }
     bool is_only_alive = is_safety_unknown(chaos);
-    bool has_few = chaos->has_few_answers;
+    bool has_few_answers = chaos->has_few_answers;
     const char *verdict = "PASSED: no check failed";
     if (chaos->is_unjudged) {
         verdict = "INCONCLUSIVE: safety was not judged. No node died by itself";
     } else if (is_only_alive) {
         verdict = "PASSED: only availability was checked. No node died by itself";
-    } else if (judges_reads && !has_few && unchecked > 0) {
+    } else if (judges_reads && !has_few_answers && unchecked > 0) {
         verdict = "PASSED: no wrong answer was found";
     }
     printf("%s, and the healed cluster %s", verdict,
-           has_kept      ? "accepts writes and still has its data"
+           has_kept_data ? "accepts writes and still has its data"
            : has_clients ? "accepts writes"
                          : "has a leader");
     printf("%s", has_clients && !judges_reads ? "; reads were not judged" : "");
-    printf("%s", has_few ? "; too few requests were answered" : "");
+    printf("%s", has_few_answers ? "; too few requests were answered" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,
@@ -303,9 +304,9 @@ void chaos_report(struct chaos *chaos, int code)
     if (!call->json) {
         print_checks(chaos);
     }
-    print_counts(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds, chaos->made);
+    report_counts(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds, chaos->made);
     if (chaos->clients != NULL) {
-        print_answers(chaos, code, json);
+        report_answers(chaos, code, json);
     } else {
         report_fact(chaos, not_checked, "not checked:", "answers",
                     chaos->recipe != NULL ? "the recipe lacks put or get"
@@ -317,7 +318,7 @@ void chaos_report(struct chaos *chaos, int code)
             "no node has written a file in its data folder, so none was killed (--faults all "
             "kills them)");
     }
-    print_network(chaos, not_checked);
+    report_missed_traffic(chaos, not_checked);
     if (is_safety_unknown(chaos)) {
         raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
     }

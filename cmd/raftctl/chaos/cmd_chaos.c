@@ -65,7 +65,8 @@ const struct command command_chaos = {
     .run = run_chaos,
 };
 
-/* Starts or resumes the nodes whose fault has ended; with is_all also the others. */
+/* Starts or resumes the nodes whose fault has ended (until_ms; 0 = no fault). With is_all it does
+ * not wait for this end. */
 static int revive_nodes(struct chaos *chaos, bool is_all)
 {
     int code = EXIT_DONE;
@@ -151,7 +152,8 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
         int watch_code = chaos_watch(chaos);
         count_leader_change(chaos);
         /* Ignores a failed command if a node was just removed: the command may have named it. */
-        code = watch_code != EXIT_DONE || chaos->plan.count < count ? watch_code : code;
+        bool is_node_removed = chaos->plan.count < count;
+        code = watch_code != EXIT_DONE || is_node_removed ? watch_code : code;
     }
     return code;
 }
@@ -234,9 +236,10 @@ static int finish(struct chaos *chaos, int code)
     return code;
 }
 
-/* Notes which nodes run. A program that has died is started first, and so is a node that waits for
- * its restart. Other nodes are left alone. */
-static void note_before(struct chaos *chaos)
+/* Lists the nodes that take part: those that run, and those that have died (a user's program, or a
+ * node that waits for its restart), which are started first. Ends the program if the cluster is not
+ * fit for a run. */
+static void record_state_before(struct chaos *chaos)
 {
     struct call *call = chaos->call;
     struct raft_target *nodes = &chaos->before.nodes;
@@ -245,7 +248,7 @@ static void note_before(struct chaos *chaos)
         struct raft_shm_service *former = &chaos->services[node->slot];
         *former = node->service;
         if (node->process == RAFT_SHM_PROCESS_DOWN && former->process != RAFT_SHM_PROCESS_DOWN) {
-            /* No supervisor has seen its end. The next one may start it again. */
+            /* No supervisor has seen its end. The next one may restart it: that is expected. */
             former->pid = 0;
             former->restarts += former->desired_up != 0 && former->exit_asked == 0;
         }
@@ -289,6 +292,7 @@ static void read_options(struct chaos *chaos)
     const char *faults = options_text(&call->options, "faults", "all");
     char ignored[160]; /* The parser's message is about the faults of the simulator. */
     chaos->seed = options_number(&call->options, "seed", raft_random_system() >> 32);
+    /* Without --faults, crashes wait until chaos_choose_faults() sees that a node has a file. */
     chaos->lacks_files = !options_given(&call->options, "faults");
     if (call->argc > 0) {
         uint64_t ms = 0;
@@ -314,7 +318,7 @@ static int run_chaos(struct call *call)
     read_options(&chaos);
     must(call_open(call, false));
     chaos_choose(&chaos);
-    note_before(&chaos);
+    record_state_before(&chaos);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
     chaos_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);

@@ -35,6 +35,7 @@ static bool has_name(const struct clusters *clusters, const char *name)
     return false;
 }
 
+/* Adds the clusters that have a subfolder in this folder, except those that are listed already. */
 static int list_folder(const struct call *call, const char *folder, struct clusters *clusters)
 {
     struct call one;

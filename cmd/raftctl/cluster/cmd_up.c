@@ -107,7 +107,7 @@ static void read_file(struct up *up);
 static void refuse_watched(const struct call *call);
 static void make_current(const struct up *up);
 static void warn_of_data_folder(const struct call *call);
-static int print_result(struct call *call, uint64_t seq, bool resumed);
+static int print_result(struct call *call, uint64_t seq, bool was_running);
 
 static int run_up(struct call *call)
 {
@@ -120,7 +120,8 @@ static int run_up(struct call *call)
     }
     up.nodes = read_node_count(call, call->argc - up_read_program(&up));
     up.path = cluster_file_like(call);
-    /* A plain `up` resumes the exercise of `raftctl lab`. Describing a cluster leaves it. */
+    /* If the current cluster is an exercise of `raftctl lab`, a plain `up` resumes it. An `up` that
+     * describes a cluster switches to the cluster "default". */
     bool is_described = call->argc > 0 || up.nodes != 0 || up.path != NULL || lab != NULL;
     if (is_described && clusters_leave_exercise(call, "default")) {
         (void)unlink(call->paths.current);
@@ -200,15 +201,15 @@ static bool is_named_by_file(const struct up *up)
 static void read_file(struct up *up)
 {
     struct call *call = up->call;
-    bool names_stored = options_given(&call->options, "cluster") && call_exists(call) &&
-                        !options_given(&call->options, "fresh");
+    bool is_existing_named = options_given(&call->options, "cluster") && call_exists(call) &&
+                             !options_given(&call->options, "fresh");
     bool is_file_given =
         options_given(&call->options, "file") || options_given(&call->options, "like");
-    if (up->path != NULL && (is_file_given || (up->nodes == 0 && !names_stored))) {
+    if (up->path != NULL && (is_file_given || (up->nodes == 0 && !is_existing_named))) {
         up->file = cluster_file_read(call, up->path, false);
     }
-    if (up->file != NULL && up->file->spec.recipe[0] != 0 && up->file->spec.program[0] == 0 &&
-        up->program[0] == 0) {
+    bool has_recipe = up->file != NULL && up->file->spec.recipe[0] != 0;
+    if (has_recipe && up->file->spec.program[0] == 0 && up->program[0] == 0) {
         fatal(call, EXIT_USAGE,
               "%s: run is missing: expected the command line of the server (raftctl connect "
               "watches servers that run elsewhere)",
@@ -272,7 +273,7 @@ static void warn_of_data_folder(const struct call *call)
 }
 
 /* Prints the result, and opens the dashboard on a terminal. */
-static int print_result(struct call *call, uint64_t seq, bool resumed)
+static int print_result(struct call *call, uint64_t seq, bool was_running)
 {
     seq = call->view->seq > seq ? call->view->seq : seq;
     if (call->json) {
@@ -283,7 +284,7 @@ static int print_result(struct call *call, uint64_t seq, bool resumed)
         return up_explain_nodes(call);
     }
     status_print(call, NULL, false, false);
-    print_seq(call, resumed ? "runs" : "up", seq);
+    print_seq(call, was_running ? "runs" : "up", seq);
     int code = up_explain_nodes(call);
     if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||
         tcgetpgrp(STDIN_FILENO) != getpgrp()) { /* no terminal, or `up &` */

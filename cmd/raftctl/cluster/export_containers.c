@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The parts of `export` that compose and Kubernetes share: addresses, commands, the update script.
+ * Both are called "engines". The host name of a node is plan->before, its id, and plan->after.
  */
 #include <sys/stat.h>
 
@@ -41,8 +42,8 @@ void export_place_in_containers(struct export_plan *plan)
     export_check_spec(plan);
 }
 
-/* Writes the common start of both commands. With --endpoint, a node can start although it is not in
- * cluster.json yet. */
+/* Writes what the start command and the status command of a node have in common. With --endpoint, a
+ * node can start although it is not in cluster.json yet. */
 static void write_node(const struct export_plan *plan, FILE *file, const char *id)
 {
     fprintf(file, "raftnode --spec " EXPORT_CONFIG "/cluster.json --id %s --endpoint %s%s%s:%d ",

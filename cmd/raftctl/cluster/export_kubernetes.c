@@ -3,8 +3,8 @@
  * export kubernetes: writes a StatefulSet whose pod NAME-1 is node n1.
  *
  * kustomization.yaml makes the secret from cluster.json and the key, so the other files can be
- * public. No probe needs a majority: a node that waits for one is ready, and its name resolves even
- * before that. Only a script updates the pods (OnDelete), because a StatefulSet would not update
+ * public. A node counts as ready even without a majority, and its name resolves before it is
+ * ready. Only a script updates the pods (OnDelete), because a StatefulSet would not update
  * the leader last.
  *
  * Host names are absolute, with a final dot: else a resolver would look up a missing pod
@@ -54,12 +54,12 @@ static bool is_label(const char *name)
 
 /* Names the StatefulSet so that the host name SET-99.SET.NAMESPACE.svc.DOMAIN. has at most 63
  * bytes. A shortened name ends in a hash, which keeps clusters with a common prefix apart. */
-static void name_set(struct export_plan *plan, size_t domain_bytes)
+static void name_stateful_set(struct export_plan *plan, size_t domain_bytes)
 {
     enum { HOST_MAX = 63, HASH_BYTES = 5 };
     const char *name = plan->spec.name;
     size_t rest = strlen("-99...svc..") + strlen(plan->space) + domain_bytes;
-    int room = (HOST_MAX - (int)rest) / 2;
+    int room = (HOST_MAX - (int)rest) / 2; /* SET occurs twice */
     snprintf(plan->set, sizeof plan->set, "%s", name);
     if ((int)strlen(name) > room && room > HASH_BYTES) {
         unsigned hash = raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name)) & 0xffff;
@@ -67,6 +67,7 @@ static void name_set(struct export_plan *plan, size_t domain_bytes)
     }
 }
 
+/* Sets the namespace (plan->space), and the texts before and after a node's id in its host name. */
 static void choose_names(struct export_plan *plan)
 {
     const char *domain = options_text(&plan->call->options, "domain", "cluster.local");
@@ -79,13 +80,14 @@ static void choose_names(struct export_plan *plan)
         fatal(plan->call, EXIT_USAGE, "--domain: \"%s\" is no DNS domain, such as cluster.local",
               domain);
     }
-    size_t bytes = strlen(domain) - (domain[strlen(domain) - 1] == '.');
-    name_set(plan, bytes);
+    size_t bytes = strlen(domain) - (domain[strlen(domain) - 1] == '.'); /* without a final dot */
+    name_stateful_set(plan, bytes);
     snprintf(plan->before, sizeof plan->before, "%s-", plan->set);
     snprintf(plan->after, sizeof plan->after, ".%s.%s.svc.%.*s.", plan->set, plan->space,
              (int)bytes, domain);
 }
 
+/* Checks that Kubernetes can run the cluster, and gives each node its address. */
 static void place(struct export_plan *plan)
 {
     struct names names = {.count = 0};
@@ -139,7 +141,7 @@ static void write_services(FILE *file, const struct names *names, const char *pr
             names->label);
 }
 
-static void write_set(FILE *file, const struct names *names)
+static void write_stateful_set(FILE *file, const struct names *names)
 {
     fprintf(file,
             "apiVersion: apps/v1\n"
@@ -228,7 +230,7 @@ static void write_nodes(const struct export_plan *plan, const struct names *name
     const char *protocol = plan->spec.transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
     FILE *file = export_create(plan, "nodes.yaml");
     write_services(file, names, protocol);
-    write_set(file, names);
+    write_stateful_set(file, names);
     write_pod(file, names);
     write_container(file, plan, protocol);
     export_finish(plan, file, "nodes.yaml");

@@ -31,9 +31,10 @@ static uint64_t hash_field(const struct raft_json *json, const char *field)
     if (base64 == NULL && text == NULL) {
         return 0;
     }
-    char *made = base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
-    uint64_t number = hash_text(base64 != NULL ? base64 : made);
-    free(made);
+    char *encoded =
+        base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
+    uint64_t number = hash_text(base64 != NULL ? base64 : encoded);
+    free(encoded);
     return number != 0 ? number : 1;
 }
 
@@ -123,19 +124,22 @@ static const char *read_call(struct history *record, const struct raft_json *jso
     return NULL;
 }
 
-/* Reads the value that an operation has found. False: it is no text. A mismatch may lack it. */
-static bool read_value(struct raft_history_operation *facts, const struct raft_json *json,
-                       const char *status)
+/* Reads the value that an operation has found. Returns false if a text is needed but missing: a
+ * successful get or pop needs one; a mismatch needs one only if its value is given and not null. */
+static bool read_result(struct raft_history_operation *facts, const struct raft_json *json,
+                        const char *status)
 {
     const struct raft_json *value = raft_json_get(json, "value");
     bool is_read = (facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_POP) &&
                    strcmp(status, "ok") == 0;
-    bool is_shown = facts->status == RAFT_HISTORY_MISMATCH;
-    facts->result = is_read || is_shown ? hash_field(json, "value") : 0;
-    is_shown = is_shown && value != NULL && raft_json_kind(value) != RAFT_JSON_NULL;
-    return facts->result != 0 || (!is_read && !is_shown);
+    bool is_mismatch = facts->status == RAFT_HISTORY_MISMATCH;
+    facts->result = is_read || is_mismatch ? hash_field(json, "value") : 0;
+    bool is_given = value != NULL && raft_json_kind(value) != RAFT_JSON_NULL;
+    bool needs_text = is_read || (is_mismatch && is_given);
+    return facts->result != 0 || !needs_text;
 }
 
+/* Completes the newest call with this name. Returns NULL or what is wrong. */
 static const char *read_answer(struct history *record, const struct raft_json *json,
                                const char *name)
 {
@@ -164,7 +168,7 @@ static const char *read_answer(struct history *record, const struct raft_json *j
                     : strcmp(status, "mismatch") == 0 ? RAFT_HISTORY_MISMATCH
                     : strcmp(status, "refused") == 0  ? RAFT_HISTORY_REFUSED
                                                       : RAFT_HISTORY_OK;
-    if (!read_value(facts, json, status)) {
+    if (!read_result(facts, json, status)) {
         return "this answer needs a value, a text in quotes";
     }
     if (is_banking && !read_number(operation, json, "balance", &facts->result)) {
@@ -235,12 +239,13 @@ static void mark_ambiguous(struct history *record, uint64_t key)
     }
 }
 
-/* Adds the cluster to each object. A call that names none belongs to the file's only cluster. If
- * the file has several, such calls are judged apart. */
+/* Mixes the cluster into each object (the hash of a key). A call that names no cluster belongs to
+ * the file's only one. If the file has several, such calls are judged apart, and a key that is used
+ * both with and without a cluster is "ambiguous". */
 static void add_clusters(const struct call *call, const char *path, struct history *record)
 {
     struct history_operation *end = record->operations + record->count;
-    uint64_t last = 0;
+    uint64_t last = 0; /* the last cluster that was named */
     uint64_t line = 0; /* of the first ambiguous call without a cluster */
     bool has_several = false;
     for (const struct history_operation *at = record->operations; at < end; at++) {

@@ -21,7 +21,7 @@
 enum { FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves little. */
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000, ERROR_LINES = 30, PATH_BYTES = 100 };
 
-#define OWN_FOLDER                                                                                 \
+#define FOLDER_HINT                                                                                \
     "each node runs in its own empty folder: open your files by their whole path, or add "         \
     "--folder ."
 
@@ -69,7 +69,7 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
     } else if (text[bytes] != '\0') {
-        (void)fputs("  hint: " OWN_FOLDER "\n", stderr);
+        (void)fputs("  hint: " FOLDER_HINT "\n", stderr);
     }
     return code;
 }
@@ -151,7 +151,7 @@ static bool choose_names(struct finding *finding)
     return false;
 }
 
-/* Repeats each step as a comment before it, because the page shows comments as titles. */
+/* The page shows comments as titles, so each step after the head is repeated as a comment. */
 static bool write_page(const struct finding *finding)
 {
     const struct sim_search *search = finding->search;
@@ -202,6 +202,7 @@ static void save(struct finding *finding)
 
 /* -- the result -------------------------------------------------------------------------------- */
 
+/* Returns the report on a finding in a user's program (the "guest"); else an empty one. */
 static const struct raft_guest_report *find_report(const struct sim_search *search)
 {
     static const struct raft_guest_report none;
@@ -228,11 +229,11 @@ static void print_hints(const struct sim_search *search, const char *story)
         printf("  hint:    %s; see man raftctl-own-nodes\n", search->missing_step);
     } else if (search->failed_without_faults && run->verdict == SIM_CRASHED &&
                strcasestr(find_report(search)->errors, "no such file") != NULL) {
-        printf("  hint:    " OWN_FOLDER "\n");
+        printf("  hint:    " FOLDER_HINT "\n");
     }
     bool bad_answer = strcmp(run->checker, "linearizability") == 0;
     bool lost_state = strcmp(run->checker, raft_live_name(RAFT_LIVE_PROMISES)) == 0 &&
-                      run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT;
+                      run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT; /* Rules count from 1 here. */
     bool has_file = search->has_file || raft_guest_has_file(search->guest);
     const char *killed = strstr(story, "\nkill ");
     bool restarts = strstr(story, "\nrestart ") || (killed && strstr(killed, "\nstart "));
@@ -310,7 +311,7 @@ static struct raft_json *list_unchecked(const struct sim_search *search)
                        search->verdicts[SIM_CUT]);
         raft_json_add_string(list, NULL, text);
     }
-    if (search->worst.unchecked[0] != '\0') { /* A story for a program has no poke. */
+    if (search->worst.unchecked[0] != '\0') { /* In a program's story only a wipe ends checks. */
         raft_json_add_string(list, NULL, "safety after wipe");
     }
     if (search->guest != NULL && search->lacks_absent) {
@@ -374,8 +375,9 @@ static void print_json(const struct finding *finding)
     const struct raft_guest_report *report = find_report(search);
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
     bool is_unchecked = search->worst.unchecked[0] != '\0';
-    bool is_cut = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
-    raft_json_add_string(json, "verdict", verdicts[is_cut ? SIM_CUT : search->worst.verdict].json);
+    bool is_unsure = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
+    enum sim_verdict verdict = is_unsure ? SIM_CUT : search->worst.verdict;
+    raft_json_add_string(json, "verdict", verdicts[verdict].json);
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));

@@ -110,9 +110,12 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
            sum->counts.answered, sum->counts.answered == 1 ? "" : "s", sum->counts.elections,
            sum->counts.elections == 1 ? "" : "s", sum->counts.crashes,
            sum->counts.crashes == 1 ? "" : "es", sum->hash);
-    raft_json_free(&(struct raft_json *){sum->failures});
+    struct raft_json *failures = sum->failures; /* With --json, print_object() frees them. */
+    raft_json_free(&failures);
 }
 
+/* Prints what has failed, and the commands that repeat it. choices: the file with the trial's
+ * random choices, or NULL. */
 static void print_failure(const struct raft_sim_trial *trial, const struct raft_sim_result *result,
                           const char *choices)
 {

@@ -9,7 +9,7 @@
 #include "status/status_json.h"
 
 /* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
-enum { POLL_MS = 50, FREEZE_MS = 10000 };
+enum { POLL_MS = 50, FREEZE_TIMEOUT_MS = 10000 };
 
 static int run_check(struct call *call);
 
@@ -45,7 +45,7 @@ const struct command command_check = {
 /* Checks until a check fails, the time is over, the cluster stops or the output is closed. */
 static void follow(struct call *call, struct raft_view_checks *checks)
 {
-    uint64_t for_ms = call_duration(call);
+    uint64_t for_ms = call_duration(call); /* --for; 0 = no limit */
     uint64_t end = raft_clock_ms() + for_ms;
     struct pollfd reader = output_reader();
     int ready = 0; /* not 0: the output is closed, or poll() failed */
@@ -75,6 +75,7 @@ static void report_down_nodes(const struct call *call, struct raft_json *list)
     }
 }
 
+/* Prints the result and returns the exit code. After a failed check it does --freeze and --save. */
 static int conclude(struct call *call, const struct raft_view_checks *checks)
 {
     enum raft_live_state worst = check_worst(checks);
@@ -105,7 +106,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;
     }
     if (options_given(&call->options, "freeze") &&
-        send_to_supervisor(call, request_new(call, "freeze"), FREEZE_MS, &call->answer) ==
+        send_to_supervisor(call, request_new(call, "freeze"), FREEZE_TIMEOUT_MS, &call->answer) ==
             EXIT_DONE) {
         say(call, "the cluster is frozen (raftctl thaw lets it go on)");
     }

@@ -63,7 +63,7 @@ static enum colour colour_of(const struct raft_shm_event *event)
     case RAFT_SHM_EVENT_FAULT:
         return YELLOW;
     case RAFT_SHM_EVENT_ROLE:
-        return event->b == RAFT_ROLE_LEADER ? GREEN : CYAN;
+        return event->b == RAFT_ROLE_LEADER ? GREEN : CYAN; /* b is the new role */
     case RAFT_SHM_EVENT_SUBSTATE:
     case RAFT_SHM_EVENT_TRACE:
         return DIM;
@@ -94,6 +94,7 @@ static void print_events(struct call *call, uint64_t types, struct raft_shm_curs
 {
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, cursor, &event)) {
+        /* Unknown types share one bit, which is set only without --type. */
         uint32_t type = event.type < RAFT_SHM_EVENT_COUNT ? event.type : RAFT_SHM_EVENT_COUNT;
         if ((types >> type & 1) == 0) {
             continue;
@@ -118,7 +119,7 @@ static void follow_events(struct call *call, uint64_t types, struct raft_shm_cur
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     bool more = true;
     while (more) {
-        uint32_t bell = raft_shm_bell(call->shm);
+        uint32_t bell = raft_shm_bell(call->shm); /* A change after this read ends the wait. */
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
         print_events(call, types, cursor);

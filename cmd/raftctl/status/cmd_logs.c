@@ -57,7 +57,7 @@ struct log_file {
     FILE *file; /* NULL: not there (yet) */
     enum colour colour;
     uint64_t lines; /* read so far */
-    size_t partial; /* bytes of a line without its end */
+    size_t partial; /* bytes in `line`, whose newline has not been read yet */
     char line[LINE_MAX_BYTES];
 };
 
@@ -81,7 +81,7 @@ static bool is_about_supervisor(const struct call *call)
     return call->argc > 0 && strcmp(call->argv[0], "sup") == 0;
 }
 
-/* Without a status table a target must be an id. */
+/* Chooses the nodes of the argument, or all. Without a status table the argument must be an id. */
 static void choose_nodes(struct call *call, struct raft_target *target)
 {
     struct raft_spec spec;
@@ -199,6 +199,7 @@ static void read_file(const struct call *call, struct log_file *source, uint64_t
     }
 }
 
+/* Like read_file(), but opens the log first, and follows it to a new file after a rotation. */
 static void read_lines(const struct call *call, struct log_file *source, uint64_t first)
 {
     if (source->file == NULL && !open_next(source)) {
@@ -214,7 +215,8 @@ static void read_lines(const struct call *call, struct log_file *source, uint64_
     }
 }
 
-/* Without -f it also prints a last line that has no end. Returns the exit code. */
+/* Prints what the files have at present. Without -f this includes a last line without a newline.
+ * Returns the exit code. */
 static int print_all(const struct call *call, struct sources *sources)
 {
     int code = EXIT_DONE;
@@ -224,7 +226,7 @@ static int print_all(const struct call *call, struct sources *sources)
     for (uint32_t i = 0; i < sources->count; i++) {
         struct log_file *source = &sources->list[i];
         uint64_t first = 0;
-        if (limited) { /* Counts the lines, then rewinds the file. */
+        if (limited) { /* Counts the lines without printing any, then begins again. */
             read_lines(call, source, UINT64_MAX);
             source->lines += !follows && source->partial > 0 ? 1 : 0;
             first = source->lines > limit ? source->lines - limit : 0;

@@ -115,8 +115,9 @@ static void print_status(const struct call *call, struct status_request *request
                          const struct raft_target *only)
 {
     struct raft_live_result results[RAFT_LIVE_COUNT];
-    bool has_checks = !raft_view_can(call->view, RAFT_CAN_REPORT) && read_checks(call, request);
-    uint32_t failed = 0;
+    bool is_raftnode = raft_view_can(call->view, RAFT_CAN_REPORT);
+    bool has_checks = !is_raftnode && read_checks(call, request);
+    uint32_t failed = 0; /* The first so many results are the failed ones. */
     for (enum raft_live_check check = 0; has_checks && check < RAFT_LIVE_COUNT; check++) {
         raft_live_result(request->checks.live, check, &results[failed]);
         failed += results[failed].state == RAFT_LIVE_BROKEN ? 1 : 0;
@@ -129,7 +130,8 @@ static void print_status(const struct call *call, struct status_request *request
     }
 }
 
-/* Adds the dashboard's explanation. Unlike "cause", it also covers temporary states. */
+/* Adds the dashboard's explanation as "why". Unlike the JSON field "cause", it also covers
+ * temporary states. */
 static void add_why(const struct call *call, struct raft_json *json)
 {
     struct raft_reason reason;
@@ -200,7 +202,7 @@ static uint64_t find_sleep_ns(const struct call *call)
 static int watch(struct call *call, struct status_request *request)
 {
     int code = EXIT_DONE;
-    struct status_summary shown = {.seq = UINT64_MAX};
+    struct status_summary shown = {.seq = UINT64_MAX}; /* differs from any real one */
     bool more = true;
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     while (more) {
@@ -242,7 +244,7 @@ static int run_status(struct call *call)
     if (call->view == NULL) {
         return call_stopped(call);
     }
-    if (call->view->is_probed) {
+    if (call->view->is_probed) { /* The view was made without the status table. */
         explain_unreadable_table(call);
     }
     int code =

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * held: lists what waits at frozen nodes, and delivers, drops or copies one message. To "pass"
- * a message is to do one of these three. A node's answer to the request `held` has its inputs.
+ * a message is to do one of these three. A node answers the control request `held` with
+ * a JSON object that lists all that waits there; the parameter `held` below is this object.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -55,7 +56,7 @@ static int run_held(struct call *call)
 }
 
 /* Parses "n2.7" or "2.7". */
-static struct message_name read_message(const struct call *call, const char *text)
+static struct message_name parse_name(const struct call *call, const char *text)
 {
     char node[24];
     size_t dot = strcspn(text, ".");
@@ -130,7 +131,7 @@ static void pass_messages(struct call *call)
     }
     for (int i = 1; i < call->argc; i++) {
         if (strchr(call->argv[i], '.') != NULL) {
-            (void)read_message(call, call->argv[i]); /* Nothing is passed if a name is wrong. */
+            (void)parse_name(call, call->argv[i]); /* Nothing is passed if a name is wrong. */
         }
     }
     must(call_open(call, false));
@@ -141,16 +142,16 @@ static void pass_messages(struct call *call)
         }
         char node[24];
         struct raft_target nodes;
-        struct message_name message = read_message(call, call->argv[i]);
+        struct message_name message = parse_name(call, call->argv[i]);
         snprintf(node, sizeof node, "n%u", message.node);
-        parked_find(call, node, true, &nodes);
+        parked_find(call, node, true, &nodes); /* Waits until the node has parked. */
         pass_one(call, message);
     }
 }
 
 /* -- the list -----------------------------------------------------------------------------------*/
 
-/* Also gives each message of `held` its name, such as "n2.7". */
+/* Adds a row for each message. Also adds its name, such as "n2.7", to the message in `held`. */
 static void add_messages(struct table *table, raft_id id, const struct raft_json *held)
 {
     const struct raft_json *messages = raft_json_get(held, "held");
@@ -192,6 +193,7 @@ static void add_count(struct table *table, raft_id id, int64_t count, const char
     }
 }
 
+/* Adds a row for a timer, unless due is -1 (not set). Times are in microseconds. */
 static void add_timer(struct table *table, raft_id id, const char *name, int64_t due, int64_t now)
 {
     if (due >= 0) {

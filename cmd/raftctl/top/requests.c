@@ -27,12 +27,14 @@ static void name_message(const struct top_model *model, char *text, size_t bytes
     }
 }
 
+/* Copies a command, and replaces %n by the nodes that it acts on and %m by the selected message. */
 static void expand(const struct top_model *model, const char *command, bool ignores_tags,
                    char *text, size_t bytes)
 {
     char targets[TOP_COMMAND_BYTES / 2];
     char message[48];
-    if (top_model_targets(model, targets, sizeof targets) && ignores_tags) {
+    bool has_tags = top_model_targets(model, targets, sizeof targets);
+    if (has_tags && ignores_tags) {
         snprintf(targets, sizeof targets, "n%u", model->selected);
     }
     name_message(model, message, sizeof message);
@@ -124,8 +126,9 @@ static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *f
     return !has_other_link;
 }
 
-/* Heals the cuts that are aimed at the nodes. `heal n1` also removes the isolation of n2, so it is
- * used only if no such fault exists. False: only the faults of other nodes cut them off. */
+/* Heals the cuts that are aimed at the nodes. `heal n1` would also remove other faults on the links
+ * of n1, such as the isolation of n2; if there are any, the command names the cuts by id. Returns
+ * false if no cut is aimed at the nodes. */
 static bool request_rejoin(const struct top_model *model, struct top_request *request)
 {
     const struct raft_faults *faults = &model->view.faults;
@@ -138,7 +141,8 @@ static bool request_rejoin(const struct top_model *model, struct top_request *re
         if (fault->id == 0 || (raft_fault_slots(fault) & slots) == 0) {
             continue;
         }
-        if ((faults->shaping >> i & 1) == 0 && is_aimed_at(&model->view, fault, slots)) {
+        bool is_cut = (faults->shaping >> i & 1) == 0;
+        if (is_cut && is_aimed_at(&model->view, fault, slots)) {
             raft_text_append(command, sizeof command, " f%llu", (unsigned long long)fault->id);
             has_own = true;
         } else {
@@ -175,7 +179,11 @@ static void request_toggle(struct top_model *model, const struct top_key *key,
     bool pauses = key->act == TOP_ACT_PAUSE;
     if (pauses && is_true_of_all(model, is_paused)) {
         top_request_command(model, "resume %n", request);
-    } else if (pauses || !is_true_of_all(model, is_isolated) || !request_rejoin(model, request)) {
+        return;
+    }
+    bool has_rejoined =
+        !pauses && is_true_of_all(model, is_isolated) && request_rejoin(model, request);
+    if (!has_rejoined) {
         top_request_command(model, key->command, request);
     }
 }
@@ -216,7 +224,7 @@ static void request_write(struct top_model *model, struct top_request *request)
                  commit);
     } else if (raft_view_can(&model->view, RAFT_CAN_STORE_TEXT)) {
         snprintf(request->text, sizeof request->text, "put top%u w%llu", model->writes, commit);
-    } else { /* Only numbers. The keys of load and bench are lower, those of chaos higher. */
+    } else { /* It stores only numbers. load and bench use lower keys, chaos higher ones. */
         snprintf(request->text, sizeof request->text, "put 9%05u %llu", model->writes, commit);
     }
     if (top_model_is_frozen(model) && !model->simulated) {

@@ -40,13 +40,14 @@ static bool is_shown_by_caption(const struct top_model *model, const struct top_
            strcmp(outcome->command + length - (sizeof end - 1), end) == 0;
 }
 
-/* Shows the result of a command. One that ran beside another leaves the prompt to that other. */
+/* Shows the result of a command. A command "beside" (is_beside) has waited in the background of a
+ * frozen cluster. If another command runs at its end, the prompt goes on showing that one. */
 static void show_end(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
 {
     const char *output = outcome->output;
     struct top_prompt prompt_before = model->prompt;
     top_model_ran(model, real, outcome->command);
-    /* A write that waited beside other commands is noted in the events even if it has a seq. */
+    /* A command with a seq has its own event. One from the background gets a line anyway. */
     bool has_event = outcome->result.has_seq && !outcome->is_beside;
     top_model_result(model, real, outcome->exit_code, has_event,
                      outcome->was_killed ? "ended by Esc" : output);
@@ -61,7 +62,8 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
         return; /* The events show it. */
     }
-    if (is_normal_screen && outcome->result.can_force && !strchr(outcome->command, ';')) {
+    bool is_one_command = strchr(outcome->command, ';') == NULL;
+    if (is_normal_screen && outcome->result.can_force && is_one_command) {
         top_model_ask_force(model, outcome->command, outcome->output);
     } else if (is_normal_screen && outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
         char title[TOP_TITLE_BYTES];

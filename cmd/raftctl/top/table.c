@@ -29,6 +29,7 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
     return raft_shm_open(path, false, &table->shm, message, message_bytes);
 }
 
+/* Without a table the time goes on from where it was: `ahead` is its offset from our clock. */
 uint64_t top_table_time(const struct top_table *table)
 {
     return table->shm != NULL ? raft_shm_wall(table->shm) : raft_clock_ns() + table->ahead;
@@ -69,7 +70,7 @@ static void read_history(const struct raft_shm *shm, struct top_model *model)
     uint32_t count = raft_shm_history_read(shm, past);
     for (uint32_t i = 0; i < count; i++) {
         uint64_t ms = past[i].column * RAFT_SHM_HISTORY_MS - frozen_ms;
-        if (i > 0) { /* A gap in the history has no commits. */
+        if (i > 0) { /* Repeats the last commit index, so that a gap shows no commits. */
             top_rates_add(&model->rates, ms - RAFT_SHM_HISTORY_MS, past[i - 1].commit);
         }
         top_rates_add(&model->rates, ms, past[i].commit);
@@ -81,7 +82,7 @@ bool top_table_read(struct top_table *table, struct top_model *model)
     if (table->shm) {
         table->bell = raft_shm_bell(table->shm);
         top_source_read(table->shm, &table->cursor, model);
-        if (model->rates.column == 0) {
+        if (model->rates.column == 0) { /* The graph is still empty. */
             read_history(table->shm, model);
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the newest messages between the nodes from the status table, for the dashboard.
+ * Reads the newest messages between the nodes from the status table, for the dashboard. It
+ * shows them in the list that has the held messages while nodes are frozen (struct top_held).
  */
 #include "top/tap.h"
 
@@ -24,7 +25,7 @@ static uint32_t read_newest(const struct raft_shm *shm, const struct raft_view *
 {
     struct raft_shm_messages_cursor cursor = {.lost = 0};
     uint32_t count = 0;
-    raft_shm_messages_skip(shm, &cursor);
+    raft_shm_messages_skip(shm, &cursor); /* to the end; the loop goes back from there */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_shm_message newest[NEWEST_PER_NODE];
         uint64_t *next = &cursor.next[view->nodes[i].slot];
@@ -66,7 +67,7 @@ void top_tap_read(struct top_tap *tap, const struct raft_paths *paths, struct to
         tap->shm = NULL; /* The list stays empty. */
         return;
     }
-    raft_shm_messages_want(tap->shm);
+    raft_shm_messages_want(tap->shm); /* The nodes record all messages for the next second. */
     uint32_t count = read_newest(tap->shm, &model->view, list);
     uint32_t first = count > TOP_HELD_MAX ? count - TOP_HELD_MAX : 0;
     for (uint32_t i = first; i < count; i++) {
