@@ -83,7 +83,7 @@ uint32_t raft_fragment_out_next(struct raft_fragment_out *out, uint32_t window, 
         out->first++;
     }
     if (out->first == out->count || out->in_flight >= window) {
-        return out->count;
+        return out->count; /* No part may be sent. */
     }
     out->parts[out->first].sent = now;
     out->in_flight++;
@@ -126,7 +126,8 @@ static void start_generation(struct raft_fragment_out *out, uint32_t generation)
     }
 }
 
-static void note_received(struct raft_fragment_out *out, struct raft_fragment_part *part,
+/* Raises *sent to the time when this part was sent, for measuring the round trip. */
+static void mark_received(struct raft_fragment_out *out, struct raft_fragment_part *part,
                           raft_time *sent)
 {
     if (!part->is_again && part->sent > *sent) { /* A repeated part gives no round-trip time. */
@@ -156,7 +157,7 @@ bool raft_fragment_out_report(struct raft_fragment_out *out, struct raft_span re
     uint32_t before = out->missing;
     for (uint32_t i = 0; i < out->count; i++) {
         if (!out->parts[i].is_received && has_bit(bits, i)) {
-            note_received(out, &out->parts[i], sent);
+            mark_received(out, &out->parts[i], sent);
         }
     }
     return out->missing < before;

@@ -14,7 +14,7 @@
 
 enum { READ_BYTES = RAFT_KEYS_MAX * RAFT_KEY_BYTES + 3 }; /* CR, LF and one byte too many */
 
-/* Root may use the clusters of other users, and their keys. */
+/* A key must belong to this user or to root. Root may use any key, as it may use any cluster. */
 static bool is_owner_fine(uid_t owner)
 {
     return owner == geteuid() || owner == 0 || geteuid() == 0;
@@ -24,7 +24,8 @@ static bool is_owner_fine(uid_t owner)
  * container engines give a secret to an ordinary user. */
 static mode_t forbidden_mode(uid_t owner)
 {
-    return owner == 0 && geteuid() != 0 ? 037 : 077;
+    bool may_group_read = owner == 0 && geteuid() != 0;
+    return may_group_read ? 037 : 077;
 }
 
 /* Reads the keys. False unless the bytes contain only keys and an optional line end. */

@@ -66,5 +66,6 @@ enum raft_error raft_network_introduce(struct raft_comms *comms,
 
 struct raft_peers *raft_network_peers(struct raft_comms *comms)
 {
-    return comms->ops->introduce == raft_network_introduce ? &cast_comms(comms)->peers : NULL;
+    bool is_udp_or_tcp = comms->ops->introduce == raft_network_introduce;
+    return is_udp_or_tcp ? &cast_comms(comms)->peers : NULL;
 }

@@ -20,8 +20,8 @@ enum {
 _Static_assert(RAFT_SEAL_BYTES == RAFT_CIPHER_NONCE_BYTES + RAFT_CIPHER_TAG_BYTES,
                "a seal is the nonce (two tokens and a number) and the tag");
 
-/* This bit of a datagram's number says that its sender can decrypt. The first release counts from 1
- * and ignores the bit. */
+/* This bit of a datagram's number says that its sender can decrypt. The first release cannot: its
+ * numbers count from 1 and never reach the bit. */
 static const uint64_t can_decrypt_bit = UINT64_C(1) << 63;
 
 /* A replay window: one bit for each accepted number, in a ring, as in RFC 6479. Even and odd
@@ -212,7 +212,7 @@ static struct raft_cipher *choose_key(struct raft_seal *seal, struct peer_slot *
 {
     uint32_t key = slot->key;
     if (to->key > 0) {
-        key = to->key - 1U;
+        key = to->key - 1U; /* The caller has chosen one, counting from 1. */
     } else if (slot->ours == 0 && to->node != 0) {
         key = (uint32_t)(slot - seal->nodes) + slot->attempts++;
     }
@@ -430,7 +430,7 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
         verdict->result = RAFT_SEAL_FORGED;
         return;
     }
-    verdict->from.key = seal->used_key + 1;
+    verdict->from.key = seal->used_key + 1; /* A party counts keys from 1. */
     const uint8_t *at = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
     const struct trailer trailer = {.peer_token = raft_bytes_get(at, 8),
                                     .own_token = raft_bytes_get(at + 8, 8),
@@ -458,7 +458,7 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     verdict->is_newest = slot->windows[trailer.number % 2].last == trailer.number / 2;
     verdict->from.ours = slot->ours;
     verdict->from.theirs = slot->theirs;
-    slot->key = seal->used_key < slot->key ? seal->used_key : slot->key;
+    slot->key = seal->used_key < slot->key ? seal->used_key : slot->key; /* the newer one */
     if (trailer.number >= can_decrypt_bit) { /* The sender has encrypted it. */
         raft_cipher_apply(&stream, (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
                           datagram.bytes - RAFT_HEADER_BYTES - RAFT_SEAL_BYTES);

@@ -36,7 +36,8 @@ enum raft_error raft_log_image_put(struct raft_table *table, const struct raft_s
     return raft_table_put(table, name, piece);
 }
 
-/* Returns whether the record is a piece of an image, and the snapshot's index; 0 = old format. */
+/* Returns whether the record is a piece of an image. Sets *index to that of its snapshot, or to 0
+ * for the old format. */
 static bool read_name(const char *name, raft_index *index)
 {
     const size_t bytes = strlen(PREFIX);
@@ -45,7 +46,8 @@ static bool read_name(const char *name, raft_index *index)
     return is_new || strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) == 0;
 }
 
-/* The image at index has the old format if it has no first piece with a new name. */
+/* The image at index has the old format if it has no first piece with a new name. raft_table_find()
+ * replaces a name by the first stored one that is not below it. */
 static enum raft_error has_old_names(struct raft_table *table, raft_index index, bool *old)
 {
     char name[RAFT_TABLE_NAME_BYTES];
@@ -72,7 +74,8 @@ enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored
     error = raft_table_find(table, name);
     while (error == RAFT_OK && *pieces < pieces_max && read_name(name, &index)) {
         bool is_claimed = index > stored && index <= claimed;
-        bool is_kept = index == 0 ? has_old : index == stored || is_claimed || index == written;
+        bool is_needed = index == stored || is_claimed || index == written;
+        bool is_kept = index == 0 ? has_old : is_needed;
         if (is_kept) { /* Continues after this image. */
             name_piece(name, index + 1, 0);
         } else {

@@ -113,7 +113,8 @@ static enum raft_error open_records(const struct codec_log *self, struct raft_en
         enum raft_error error = open_record(self, &entries[i], &entry);
         if (error != RAFT_OK || !raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
             *count = i;
-            return error != RAFT_OK || i > 0 ? error : RAFT_TOO_LARGE;
+            bool is_first_too_large = error == RAFT_OK && i == 0;
+            return is_first_too_large ? RAFT_TOO_LARGE : error;
         }
         entries[i] = entry;
     }
@@ -209,5 +210,5 @@ struct raft_log *raft_log_codec_inner(struct raft_log *log)
 uint32_t raft_log_codec_mark(const struct raft_serializer *serializer)
 {
     const char *name = serializer->ops->name;
-    return (uint32_t)raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name)) | 1;
+    return (uint32_t)raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name)) | 1; /* never 0 */
 }

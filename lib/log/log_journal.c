@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * The LMDB log behind a journal: a write returns after one fdatasync() of the journal. A thread
- * copies the writes to LMDB in large transactions, if possible when a snapshot has just made most
- * of them obsolete.
+ * The LMDB log (the "store") behind a journal: a write becomes a "frame" of the journal, and
+ * returns after one fdatasync(). A thread copies the frames to LMDB in large transactions, if
+ * possible when a snapshot has just made most of them obsolete.
  *
  * The newest entries are read from the journal (recent.h), all others from LMDB, also during a
  * transaction. Everything else that uses the store waits for the thread.
+ *
  * A snapshot's bytes (its image) go into the journal if they are few. Another thread writes a large
  * image to LMDB in advance (raft_log_prepare), so that the snapshot is as quick as any other write.
  *
@@ -29,7 +30,7 @@ enum {
     JOURNAL_BYTES_DEFAULT = 16 * 1024 * 1024,
     WRITES_BEFORE_JOURNAL = 32, /* before the file is made */
     WRITES_BEFORE_RETRY = 4096, /* before the next attempt to make it */
-    ROOM_SHARE = 8              /* a log is quick while 1/8 of its journal is free */
+    ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
 };
 
 static const struct raft_log_ops journal_ops;
@@ -40,7 +41,7 @@ static struct raft_log_journal *cast_log(struct raft_log *log)
 }
 
 /* After FULL, INVALID and PERMISSION nothing was written. Any other error ends all writing. */
-static void note_error(struct raft_log_journal *self, enum raft_error error)
+static void break_if_fatal(struct raft_log_journal *self, enum raft_error error)
 {
     self->is_broken = self->is_broken || (error != RAFT_OK && error != RAFT_FULL &&
                                           error != RAFT_INVALID && error != RAFT_PERMISSION);
@@ -87,11 +88,12 @@ static enum raft_error finish_task(struct raft_log_journal *self)
     }
     if (self->is_copying) {
         self->is_copying = false;
+        /* After RAFT_FULL, copy_end is where the copy has stopped. */
         if (self->task_error == RAFT_OK || self->task_error == RAFT_FULL) {
             self->journal->tail = self->copy_end;
             raft_recent_trim(&self->recent, self->copy_end.position);
         }
-        note_error(self, self->task_error);
+        break_if_fatal(self, self->task_error);
         return self->task_error;
     }
     return RAFT_OK;
@@ -158,8 +160,9 @@ static void start_due_task(struct raft_log_journal *self)
 
 /* -- writing ------------------------------------------------------------------------------------*/
 
-/* Starts an unused journal, and lets the store's next transaction write its mark (store.h). A mark
- * without last_write means a copy (origin.h), so that file must be durable first. */
+/* Starts an unused journal. The store's next transaction writes the "mark": the place where the
+ * journal begins (store.h). A store with a mark but without the file last_write is taken for a
+ * copied one (origin.h), so that file must be durable first. */
 static enum raft_error prepare_journal_start(struct raft_log_journal *self)
 {
     if (self->journal == NULL || self->is_active) {
@@ -167,7 +170,7 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
     }
     enum raft_error error = raft_last_write_sync(&self->last_write);
     if (error != RAFT_OK) {
-        note_error(self, error);
+        break_if_fatal(self, error);
         return error;
     }
     raft_journal_start(self->journal, raft_random_system() | 1); /* 0 means no journal. */
@@ -183,7 +186,8 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
     return RAFT_OK;
 }
 
-static void note_transaction(struct raft_log_journal *self)
+/* Writes the number of the store's newest transaction to the file last_write. */
+static void record_transaction(struct raft_log_journal *self)
 {
     struct raft_store *store = self->store;
     raft_lock(&store->mutex); /* The transaction of another thread may not be durable yet. */
@@ -208,12 +212,13 @@ static enum raft_error append_frame(struct raft_log_journal *self, size_t bytes,
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
     if (error == RAFT_OK) {
-        self->is_active = self->journal != NULL && self->store->lock_fd >= 0; /* writable */
+        bool is_writable = self->store->lock_fd >= 0;
+        self->is_active = self->journal != NULL && is_writable;
         self->summary = self->store->summary;
         raft_recent_clear(&self->recent, self->summary.last);
-        note_transaction(self);
+        record_transaction(self);
     }
-    note_error(self, error);
+    break_if_fatal(self, error);
     return error;
 }
 
@@ -225,7 +230,7 @@ static enum raft_error prepare_direct_change(struct raft_log_journal *self)
         /* A backup of data.mdb from before this point would ignore the journal. A new origin
          * (origin.h) makes such a backup detectable. */
         error = raft_origin_renew_and_sync(&self->store->origin);
-        note_error(self, error);
+        break_if_fatal(self, error);
     }
     return error == RAFT_OK ? prepare_journal_start(self) : error;
 }
@@ -290,7 +295,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
     }
-    note_error(self, error);
+    break_if_fatal(self, error);
     return error;
 }
 
@@ -321,9 +326,9 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     }
     if (error == RAFT_OK && self->stores_snapshots) {
         error = flush_journal(self);
-        error = error == RAFT_FULL ? RAFT_OK : error; /* It is written; a later copy takes it. */
+        error = error == RAFT_FULL ? RAFT_OK : error; /* It is durable in the journal. */
     }
-    note_error(self, error);
+    break_if_fatal(self, error);
     return error;
 }
 

@@ -83,7 +83,7 @@ void raft_record_make_identity(struct raft_record_identity *record,
                                const struct raft_log_identity *identity)
 {
     *record = (struct raft_record_identity){
-        .format = RAFT_LOG_FORMAT,
+        .format = RAFT_LOG_FORMAT, /* the oldest; a store raises it when it needs a newer one */
         .cluster = identity->cluster,
         .node = identity->node,
         .records = identity->records,
@@ -99,6 +99,7 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
     if (raft_record_open(bytes, &record, sizeof record) != RAFT_OK) {
         return RAFT_CORRUPT;
     }
+    /* These are the oldest and the newest format that this version reads. */
     if (record.format < RAFT_LOG_FORMAT || record.format > RAFT_LOG_FORMAT_FOUNDED_LOST) {
         snprintf(message, message_bytes, "log: the store has format %016" PRIx64 ", not %016llx",
                  record.format, RAFT_LOG_FORMAT);

@@ -22,8 +22,9 @@ struct copy_job {
     bool has_more;      /* more frames follow */
 };
 
-/* Returns RAFT_CORRUPT unless the user accepts the loss. The node may have lost a vote, so its
- * folder gets another id, like a restored backup (origin.h). */
+/* The journal has lost an unknown number of writes. Returns RAFT_CORRUPT unless the user accepts
+ * that. The node may have lost a vote, so its folder gets another id, like a restored backup
+ * (origin.h). */
 static enum raft_error accept_unknown_loss(struct raft_store *store)
 {
     store->has_unknown_loss = true;
@@ -33,6 +34,8 @@ static enum raft_error accept_unknown_loss(struct raft_store *store)
     return store->accepts_loss ? RAFT_OK : RAFT_CORRUPT;
 }
 
+/* After the last valid frame: has the journal ended there, or is it damaged? Returns RAFT_OK if the
+ * node may go on. */
 static enum raft_error check_damage(struct raft_store *store, struct raft_journal_reader *reader,
                                     struct raft_log_summary *summary)
 {
@@ -45,6 +48,8 @@ static enum raft_error check_damage(struct raft_store *store, struct raft_journa
     return error == RAFT_OK && store->has_damage && !store->repairable ? RAFT_CORRUPT : error;
 }
 
+/* Applies the writes of a frame to the store. reader.first is not 0 for a compaction, and
+ * RAFT_NOT_FOUND is the end of the frame. */
 static enum raft_error apply_frame(struct raft_store *store, struct raft_log_summary *summary,
                                    struct raft_span body)
 {
@@ -95,7 +100,8 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
                                             .position = reader->next.position};
     }
     raft_store_set_mark(store, &mark);
-    /* The writes passed the rules when they went into the journal, so RAFT_INVALID means damage. */
+    /* RAFT_NOT_FOUND: a frame before copy->end is missing. RAFT_INVALID: the store refuses a write
+     * that was valid when it went into the journal. */
     bool is_damaged = error == RAFT_NOT_FOUND || error == RAFT_INVALID;
     error = raft_store_end(store, &summary, is_damaged ? RAFT_CORRUPT : error);
     reader->next = error == RAFT_OK ? reader->next : begin;
@@ -110,7 +116,7 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
     copy->bytes_max = UINT64_MAX;
     enum raft_error error = copy_part(store, reader, copy);
     int attempts = RAFT_STORE_ATTEMPTS;
-    store->obsolete = 0;
+    store->obsolete = 0; /* A part may lack the snapshot that replaces these entries. */
     copy->bytes_max = PART_BYTES;
     while ((error == RAFT_FULL && attempts > 0) || (error == RAFT_OK && copy->has_more)) {
         attempts = error == RAFT_OK ? RAFT_STORE_ATTEMPTS : attempts - 1;

@@ -16,6 +16,8 @@
 enum { BURST = 400, RESUME_QUOTA = 20, REFILL_US = 1000000 / 40 };
 enum { KEPT_ENTRIES = 64 }; /* A node that starts shows the terms of so many of its entries. */
 
+/* Each use moves *used_until ahead by one interval. The quota is used up while that time is `burst`
+ * intervals ahead of now. */
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval)
 {
@@ -33,6 +35,7 @@ static bool take_quota(struct raft_server *server)
 
 /* -- the log ------------------------------------------------------------------------------------*/
 
+/* Writes the collected change, and begins an empty one (first > last) after it. */
 static void write_change(struct raft_server *server, enum raft_shm_message_kind kind)
 {
     struct raft_server_changes *changes = &server->changes;
@@ -146,8 +149,8 @@ static bool is_retry(struct raft_server_changes *changes, bool outgoing,
     if (!outgoing) {
         *sent = (struct raft_last){0, 0};
     } else if (has_entries || is_pre) {
-        *sent = (struct raft_last){is_pre ? 0 : message->append.prev_index + message->append.count,
-                                   message->term};
+        raft_index last_index = is_pre ? 0 : message->append.prev_index + message->append.count;
+        *sent = (struct raft_last){last_index, message->term};
         return sent->index == previous.index && sent->term == previous.term;
     }
     return false;

@@ -5,9 +5,11 @@
  *   bootstrap (node/wait.h).
  * - The app never finishes a snapshot, or the stored snapshot is damaged.
  *
- * Three files beside the error file keep problems across restarts. Each begins with a number:
- * data_lost (the last lost entry), state_differs (the entry after which the state differed) and
- * commit_lost (the id of the data folder; the reason why the node has ended follows).
+ * A node can log its problems in an error file (errors.h). Three files in the same folder keep
+ * problems across restarts. Each begins with a number:
+ * - data_lost: the last lost entry.
+ * - state_differs: the entry after which the state differed.
+ * - commit_lost: the id of the data folder. The reason why the node has ended follows.
  *
  * After `raftctl poke` has edited a node, differences are expected and are not reported.
  */
@@ -102,38 +104,43 @@ static void end_difference(struct raft_server *server, bool is_loss, const char 
     }
 }
 
-/* Reports a difference or a loss of any node. Only this node's own are kept in files. */
+/* Reports that a node has lost entries. A loss of this node is stored, and reported only once. */
+static void handle_loss(struct raft_server *server, raft_index lost, bool is_self, const char *text)
+{
+    if (is_self && lost != server->loss.last) {
+        server->loss.last = lost;
+        write_number_file(server, lost_file, lost, "");
+    }
+    if (is_edited(server)) {
+        raft_node_ignore_differences(server->node);
+    } else if (!is_self || !server->loss.is_reported) {
+        server->loss.is_reported = server->loss.is_reported || is_self;
+        raft_errors_handled(server->errors, RAFT_TROUBLE_DATA_LOST, text);
+        publish(server, text);
+    }
+}
+
+/* Reports a loss or a different state of any node. An end (is_over) comes only for this node. */
 static void note_differs(void *context, const struct raft_node_difference *difference)
 {
     struct raft_server *server = context;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     bool is_self = difference->node == server->options.node.core.id;
-    bool is_own_loss = is_self && difference->lost != 0;
+    bool is_from_file = difference->other == 0; /* It was read at the start, and not compared. */
     raft_node_difference_text(difference, text, sizeof text);
     if (difference->is_over) {
         end_difference(server, difference->lost != 0, text);
-        return;
-    }
-    if (is_own_loss && difference->lost != server->loss.last) {
-        server->loss.last = difference->lost;
-        write_number_file(server, lost_file, difference->lost, "");
-    }
-    if (is_edited(server)) {
+    } else if (difference->lost != 0) {
+        handle_loss(server, difference->lost, is_self, text);
+    } else if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
-        return;
+    } else {
+        if (is_self && !is_from_file) {
+            write_number_file(server, differs_file, difference->differs, "");
+        }
+        raft_errors_handled(server->errors, RAFT_TROUBLE_STATE_DIFFERS, text);
+        publish(server, text);
     }
-    bool is_from_file = difference->other == 0; /* It was read at the start, and not compared. */
-    if (is_self && !is_own_loss && !is_from_file) {
-        write_number_file(server, differs_file, difference->differs, "");
-    }
-    if (is_own_loss && server->loss.is_reported) {
-        return;
-    }
-    server->loss.is_reported = server->loss.is_reported || is_own_loss;
-    raft_errors_handled(server->errors,
-                        difference->lost != 0 ? RAFT_TROUBLE_DATA_LOST : RAFT_TROUBLE_STATE_DIFFERS,
-                        text);
-    publish(server, text);
 }
 
 static void note_waits(void *context, const struct raft_node_wait *wait)
@@ -156,6 +163,8 @@ static uint64_t read_folder_id(const struct raft_server *server)
     return raft_log_label(server->options.log, &label) == RAFT_OK ? label.folder : 0;
 }
 
+/* The node must end. Here RAFT_CORRUPT means that a leader contradicts its committed entries, and
+ * RAFT_VERSION that the app cannot load the stored snapshot. Other errors are those of the log. */
 static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
@@ -163,7 +172,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
     if (server->stopping || (is_commit_lost && is_edited(server))) {
         return;
     }
-    if (error == RAFT_VERSION) { /* The app cannot load the stored snapshot. */
+    if (error == RAFT_VERSION) { /* For the user, this is damaged data. */
         char text[RAFT_ERROR_TEXT];
         raft_watchdog_explain(&server->app, RAFT_CORRUPT, text, sizeof text);
         raft_server_fail(server, RAFT_TROUBLE_START_FAILED, RAFT_CORRUPT, text);
@@ -252,8 +261,8 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
     const struct raft_config *given = &server->options.node.config;
     struct raft_node_status status;
     raft_node_status(server->node, &status);
-    if (status.core.config_index != 1 || given->count == 0 ||
-        raft_config_equals(given, &status.core.config)) {
+    bool has_first_members = status.core.config_index == 1; /* Entry 1 is the bootstrap. */
+    if (!has_first_members || given->count == 0 || raft_config_equals(given, &status.core.config)) {
         return RAFT_OK;
     }
     if (status.core.config.count == 1 && !raft_node_is_unregistered(server->node)) {
@@ -293,7 +302,7 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
 {
     struct raft_node_difference list[RAFT_NODES_MAX];
     uint32_t count = raft_node_differences(server->node, list);
-    if (count == 0) { /* What the files have recorded belongs to another log. */
+    if (count == 0) { /* The node has ignored the files, if any: its log is new. */
         server->loss.last = 0;
         remove_file(server, lost_file);
         remove_file(server, differs_file);

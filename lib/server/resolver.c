@@ -18,7 +18,7 @@
 /* A node can have two names, see discovery.h. */
 enum { LOOKUPS_MAX = 2 * RAFT_NODES_MAX };
 
-enum { ANY_PORT = 9 }; /* for a connect() that sends nothing */
+enum { DUMMY_PORT = 9 }; /* for a connect() that sends nothing */
 
 enum state { FREE, RUNNING, ANSWERED };
 
@@ -45,8 +45,9 @@ static bool try_address(union raft_socket_address address, bool to_send)
     if (fd < 0) {
         return false;
     }
-    *(address.any.sa_family == AF_INET6 ? &address.v6.sin6_port : &address.v4.sin_port) =
-        htons(to_send ? ANY_PORT : 0);
+    in_port_t *port =
+        address.any.sa_family == AF_INET6 ? &address.v6.sin6_port : &address.v4.sin_port;
+    *port = htons(to_send ? DUMMY_PORT : 0);
     bool is_usable = to_send ? connect(fd, &address.any, raft_endpoint_bytes(&address)) == 0
                              : raft_family_bind(fd, &address);
     (void)close(fd); /* nothing was written */
@@ -76,6 +77,8 @@ static int add_addresses(int family, struct raft_resolved *answer, union raft_so
     return 0;
 }
 
+/* With AF_UNSPEC it asks for IPv6 addresses only if wants_all, or if no IPv4 address has a route.
+ * If no address has a route, the answer is the first one that was found. */
 static void resolve(int family, bool wants_all, struct raft_resolved *answer)
 {
     union raft_socket_address first = {.any.sa_family = AF_UNSPEC};
@@ -161,7 +164,7 @@ void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wa
     for (uint32_t i = 0; lookup != NULL && i < LOOKUPS_MAX; i++) {
         const struct lookup *other = &resolver->lookups[i];
         if (other->state != FREE && strcmp(other->answer.name, name) == 0) {
-            lookup = NULL;
+            lookup = NULL; /* This name has a lookup already. */
         }
     }
     if (lookup != NULL) {
@@ -178,7 +181,7 @@ bool raft_resolver_take(struct raft_resolver *resolver, struct raft_resolved *an
     raft_lock(&resolver->lock);
     struct lookup *lookup = find_lookup(resolver, ANSWERED);
     if (lookup == NULL) {
-        (void)read(resolver->answered, &count, sizeof count); /* It may have been read. */
+        (void)read(resolver->answered, &count, sizeof count); /* Resets the eventfd. */
     } else {
         *answer = lookup->answer;
         lookup->state = FREE;

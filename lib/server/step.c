@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Records what one input changes in a node and which messages it causes. */
+/* Records a "step": what one input changes in a node, and which messages it causes. Sending or
+ * dropping the messages that a link delays is a step too. */
 #include "server/step.h"
 
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "control/control.h"
 #include "raft/known.h"
 
+/* Adds an outgoing message to `sent`. last_to and last_type let note_stopped() recognize it. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_step *step = context;
@@ -59,7 +61,7 @@ struct raft_step *raft_step_begin(struct raft_server *server)
     step->notes = raft_json_array();
     step->observer =
         (struct raft_node_observer){.context = step, .trace = note_trace, .message = note_message};
-    raft_node_release(server->node); /* Sends each message at once. */
+    raft_node_release(server->node); /* Ends the batching of entries for this turn. */
     raft_node_status(server->node, &step->before);
     raft_node_observe(server->node, &step->observer);
     raft_gate_listen(server->gate, note_stopped, step);

@@ -65,7 +65,8 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
-    /* raft_spec_add() uses next_id. A watched member may have a lower id; next_id never falls. */
+    /* raft_spec_add() gives out next_id. For a watched member it is set to that member's id, which
+     * may be lower, so it is raised again afterwards. */
     spec.next_id = watched != NULL ? *id : spec.next_id;
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id =
@@ -115,9 +116,9 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     struct raft_shm_node record;
     char message[256];
     snprintf(server.host, sizeof server.host, "%s", http->host);
-    if (node == NULL &&
-        add_node(supervisor, &server, &(raft_id){http->id}, message, sizeof message) != RAFT_OK &&
-        is_config_new) {
+    bool has_failed = node == NULL && add_node(supervisor, &server, &(raft_id){http->id}, message,
+                                               sizeof message) != RAFT_OK;
+    if (has_failed && is_config_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
@@ -227,9 +228,10 @@ static bool read_record(const struct raft_supervisor *supervisor, const struct r
            record->id == child->id && (record->unknown & RAFT_SHM_SILENT) == 0;
 }
 
-/* Does this raftnode have members such as --recover writes: the nodes of cluster.json, and itself
- * as the only voter? If it leads, no other node has committed a later change, and copying its
- * members removes no node. Any other leader may have been replaced without knowing it. */
+/* Does this raftnode have the members that --recover writes: the nodes of cluster.json, with itself
+ * as the only voter? Only such a leader can be trusted with a lower index: no other node has
+ * committed a later change, and copying its members removes no node. Any other leader may have been
+ * replaced without knowing it. */
 static bool looks_recovered(const struct raft_spec *spec, const struct raft_shm_node *record)
 {
     const struct raft_config *config = &record->config;
@@ -273,17 +275,17 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
 {
     bool is_found = false;
     *index = supervisor->spec.members_index;
-    bool has_leader = lower_index_after_restore(supervisor, index);
+    bool may_be_restored = lower_index_after_restore(supervisor, index);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         struct raft_shm_node record;
         if (!read_record(supervisor, child, &record) || record.config_committed == 0 ||
-            (has_leader && record.leader == 0)) {
+            (may_be_restored && record.leader == 0)) {
             continue;
         }
         bool is_recent = record.config_index > *index ||
                          (record.config_index == *index &&
-                          (has_leader || raft_spec_is_watched(&supervisor->spec)));
+                          (may_be_restored || raft_spec_is_watched(&supervisor->spec)));
         if (is_recent && raft_config_is_valid(&record.config) &&
             !raft_config_is_joint(&record.config)) {
             *config = record.config;

@@ -131,8 +131,9 @@ void raft_ports_release(struct raft_child *child)
     }
 }
 
-/* Takes a socket if it reserves a port of this node that has no socket yet. */
-static bool take_socket(struct raft_supervisor *supervisor, struct raft_child *child, int fd)
+/* If the socket is bound to a port of this node that is not reserved yet, stores it as the
+ * reservation and returns true. */
+static bool adopt_socket(struct raft_supervisor *supervisor, struct raft_child *child, int fd)
 {
     for (enum raft_reserve what = 0; (int)what < RAFT_RESERVES; what++) {
         const struct raft_endpoint *endpoint = find_unreserved(supervisor, child, what);
@@ -148,7 +149,7 @@ void raft_ports_take(struct raft_supervisor *supervisor, struct raft_child *chil
                      struct raft_spec_sockets *sockets)
 {
     for (uint32_t i = 0; i < sockets->count; i++) {
-        if (!take_socket(supervisor, child, sockets->fds[i])) {
+        if (!adopt_socket(supervisor, child, sockets->fds[i])) {
             close(sockets->fds[i]);
         }
     }
@@ -158,10 +159,10 @@ void raft_ports_take(struct raft_supervisor *supervisor, struct raft_child *chil
 void raft_ports_inherit(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < supervisor->options->sockets_count; i++) {
-        int fd = RAFT_SPAWN_READY_FD + 1 + (int)i;
+        int fd = RAFT_SPAWN_READY_FD + 1 + (int)i; /* the order of spawn.h */
         bool is_used = false;
         for (uint32_t j = 0; !is_used && j < supervisor->children_count; j++) {
-            is_used = take_socket(supervisor, &supervisor->children[j], fd);
+            is_used = adopt_socket(supervisor, &supervisor->children[j], fd);
         }
         if (!is_used) {
             close(fd);

@@ -20,14 +20,17 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     char folder[PATH_MAX];
     char path[PATH_MAX + 16];
     struct stat about;
-    raft_paths_node_new(&supervisor->paths, id, path, sizeof path);
+    raft_paths_node_new(&supervisor->paths, id, path, sizeof path); /* marks a new node */
     if (access(path, F_OK) == 0 || raft_spec_is_watched(&supervisor->spec)) {
         return true;
     }
     bool is_program = raft_spec_is_foreign(&supervisor->spec);
     raft_paths_node_data(&supervisor->paths, id, folder, sizeof folder);
     snprintf(path, sizeof path, "%s%s", folder, is_program ? "" : "/data.mdb");
-    return stat(path, &about) == 0 ? is_program || about.st_size > 0 : errno != ENOENT;
+    if (stat(path, &about) != 0) {
+        return errno != ENOENT;
+    }
+    return is_program || about.st_size > 0;
 }
 
 /* Did the node start with an empty store, and may it not vote yet? The record of an ended process
@@ -59,7 +62,7 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
     const struct raft_spec *spec = &supervisor->spec;
     uint32_t voters = 0;
     uint32_t intact = 0;    /* voters that have their store and may vote */
-    raft_id with_store = 0; /* a node with a store, voter or not */
+    raft_id with_store = 0; /* any node with a store; an intact one if possible */
     if (has_store(supervisor, child->id)) {
         return false;
     }
@@ -68,7 +71,9 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
         const struct raft_spec_node *node = &spec->nodes[i];
         bool is_there = has_store(supervisor, node->id);
         bool is_intact = is_there && !lacks_vote(supervisor, node);
-        with_store = is_intact || (is_there && with_store == 0) ? node->id : with_store;
+        if (is_intact || (is_there && with_store == 0)) {
+            with_store = node->id;
+        }
         voters += node->member == RAFT_SPEC_VOTER;
         intact += node->member == RAFT_SPEC_VOTER && is_intact;
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The verbs `freeze`, `thaw` and `rate`: they change the cluster's clock and wait until the nodes
- * have stopped ("parked") or resumed. `poke` can edit a frozen node: that is marked in cluster.json
- * for good.
+ * have stopped ("parked") or resumed. If `poke` has edited a frozen node, this file
+ * marks the cluster as edited in cluster.json.
  */
 
 #include "base/clock.h"
@@ -68,7 +68,7 @@ static struct raft_json *begin_wait(struct raft_supervisor *supervisor,
         if (answer != NULL || passed >= BRIEF_NS) {
             return answer;
         }
-        (void)raft_shm_bell_wait(supervisor->shm, bell, BRIEF_NS - passed); /* Looks again. */
+        (void)raft_shm_bell_wait(supervisor->shm, bell, BRIEF_NS - passed); /* It may time out. */
     }
 }
 
@@ -165,7 +165,7 @@ static uint32_t count_done(struct raft_supervisor *supervisor,
             count++;
             continue;
         }
-        raft_child_poll(supervisor, child); /* It may be paused: an adopted one sends no signal. */
+        raft_child_poll(supervisor, child); /* If it is adopted, a pause sends no SIGCHLD. */
         if (child->state == RAFT_SHM_PROCESS_UP) {
             raft_text_append(late, RAFT_CHILD_TEXT, "%sn%u", late[0] != 0 ? ", " : "", child->id);
         }
@@ -206,19 +206,20 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request)
 {
     bool is_freeze = request->goal == RAFT_GOAL_PARKED;
-    bool is_thawed = is_freeze && !raft_shm_is_frozen(supervisor->shm) &&
-                     (request->slots & ~raft_shm_frozen_slots(supervisor->shm)) != 0;
+    /* A thaw has overtaken this freeze. */
+    bool is_overtaken = is_freeze && !raft_shm_is_frozen(supervisor->shm) &&
+                        (request->slots & ~raft_shm_frozen_slots(supervisor->shm)) != 0;
     const char *late_text =
         is_freeze ? "still works on an input (a slow disk?); the clock stands all the same"
                   : "has not gone on, though time does";
     char late[RAFT_CHILD_TEXT];
     uint32_t count = count_done(supervisor, request, late);
-    if (late[0] != 0 && !is_thawed && raft_clock_ms() < request->deadline) {
+    if (late[0] != 0 && !is_overtaken && raft_clock_ms() < request->deadline) {
         return NULL;
     }
     struct raft_json *answer =
         late[0] == 0 ? raft_control_ok(request->seq)
-        : is_thawed
+        : is_overtaken
             ? raft_control_error(EXIT_FALSE, "freeze: a thaw came before %s had parked", late)
             : raft_control_error(EXIT_FALSE, "%s: after %d s %s %s", request->verb, WAIT_MS / 1000,
                                  late, late_text);
