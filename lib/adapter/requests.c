@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Translates the commands of clients for the program.
+ * Translates the commands of clients into JSON requests for the user's program, and its answers
+ * back. If a client repeats a command, it gets the same answer.
  *
- * The name of a client shows its node, so an answer finds this adapter also if the leader
- * sends it. If a client repeats a command, it gets the same answer.
+ * The client's name in a request says which node it came through. So the answer finds this adapter
+ * even if another node, the leader, sends it.
  */
 #include <errno.h>
 #include <limits.h>
@@ -148,7 +149,8 @@ static void reserve_ids(struct raft_adapter *adapter)
     uint64_t used = 0;
     raft_text_format(path, sizeof path, "%s.ids", adapter->folder);
     raft_file_read(path, text, sizeof text);
-    if (adapter->requests->reserved == 0 && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
+    bool is_first_time = adapter->requests->reserved == 0;
+    if (is_first_time && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
         (int64_t)used > adapter->request_id) {
         adapter->request_id = (int64_t)used;
     }
@@ -374,9 +376,9 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
     finish(adapter, request, status, (struct raft_span){result, strlen(result)});
 }
 
-/* Notes an answer that fits no request of this process, and returns whether it is one. It may be a
- * late answer to the process before. */
-static bool note_stray(struct raft_adapter *adapter, const struct raft_program_message *message)
+/* Returns whether the message is an answer that fits no request of this process, and if so
+ * describes it in requests->stray. It may be a late answer to the process before. */
+static bool check_stray(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_requests *requests = adapter->requests;
     bool has_own_id = message->reply_to <= adapter->request_id &&
@@ -395,7 +397,7 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
                                   const struct raft_program_message *message)
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
-    bool is_stray = note_stray(adapter, message);
+    bool is_stray = check_stray(adapter, message);
     for (uint32_t i = 0; i < REQUESTS_MAX && i < adapter->requests->next; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
         request->has_stray |= is_stray;
@@ -414,8 +416,8 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
     }
 }
 
-static void keep_answer(struct adapter_request *request, enum raft_reply_status status,
-                        struct raft_span result)
+static void store_answer(struct adapter_request *request, enum raft_reply_status status,
+                         struct raft_span result)
 {
     request->is_answered = true;
     request->status = status;
@@ -427,19 +429,21 @@ static void keep_answer(struct adapter_request *request, enum raft_reply_status 
     }
 }
 
+/* Answers the client. RAFT_REPLY_OK means only that the outcome is known: the first byte of
+ * `result` is the status of the app, which may be a refusal. */
 static void finish(struct raft_adapter *adapter, struct adapter_request *request,
                    enum raft_reply_status status, struct raft_span result)
 {
     struct raft_node_status now;
     raft_node_status(&adapter->base, &now);
-    keep_answer(request, status, result);
+    store_answer(request, status, result);
     if (request->done != NULL) {
         raft_node_done done = request->done;
         request->done = NULL;
         done(request->context, status, 0, result);
         return;
     }
-    /* The index and term of a command's entry are unknown. Any index ends a client's hello. */
+    /* The index of a command's entry is unknown (0). A hello (seq 0) needs any index above 0. */
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REPLY,
         .id = request->packet_id,

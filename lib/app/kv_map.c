@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A hash table (linear hashing) whose frozen state can be read while it goes on changing. */
+/* A hash table (linear hashing). For a snapshot it is "frozen": a visit then reads the pairs as
+ * they were at that moment, bucket by bucket, while the map goes on changing. A "slot" is a
+ * position of the visit: the lowest SLOT_BITS of a hash, reversed. The buckets are in several
+ * arrays ("parts"), so that growing never copies them. */
 #include "app/kv_map.h"
 
 #include <stdlib.h>
@@ -17,7 +20,7 @@ struct raft_kv_pair {
     uint64_t pair_hash;        /* of key and value; a part of the map's sum */
     uint32_t value_bytes;
     uint16_t key_bytes;
-    bool is_new;    /* added since the map was frozen */
+    bool is_new;    /* added since the map was frozen, so the visit skips it */
     bool is_gone;   /* removed since then, but kept for the visit */
     uint8_t data[]; /* key, then value */
 };

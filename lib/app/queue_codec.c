@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Encodes and describes commands of the queue; writes and reads pages of topics and messages. A
- * page is the position of the next page (topic u64, message u64), then records of kind u8, bytes
- * u32 and the bytes.
+ * page has a status (u8), the position of the next page (topic u64, message u64), and records. A
+ * record has a kind (u8), a length (u32) and so many bytes.
  */
 #include "app/queue.h"
 #include "app/queue_topics.h"
@@ -88,7 +88,7 @@ size_t raft_queue_page_write(const struct raft_queue_topics *topics,
     while (fits && page.next.topic < topics->count) {
         fits = put_topic(&page, topics->all[page.next.topic], command->op == RAFT_QUEUE_VIEW);
     }
-    if (fits) {
+    if (fits) { /* There is no next page. */
         page.next = (struct raft_queue_place){0, 0};
     }
     uint8_t *at = raft_bytes_put(begin, RAFT_QUEUE_OK, 1);
@@ -159,10 +159,11 @@ static bool put_topic(struct page *page, const struct raft_queue_topic *topic, b
 {
     struct raft_fifo_walk walk;
     struct raft_span message;
-    if (page->next.message == 0 && !put_record(page, RECORD_TOPIC, raft_queue_topic_span(topic))) {
+    bool is_at_name = page->next.message == 0; /* Messages count from 1. */
+    if (is_at_name && !put_record(page, RECORD_TOPIC, raft_queue_topic_span(topic))) {
         return false;
     }
-    if (page->next.message <= topic->messages.taken) {
+    if (page->next.message <= topic->messages.taken) { /* Skips the removed messages. */
         page->next.message = topic->messages.taken + 1;
     }
     raft_fifo_seek(&topic->messages, page->next.message, &walk);

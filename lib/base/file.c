@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads small files, and replaces files atomically. */
+/* Reads small files and folders, compares and closes files, and replaces files atomically. */
 #include "base/file.h"
 
 #include <errno.h>
@@ -58,7 +58,8 @@ static bool write_and_close(int fd, struct raft_span content, bool syncs)
     for (size_t done = 0; written >= 0 && done < content.bytes; done += (size_t)written) {
         written = write(fd, (const char *)content.data + done, content.bytes - done);
     }
-    int reason = written < 0 || (syncs && fsync(fd) != 0) ? errno : 0;
+    bool has_failed = written < 0 || (syncs && fsync(fd) != 0);
+    int reason = has_failed ? errno : 0;
     if (close(fd) != 0 && reason == 0) {
         reason = errno;
     }

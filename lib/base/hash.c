@@ -36,7 +36,7 @@ static inline uint64_t load_word(const unsigned char *byte)
 
 /* Reads the last 0 to 7 bytes of an input of `whole` bytes. If the input has at least 8, it loads
  * the last 8 and shifts out those that were already hashed. */
-static inline uint64_t load_rest(const unsigned char *byte, size_t bytes, size_t whole)
+static inline uint64_t load_last_bytes(const unsigned char *byte, size_t bytes, size_t whole)
 {
     if (bytes > 0 && whole >= 8) {
         return load_word(byte + bytes - 8) >> (64 - 8 * bytes);
@@ -66,7 +66,7 @@ uint64_t raft_hash_word(uint64_t hash, uint64_t value)
 uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes)
 {
     const unsigned char *byte = data;
-    const size_t whole = bytes;
+    const size_t whole = bytes; /* `bytes` counts down */
     uint64_t a = hash;
     uint64_t b = hash + 1;
     uint64_t c = hash + 2;
@@ -83,6 +83,7 @@ uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes)
     for (; bytes >= 8; bytes -= 8, byte += 8) {
         hash = mix_word(hash, load_word(byte));
     }
-    uint64_t rest = load_rest(byte, bytes, whole);
-    return raft_hash_word(hash, rest ^ (uint64_t)whole << 56 ^ whole);
+    uint64_t rest = load_last_bytes(byte, bytes, whole);
+    /* The length is mixed in, so that trailing zero bytes change the hash. */
+    return raft_hash_word(hash, rest ^ ((uint64_t)whole << 56) ^ whole);
 }

@@ -9,14 +9,14 @@
 #include "base/assert.h"
 #include "base/text.h"
 
-enum style { PLAIN, SINGLE, DOLLAR };
+enum style { PLAIN, SINGLE, DOLLAR }; /* word, 'two words', $'with\nescapes' */
 
 enum { PIECE_BYTES = 24 }; /* four escaped bytes and NUL */
 
 static const struct {
     const char *open;
     const char *close;
-    const char *quote; /* a single quote within */
+    const char *quote; /* how a single quote is written in this style */
 } styles[] = {
     [PLAIN] = {"", "", "'"}, /* a word with a quote is not plain */
     [SINGLE] = {"'", "'", "'\\''"},
@@ -80,7 +80,7 @@ static size_t read_piece(struct raft_span bytes, size_t at, char piece[PIECE_BYT
     const uint8_t *from = (const uint8_t *)bytes.data + at;
     uint32_t code = 0;
     size_t taken = raft_text_decode(from, bytes.bytes - at, &code);
-    taken = taken == 0 ? 1 : taken;
+    taken = taken == 0 ? 1 : taken; /* A byte that is not UTF-8 is escaped alone. */
     raft_text_escape((struct raft_span){from, taken}, piece, PIECE_BYTES);
     return taken;
 }

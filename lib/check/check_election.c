@@ -13,7 +13,8 @@ struct election_state {
     uint64_t asked;                /* nodes that got a vote request since they started */
 };
 
-/* Notes who has voted for whom. A request for votes and a promise can both show a vote. */
+/* Records that event->id has voted for event->peer. A "promise" is a message that relies on a
+ * stored term and vote, so it can show a vote too. */
 static void on_vote(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct election_state *s = audit->state;
@@ -33,7 +34,7 @@ static void on_asked(struct raft_audit *audit, const struct raft_check_event *ev
 }
 
 /* Is the node a voter in a configuration of its log that may be in force: the one at its commit
- * index, or a later one? */
+ * index, or a later one? The search begins at the newest (UINT64_MAX). */
 static bool may_campaign(const struct raft_audit *audit, const struct raft_audit_node *node)
 {
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
@@ -58,8 +59,8 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     if (event->role != RAFT_ROLE_LEADER) {
         return;
     }
-    if (!raft_check_map_note(&s->leaders, event->term, 0, event->id) &&
-        raft_check_map_find(&s->leaders, event->term, 0, &other)) {
+    bool is_only_leader = raft_check_map_note(&s->leaders, event->term, 0, event->id);
+    if (!is_only_leader && raft_check_map_find(&s->leaders, event->term, 0, &other)) {
         raft_audit_fail(audit, "n%u and n%u both lead term %llu", (raft_id)other, event->id,
                         (ull)event->term);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Liveness: some time after a set of nodes with a quorum was healed, one of them leads and a new
- * entry is committed; the world proposes one. No configuration is still joint, and every joining
- * learner is a voter.
+ * entry is committed (the simulator proposes one). If all members are healed, their configuration
+ * is not joint then, and no learner is still joining.
  */
 #include "check/check.h"
 
@@ -36,7 +36,7 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
     return leader_term > 0 && leader_term == newest;
 }
 
-/* Checks the leader's configuration if all of its members are healed. */
+/* Checks the leader's newest configuration if all of its members are healed. */
 static void judge_members(struct raft_audit *audit, uint64_t set)
 {
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
@@ -46,17 +46,19 @@ static void judge_members(struct raft_audit *audit, uint64_t set)
         }
         const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
         uint64_t members = config->voters | config->old | config->learners;
-        if ((members & ~set) == 0 && config->old != 0) {
+        bool are_all_healed = (members & ~set) == 0;
+        if (are_all_healed && config->old != 0) {
             raft_audit_fail(audit, "healed, and their configuration is still joint: %s",
                             raft_check_names(set).text);
         }
-        if ((members & ~set) == 0 && config->joining != 0) {
+        if (are_all_healed && config->joining != 0) {
             raft_audit_fail(audit, "healed: %s; no voters yet: %s", raft_check_names(set).text,
                             raft_check_names(config->joining).text);
         }
     }
 }
 
+/* The time for the recovery is over. */
 static void on_due(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct liveness_state *s = audit->state;

@@ -56,6 +56,8 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
     }
 }
 
+/* Skips a peer that is not in the leader's newest configuration, or whose disk has lost entries
+ * that it had acknowledged. */
 static void on_match(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
@@ -73,7 +75,7 @@ static void on_match(struct raft_audit *audit, const struct raft_check_event *ev
 
 const struct raft_check raft_check_monotone = {
     .name = "monotone",
-    .local = true,
+    .local = true, /* It also runs if messages are forged. */
     .bytes = sizeof(struct monotone_state),
     .maps = 1,
     .on =

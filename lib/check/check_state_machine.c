@@ -10,9 +10,11 @@
 
 struct applied_state {
     struct raft_check_map digests; /* (index, 0) -> digest of the app's state */
-    struct raft_check_map runs;    /* (index, 0) -> hash of the result; 0 = no command ran */
+    struct raft_check_map results; /* (index, 0) -> hash of the result; 0 = no command ran */
 };
 
+/* node->chain is the node's log. raft_check_map_note() stores the first value of a key, and returns
+ * false for a different one. A digest of 0 is unknown. */
 static void on_apply(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct applied_state *s = audit->state;
@@ -33,7 +35,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     if (event->digest != 0 && !raft_check_map_note(&s->digests, index, 0, event->digest)) {
         raft_audit_fail(audit, "n%u has another state at %llu", event->id, (ull)index);
     }
-    if (!raft_check_map_note(&s->runs, index, 0, result_hash)) {
+    if (!raft_check_map_note(&s->results, index, 0, result_hash)) {
         raft_audit_fail(audit, "n%u ran entry %llu otherwise than another node", event->id,
                         (ull)index);
     }
@@ -67,7 +69,7 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
 const struct raft_check raft_check_state_machine = {
     .name = "state-machine safety",
     .bytes = sizeof(struct applied_state),
-    .maps = 2,
+    .maps = 2, /* at the start of the state */
     .on =
         {
             [RAFT_ON_APPLY] = on_apply,

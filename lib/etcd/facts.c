@@ -10,7 +10,7 @@
 
 /* Can the message be the reply to this request? An acknowledgement matches each append of its term
  * that ends at its index. A refusal has the index before the entries of the append, or index 0 if
- * the term of the leader is old. Only the request of a heartbeat has `missing` fields. */
+ * the term of the leader is old. A request is a heartbeat if it has `missing` fields. */
 static bool is_reply_to(const struct raft_etcd_message *message,
                         const struct raft_program_request *request)
 {
@@ -55,7 +55,8 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
 {
     const uint32_t role_and_term = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
     bool is_known = (facts->known & role_and_term) == role_and_term;
-    bool agrees = term < facts->term || (is_known && term == facts->term && role == facts->role);
+    bool is_outdated = term < facts->term;
+    bool agrees = is_outdated || (is_known && term == facts->term && role == facts->role);
     if (agrees || (is_known && !is_sure)) {
         return agrees;
     }
@@ -155,7 +156,7 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     bool is_sent = common->from == facts->options.self;
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? common->to : common->from);
     facts->now = now;
-    facts->rules.is_exact = true;
+    facts->rules.is_exact = true; /* The protocol is known, so the rules can be stricter. */
     if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {

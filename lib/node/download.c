@@ -2,7 +2,10 @@
  *
  * Tracks which parts of a snapshot are requested and received. The image is divided into units of
  * RAFT_DOWNLOAD_UNIT bytes, each with a bit in `wanted` (requested or received) and in `received`.
- * The open requests are in a ring, oldest first.
+ * The open requests are in a ring, oldest first. Its size is a power of two.
+ *
+ * Three positions count units: all below `done` are received, all below `next` are wanted, and none
+ * from `end` on was ever requested.
  */
 #include "node/download.h"
 
@@ -110,7 +113,7 @@ bool raft_download_take(struct raft_download *download, uint64_t offset)
     if (unit >= download->end || has_bit(download->received, unit)) {
         return false;
     }
-    download->in_flight -= has_bit(download->wanted, unit);
+    download->in_flight -= has_bit(download->wanted, unit); /* unless its request has expired */
     set_bit(download->wanted, unit);
     set_bit(download->received, unit);
     while (download->done < download->count && has_bit(download->received, download->done)) {

@@ -2,7 +2,10 @@
  *
  * raft_probe_take() stores the values of an answer as texts, in the `source` of its probe.
  * raft_probe_conclude() chooses the probe for each field, and converts these texts into the status
- * of a node. `next` is a source with its new values. `is_line`: the text is one line of a file.
+ * of a node. reading.h explains probes, rules and `self`.
+ *
+ * Common parameters: `next` is a copy of a source that gets the new values. `is_line` says that the
+ * text is one line of a file, not a whole answer.
  */
 #include "probe/reading.h"
 
@@ -25,7 +28,7 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
 {
     char reason[400];
     *rules = (struct raft_probe_rules){.until = NULL};
-    for (int i = 0; i <= RAFT_RECIPE_RULES; i++) {
+    for (int i = 0; i <= RAFT_RECIPE_RULES; i++) { /* The extra round is for `until`. */
         const char *rule = i < RAFT_RECIPE_RULES ? step->rules[i] : step->until;
         struct raft_probe_field **field = i < RAFT_RECIPE_RULES ? &rules->fields[i] : &rules->until;
         *field = rule[0] != 0 ? raft_probe_field_make(rule, reason, sizeof reason) : NULL;
@@ -151,7 +154,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     uint32_t found = 0;
     /* A line of a file may be about another node, and an error answer may have zeros. */
     bool must_rise = is_line || next->is_error;
-    for (int i = 0; i <= RAFT_RECIPE_SELF; i++) {
+    for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         char *value =
             i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
         if (value != NULL && !(must_rise && is_regression(recipe, i, value, next->values[i]))) {
@@ -281,9 +284,9 @@ bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t ind
 {
     struct raft_probe_source next = {.rules = reading->sources[index].rules};
     enum raft_role role = RAFT_ROLE_FOLLOWER;
-    return (read_values(reading->recipe, &next, text, false) & ~BIT(CLUSTER)) != 0 &&
-           !(read_role(reading->recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
-             role == RAFT_ROLE_CANDIDATE);
+    bool has_value = (read_values(reading->recipe, &next, text, false) & ~BIT(CLUSTER)) != 0;
+    bool has_role = has_value && read_role(reading->recipe, next.values[RAFT_RECIPE_ROLE], &role);
+    return has_value && !(has_role && role == RAFT_ROLE_CANDIDATE);
 }
 
 uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32_t index,
@@ -299,7 +302,7 @@ uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32
         has_change |= is_changed(reading, index, &next, rules[i]);
         hash = raft_hash_bytes(hash, next.values[rules[i]], strlen(next.values[rules[i]]) + 1);
     }
-    return has_change ? hash | 1 : 0;
+    return has_change ? hash | 1 : 0; /* The hash of a change is never 0. */
 }
 
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
@@ -328,10 +331,10 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
         return NULL;
     }
     /* Many servers leave the leader out while they have none. */
-    bool is_left_out =
-        rule == RAFT_RECIPE_LEADER &&
-        ((source->had & BIT(LEADER)) != 0 || (reading->recipe->has_rest && source->has != 0)) &&
-        !source->is_error && reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
+    bool is_raftnode_answer = reading->recipe->has_rest && source->has != 0;
+    bool can_name_leader = (source->had & BIT(LEADER)) != 0 || is_raftnode_answer;
+    bool is_left_out = rule == RAFT_RECIPE_LEADER && can_name_leader && !source->is_error &&
+                       reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
     if ((source->has >> rule & 1) != 0) {
         return source->values[rule];
     }

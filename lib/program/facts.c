@@ -144,7 +144,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 
 /* -- what the program sends ---------------------------------------------------------------------*/
 
-static void note_vote_request(struct raft_facts *facts, const struct raft_program_message *message)
+static void on_vote_request(struct raft_facts *facts, const struct raft_program_message *message)
 {
     const struct raft_message *meaning = &message->meaning;
     bool is_undecided = facts->role != RAFT_ROLE_LEADER && facts->vote == 0 && facts->leader == 0;
@@ -157,7 +157,8 @@ static void note_vote_request(struct raft_facts *facts, const struct raft_progra
     if (is_new && (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE)) {
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
     }
-    /* The first request may have been a pre-vote, and the log may have changed since. */
+    /* With fields that we cannot read (unread_hash), the first request may have been a pre-vote,
+     * and the log may have changed since. */
     bool may_follow_pre = message->unread_hash != 0 && meaning->term == facts->term &&
                           facts->role == RAFT_ROLE_CANDIDATE;
     if ((is_new || may_follow_pre) && raft_facts_has_last(message->missing)) {
@@ -174,7 +175,7 @@ static void note_vote_request(struct raft_facts *facts, const struct raft_progra
 }
 
 /* Notes that the program leads its term. vote: its id if it has voted for itself, else 0. */
-static void note_new_leader(struct raft_facts *facts, raft_id vote, raft_id receiver)
+static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiver)
 {
     facts->vote = vote != 0 ? vote : facts->vote;
     facts->votes |= raft_facts_bit(facts, facts->options.self);
@@ -192,8 +193,8 @@ static void note_new_leader(struct raft_facts *facts, raft_id vote, raft_id rece
 }
 
 /* An append shows that the program leads its term. Updates log, role and commit index. */
-static void note_append(struct raft_facts *facts, const struct raft_program_message *message,
-                        struct raft_program_peer *peer)
+static void on_append(struct raft_facts *facts, const struct raft_program_message *message,
+                      struct raft_program_peer *peer)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
@@ -217,20 +218,20 @@ static void note_append(struct raft_facts *facts, const struct raft_program_mess
                                 append->entries, append->count);
     }
     if (is_new_leader) {
-        note_new_leader(facts, vote, peer->id);
+        become_leader(facts, vote, peer->id);
     }
     /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
     note_promise(facts, meaning->term, vote, 0);
     peer->refused = append->prev_index < peer->refused ? 0 : peer->refused; /* sent again */
     raft_rules_judge_append(facts, message, is_new_leader);
-    facts->is_commit_doubted |=
-        is_new_leader && facts->rules.process == 1 && append->commit < facts->commit;
+    bool is_first_process = facts->rules.process == 1;
+    facts->is_commit_doubted |= is_new_leader && is_first_process && append->commit < facts->commit;
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);
 }
 
-static void note_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,
-                            const struct raft_program_request *request)
+static void on_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                          const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     /* A reply whose request is not known may answer a pre-vote too. */
@@ -290,8 +291,8 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     raft_program_request_free_entries(request);
 }
 
-static void note_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
-                              struct raft_program_request *request)
+static void on_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
+                            struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
@@ -299,8 +300,8 @@ static void note_append_reply(struct raft_facts *facts, const struct raft_progra
     if (request == NULL) {
         return;
     }
-    /* is_read: the result of the reply counts. It does not count for a snapshot, because a program
-     * may answer before it has installed it. A reply with a higher term is always a refusal. */
+    /* is_read: we can rely on the result of the reply. Not for a snapshot, because a program may
+     * answer before it has installed it. A reply with a higher term is always a refusal. */
     bool is_read = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
                    !request->is_snapshot && meaning->term <= request->term;
     if (is_read) {
@@ -359,7 +360,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     if (message->from != facts->options.self || peer == NULL) {
         return;
     }
-    if (meaning->type == 0) {
+    if (meaning->type == 0) { /* It is not understood. */
         raft_facts_note_unknown(facts, message);
         raft_rules_note_unknown(facts, message, &peer->received);
         return;
@@ -375,14 +376,14 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     raft_facts_measure_timing(facts, meaning);
     raft_rules_sent(facts, message, request);
     if (meaning->type == RAFT_MESSAGE_VOTE) {
-        note_vote_request(facts, message);
+        on_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        note_append(facts, message, peer);
+        on_append(facts, message, peer);
     } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        note_vote_reply(facts, message, request);
+        on_vote_reply(facts, message, request);
     } else {
         peer->is_waiting = false;
-        note_append_reply(facts, message, request);
+        on_append_reply(facts, message, request);
     }
     facts->present = NULL;
     raft_facts_note_known(facts, whole, request);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds the descendants of a process in /proc: each thread lists its children there.
+ * Kills the descendants of a process, or checks whether they all sleep. It finds them in /proc,
+ * where each thread lists its children.
  */
 #include "program/family.h"
 
@@ -19,7 +20,7 @@ enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
 static pid_t next_pid(char **list)
 {
     pid_t pid = (pid_t)strtol(*list, list, 10);
-    return **list == ' ' ? pid : 0; /* The last one may be cut off. */
+    return **list == ' ' ? pid : 0; /* Without a space after it, the number may be cut off. */
 }
 
 void raft_family_kill(pid_t leader)
@@ -79,7 +80,7 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
         return true; /* It has ended. */
     }
     const char *state = strstr(text, "\nState:\t");
-    if (state == NULL || strchr("SZX", state[8]) == NULL) {
+    if (state == NULL || strchr("SZX", state[strlen("\nState:\t")]) == NULL) {
         return false;
     }
     search->work += 1 + read_field(text, "\nvoluntary_ctxt_switches:", 10) +

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the newest entries of a program in an array. The oldest ones leave at the front.
+ * Keeps the newest log entries of a user's program in entries[first..end). The oldest ones are
+ * forgotten; `base` is the index before the first one that is kept.
  */
 #include "program/log.h"
 
@@ -31,8 +32,9 @@ const struct raft_entry *raft_program_log_at(const struct raft_program_log *log,
 bool raft_program_log_term(const struct raft_program_log *log, raft_index index, raft_term *term)
 {
     const struct raft_entry *entry = raft_program_log_at(log, index);
-    *term = entry != NULL ? entry->term : index == log->base ? log->base_term : 0;
-    return entry != NULL || index == 0 || (index == log->base && log->base_term != 0);
+    raft_term base_term = index == log->base ? log->base_term : 0; /* 0 = not known */
+    *term = entry != NULL ? entry->term : base_term;
+    return entry != NULL || index == 0 || base_term != 0;
 }
 
 static void free_entry(struct raft_program_log *log, size_t place)

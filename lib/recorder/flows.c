@@ -24,7 +24,7 @@ static int compare_records(const void *a, const void *b)
         return one->real < other->real ? -1 : 1;
     }
     if (one->node != other->node) {
-        return (int)other->kind - (int)one->kind;
+        return (int)other->kind - (int)one->kind; /* RAFT_SHM_SENT is above RAFT_SHM_RECEIVED. */
     }
     return one->number < other->number ? -1 : 1;
 }
@@ -173,20 +173,22 @@ static bool is_overtaken(const struct raft_flows *flows, const struct raft_messa
     return false;
 }
 
-/* Sets is_unknown of a message that has not arrived. Returns false if it is too early to decide. */
+/* For a message that has not arrived, decides whether it is lost or its fate is unknown
+ * (is_unknown). Returns false if it is too early to decide. */
 static bool decide_fate(const struct raft_flows *flows, struct raft_message_flow *flow,
                         const struct raft_view *view, enum raft_flows_end end, uint64_t now)
 {
     const struct raft_message *message = &flow->message;
     bool is_overdue = raft_flows_is_overdue(&flow->wait, message, view, now);
-    if (end != RAFT_FLOWS_LAST && (view->frozen || (end == RAFT_FLOWS_MORE && !is_overdue))) {
+    bool may_arrive = view->frozen || (end == RAFT_FLOWS_MORE && !is_overdue);
+    if (may_arrive && end != RAFT_FLOWS_LAST) {
         return false;
     }
-    /* Without a reader, a busy node leaves out records, but none of a vote. */
+    /* While nobody reads (RAFT_FLOWS_PAST), a busy node leaves out records, except of votes. */
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
     bool is_complete = !flow->has_gap && (end != RAFT_FLOWS_PAST || is_vote);
-    bool is_lost = ((is_overdue || flow->wait.delay == 0) &&
-                    raft_flows_is_dropped(&flow->wait, message, view)) ||
+    bool may_be_delayed = !is_overdue && flow->wait.delay != 0;
+    bool is_lost = (!may_be_delayed && raft_flows_is_dropped(&flow->wait, message, view)) ||
                    (is_overdue && is_complete && is_overtaken(flows, flow));
     flow->is_unknown = !is_lost;
     return true;
@@ -196,6 +198,7 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
                      enum raft_flows_end end)
 {
     uint64_t now = raft_shm_wall(source->shm);
+    /* Newer records wait for the next call: an older one may not be written yet. */
     uint64_t settled = end == RAFT_FLOWS_MORE ? now - RAFT_FLOWS_WRITTEN_NS : UINT64_MAX;
     uint64_t overwritten = flows->reader.cursor.lost;
     size_t count = 0;

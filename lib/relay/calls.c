@@ -2,7 +2,10 @@
  *
  * Makes the socket calls of the program, on a copy of its descriptor; begin reading at the end.
  * Each make_*() function returns the result of its call, -errno, or RAFT_SOCKETS_PASS to leave the
- * call to the kernel. internal.h explains the words port, name and claim.
+ * call to the kernel. call->made is the system call as the program has made it.
+ *
+ * A "port" is an IP address, a port number and a protocol; a "name" is the same as a sockaddr. A
+ * "claim" is an entry of the status table that says which node has a port.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,8 +33,9 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
     if (raft_relay_find_sharer(relay, call->fd, &port, &former) == 0) {
         raft_relay_claim(relay, &port, is_any);
     }
-    if ((port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
-                                       : bind(call->fd, &call->name.any, call->name.bytes)) != 0) {
+    int result = port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
+                                               : bind(call->fd, &call->name.any, call->name.bytes);
+    if (result != 0) {
         int error = errno;
         raft_shm_claim_write(options->shm, options->slot, &port, &former);
         return -error;
@@ -73,7 +77,7 @@ static int64_t make_bind(struct raft_relay_call *call)
     *port = raft_relay_own_port(call->fd, port->protocol);
     if (port->protocol == RAFT_SHM_UDP) {
         raft_relay_claim(call->relay, port, is_any);
-    } else { /* listen makes the claim, and sees only the loopback address. It gets is_any here. */
+    } else { /* Stores is_any for make_listen(), which sees only the loopback address. */
         const struct raft_relay_options *options = &call->relay->options;
         struct raft_shm_claim claim = raft_shm_claim_read(options->shm, options->slot, port);
         claim.is_any = is_any;
@@ -273,7 +277,7 @@ static bool read_address(struct raft_relay_call *call)
         address = (uintptr_t)call->message.msg_name;
         bytes = call->message.msg_namelen;
     } else if (call->made.number != SYS_listen) {
-        int at = call->made.number == SYS_sendto ? 4 : 1;
+        int at = call->made.number == SYS_sendto ? 4 : 1; /* the argument with the address */
         address = arguments[at];
         bytes = (uint32_t)arguments[at + 1];
         call->message.msg_iovlen = 1;
@@ -303,8 +307,9 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     if (family == AF_UNIX && call->name.any.sa_family == AF_UNIX && number == SYS_bind) {
         return raft_relay_bind_unix(call);
     }
-    bool is_bad_address = has_address ? family == AF_INET && call->name.any.sa_family != AF_INET
-                                      : number != SYS_listen && number != SYS_sendmmsg;
+    bool is_wrong_family = family == AF_INET && call->name.any.sa_family != AF_INET;
+    bool needs_address = number != SYS_listen && number != SYS_sendmmsg;
+    bool is_bad_address = has_address ? is_wrong_family : needs_address;
     if (!raft_relay_check_kind(call, family, protocol) || is_bad_address) {
         return RAFT_SOCKETS_PASS;
     }
@@ -327,7 +332,7 @@ static int64_t make_socket_call(struct raft_relay_call *call)
 }
 
 /* Handles a call that cannot be read. The kernel refuses a bad pointer or descriptor by itself. */
-static int64_t note_unread(struct raft_relay_call *call)
+static int64_t handle_unreadable(struct raft_relay_call *call)
 {
     if (errno == EMFILE || errno == ENFILE) {
         return -errno;
@@ -348,7 +353,7 @@ static int64_t make_call(struct raft_relay_call *call)
         return RAFT_SOCKETS_PASS;
     }
     if (!read_address(call)) {
-        return note_unread(call);
+        return handle_unreadable(call);
     }
     if (call->name.any.sa_family == AF_UNIX && call->name.bytes > sizeof(sa_family_t) &&
         call->made.number != SYS_bind) {
@@ -363,7 +368,7 @@ static int64_t make_call(struct raft_relay_call *call)
     }
     call->fd = raft_sockets_copy(&call->made);
     if (call->fd < 0) {
-        return note_unread(call);
+        return handle_unreadable(call);
     }
     int64_t result = make_socket_call(call);
     close(call->fd);

@@ -16,9 +16,9 @@
 enum {
     PPM = 1000000, /* the unit of the clock's rate */
     US_PER_S = 1000000,
-    RECENT_US = 10000000,    /* older writes are ignored */
-    WAITS_US = 2000000,      /* a commit may take this long on a busy machine */
-    SEND_RECENT_US = 1000000 /* a refused datagram counts as a cause for this long */
+    WRITE_RECENT_US = 10000000, /* older writes are ignored */
+    COMMIT_WAIT_US = 2000000,   /* a commit may take this long on a busy machine */
+    SEND_RECENT_US = 1000000    /* a refused datagram counts as a cause for this long */
 };
 
 /* -- the writes ---------------------------------------------------------------------------------*/
@@ -122,14 +122,16 @@ static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
     if (timeout == 0 || raft_shm_is_frozen(shm)) {
         return;
     }
-    /* An election needs two writes in a row within one timeout: of candidate and voter. */
-    uint64_t slow = record->leader != 0 ? timeout : timeout / 2;
+    /* Without a leader the limit is lower: an election needs the write of the candidate, and then
+     * that of a voter, within one timeout. */
+    uint64_t slow_us = record->leader != 0 ? timeout : timeout / 2;
     if (disk.present >= RAFT_DISK_HANGS * timeout) {
         cause->kind = RAFT_SHM_CAUSE_DISK_HANGS;
         write_text(cause->text, "the disk hangs: a write takes %.1f s already",
                    (double)disk.present / 1e6);
         write_text(cause->more, "%s", "");
-    } else if (cause->kind == RAFT_SHM_CAUSE_NONE && disk.age < RECENT_US && disk.least >= slow) {
+    } else if (cause->kind == RAFT_SHM_CAUSE_NONE && disk.age < WRITE_RECENT_US &&
+               disk.least >= slow_us) {
         cause->kind = RAFT_SHM_CAUSE_DISK_SLOW;
         write_text(cause->text, "the disk is slow: a write takes %" PRIu64 " ms",
                    disk.least / 1000);
@@ -142,7 +144,9 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
 {
     raft_time now = raft_shm_now(shm);
     raft_time commit_timeout = RAFT_DISK_HANGS * record->election_timeout;
-    commit_timeout = commit_timeout > WAITS_US ? commit_timeout : WAITS_US;
+    commit_timeout = commit_timeout > COMMIT_WAIT_US ? commit_timeout : COMMIT_WAIT_US;
+    /* `waiting` is a RAFT_SHM_WAITS_* code, or since when a leader's oldest open entry waits. */
+    bool is_commit_late = record->waiting != 0 && now > record->waiting + commit_timeout;
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};
     if ((record->unknown & RAFT_SHM_SILENT) != 0) {
         cause->kind = RAFT_SHM_CAUSE_SILENT;
@@ -165,8 +169,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_FOREIGN;
         write_text(cause->text, "it and another node have the data of different foundings");
         write_text(cause->more, "See WHEN A NODE NEEDS YOU in raftctl-hosts(7).");
-    } else if (record->waiting != 0 && now > record->waiting + commit_timeout &&
-               (record->unknown & RAFT_KNOWN_COMMIT) == 0) {
+    } else if (is_commit_late && (record->unknown & RAFT_KNOWN_COMMIT) == 0) {
         cause->kind = RAFT_SHM_CAUSE_WAITS;
         write_text(cause->text, "as a leader it has committed nothing for %" PRIu64 " s",
                    (now - record->waiting) / US_PER_S);

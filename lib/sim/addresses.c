@@ -29,7 +29,7 @@ static void add_peer(struct raft_peers *peers, raft_id id)
         struct raft_endpoint endpoint = {.id = id};
         raft_endpoint_write(&address, &endpoint);
         enum raft_error error = raft_peers_introduce(peers, &endpoint);
-        ASSERT(error == RAFT_OK || error == RAFT_LIMIT); /* A forged entry may have any ids. */
+        ASSERT(error == RAFT_OK || error == RAFT_LIMIT); /* Forged entries can fill the table. */
     }
 }
 
@@ -90,10 +90,11 @@ bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from)
 {
     struct raft_peers *peers = &process->addresses->peers;
     const union raft_socket_address source = make_address(from);
-    if (from != 0 && !raft_peers_admits(peers, from, &source)) {
+    bool is_client = from == 0;
+    if (!is_client && !raft_peers_admits(peers, from, &source)) {
         return false;
     }
     const struct raft_datagram_header header = {.from = from};
-    (void)raft_peers_follow(peers, &header, &source); /* Nothing else is kept of a sender. */
+    (void)raft_peers_follow(peers, &header, &source); /* Learns the sender's address. */
     return true;
 }

@@ -4,7 +4,8 @@
  * any node until it is answered. Faulty ones send it to two nodes at once, miss an answer, pause
  * for a long time, or give up: then its outcome is unknown and they use the next number.
  *
- * The minimiser sets choices to 0 (choices.h), so 0 means that the client is idle or slow.
+ * A failed run is simplified by setting its random choices to 0 (choices.h). So each draw is made
+ * such that 0 lets the client be idle or slow.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,7 @@ enum {
     MAGNITUDES = 8, /* a large value has at most LARGE_VALUE_MAX >> 0..7 bytes */
     NAME_BYTES = 24 /* of an operation: the id of its client, and its number */
 };
-/* The kinds of command below LARGE_PUT are small puts. Those above DELETE are gets. */
+/* A command is drawn as a number below KINDS: 0 to 10 are small puts, 13 to 15 are gets. */
 enum { LARGE_PUT = 11, DELETE = 12, KINDS = 16 };
 
 struct raft_sim_client {
@@ -147,7 +148,7 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
     }
     if (reply->status == RAFT_REPLY_OK) {
         sim->counts.answered++;
-        client->redirected = true;
+        client->redirected = true; /* It stays with this node. */
         end_operation(sim, client, RAFT_CHECK_DONE, reply);
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
         sim->counts.unknown++;
@@ -261,7 +262,7 @@ static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *c
     struct raft_kv_command command = {.op = RAFT_KV_PUT, .key = {&key, 1}};
     size_t length = SMALL_VALUE_MAX;
     if (raft_sim_chance(sim, stream, sim->workload.reads_permille)) {
-        kind = KINDS - 1;
+        kind = KINDS - 1; /* a get */
     }
     if (kind == LARGE_PUT) {
         length = LARGE_VALUE_MAX >> raft_sim_below(sim, stream, MAGNITUDES);

@@ -10,7 +10,8 @@
  * RAFT_SIM_SINGLE_FAULT: inject it once. A higher value: run a later step of a fault in progress;
  * the `step` function of that kind decodes the value.
  *
- * The minimiser sets choices to 0 (choices.h), so 0 means no fault, and a late next one.
+ * A failed run is simplified by setting its random choices to 0 (choices.h). So each draw is made
+ * such that 0 means no fault, or a late one.
  */
 #include "sim/inject.h"
 
@@ -134,7 +135,7 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
  * may cause another fault of any kind, at once or a little later. */
 void raft_sim_inject_follow_up(struct raft_sim *sim)
 {
-    uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_COUNT);
+    uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_COUNT); /* that of no kind of fault */
     if (sim->healed || !raft_sim_chance(sim, stream, sim->workload.bursts_permille)) {
         return;
     }
@@ -246,6 +247,7 @@ static void act_leaders(struct raft_sim *sim)
     }
 }
 
+/* The node will crash while it executes the effects of its core, such as writes and messages. */
 static void hit_effect(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_EFFECT);
@@ -276,7 +278,7 @@ void raft_sim_inject_pause(struct raft_sim *sim, enum raft_sim_fault fault, raft
 
 static void hit_clock(struct raft_sim *sim, raft_id id)
 {
-    static const uint32_t rates[] = {1000, 990, 1010, 900, 1100, 750, 1500, 500, 2000};
+    static const uint32_t rates[] = {1000, 990, 1010, 900, 1100, 750, 1500, 500, 2000}; /* 1/1000 */
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CLOCK);
     uint32_t rate = rates[raft_sim_below(sim, stream, sizeof rates / sizeof rates[0])];
     int64_t jump = 0;
@@ -310,6 +312,7 @@ static void hit_full(struct raft_sim *sim, raft_id id)
     plan_end(sim, RAFT_SIM_FAULT_FULL, id, raft_sim_inject_duration(sim, RAFT_SIM_FAULT_FULL));
 }
 
+/* The next write of a running node fails. */
 static void hit_io(struct raft_sim *sim, raft_id id)
 {
     raft_sim_process(sim, id)->disk.broken = raft_sim_node(sim, id) != NULL;
@@ -325,6 +328,7 @@ static void hit_rot(struct raft_sim *sim, raft_id id)
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a rotten disk");
 }
 
+/* Destroys the disk. If disks have ids (the cluster is "founded"), the node restarts empty. */
 static void hit_wipe(struct raft_sim *sim, raft_id id)
 {
     if (raft_sim_is_founded(sim)) {
@@ -369,7 +373,7 @@ static void act_transfer(struct raft_sim *sim)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_TRANSFER);
     raft_id leader = raft_sim_leader(sim);
-    raft_id to = (raft_id)raft_sim_below(sim, stream, sim->started_max + 1);
+    raft_id to = (raft_id)raft_sim_below(sim, stream, sim->started_max + 1); /* 0 = any node */
     if (leader != 0) {
         (void)raft_sim_transfer(sim, leader, to); /* It may be refused. */
     }

@@ -14,7 +14,7 @@
 
 /* Election timeouts until a leader with a hanging disk has been replaced. */
 enum { HANG_TIMEOUTS = 20 };
-enum { SETTLE_POLLS = 64 }; /* checks whether the nodes have settled, in the time `half` below */
+enum { SETTLE_POLLS = 64 }; /* how often check_settled() runs in the time play->half */
 
 /* The phases of a trial. WORK, REST and SETTLE run for a quorum, then again for all nodes. */
 enum phase {
@@ -33,7 +33,7 @@ struct raft_sim_play {
     raft_time start;
     enum phase phase;
     raft_time until; /* end of the phase */
-    uint64_t set;    /* the healed nodes */
+    uint64_t set;    /* the healed nodes, bit id - 1 */
     raft_time end;   /* when they must be settled */
     raft_time half;  /* half of the time from their healing to then */
 };
@@ -210,11 +210,12 @@ static bool check_settled(struct raft_sim_play *play)
         play->until = raft_sim_now(sim) + (play->half + SETTLE_POLLS - 1) / SETTLE_POLLS;
         return false;
     }
-    if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) {
+    if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) { /* A shorter one may be unable to settle. */
         raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
     }
     raft_time end = play->start + play->trial.time;
-    if (raft_sim_failure(sim) != NULL || play->end == end) {
+    bool is_last_healing = play->end == end;
+    if (raft_sim_failure(sim) != NULL || is_last_healing) {
         play->phase = PHASE_OVER;
     } else {
         heal(play, find_nodes_with_disk(sim), end);
@@ -239,7 +240,7 @@ static void stop_removed(struct raft_sim *sim, const struct raft_sim_swarm *swar
     }
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if ((members >> (id - 1) & 1) == 0) {
-            raft_sim_crash(sim, id, UINT32_MAX);
+            raft_sim_crash(sim, id, UINT32_MAX); /* All its writes reach the disk. */
         }
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The event queue: a sorted array of keys, with the next event last. Most events are due soon, so
- * their keys are inserted near the end and move few others.
+ * their keys are inserted near the end and move few others. An event itself never moves: its key
+ * has its "place", an index of `events`. The parameter `after` counts from the next event (0).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +22,9 @@ void raft_sim_queue_push(struct raft_sim_queue *queue, const struct raft_sim_eve
     if (queue->count == queue->capacity) {
         grow(queue);
     }
-    uint32_t place = queue->places[queue->count];
-    struct raft_sim_key added = {event->at, ++queue->seq << PLACE_BITS | place};
+    uint32_t place = queue->places[queue->count]; /* the first free one */
+    queue->seq++;
+    struct raft_sim_key added = {.at = event->at, .order = (queue->seq << PLACE_BITS) | place};
     size_t at = find_position(queue, &added);
     struct raft_sim_key *key = &queue->keys[at];
     memmove(key + 1, key, (queue->count - at) * sizeof *key);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Detects a copied data folder and separates it from its original. data_copy.h explains how.
+ * Detects a copied data folder and separates it from its original. The file `place` in the folder
+ * (the "record") has the path where the cluster last ran. data_copy.h explains the rest.
  */
 #include "spec/data_copy.h"
 
@@ -91,8 +92,8 @@ static const char *find_tail(const char *path)
     return tail != NULL ? tail : path;
 }
 
-/* If the recorded path and our path lead to one folder, this counts only if the link is in the
- * last two components. A link higher up, such as /home to /usr/home, names the same cluster. */
+/* Both paths may lead to one folder. That counts as a link only if it is in their last two
+ * components. A link higher up, such as /home to /usr/home, names the same cluster. */
 bool raft_data_is_link(const struct raft_paths *paths, char original[PATH_MAX])
 {
     char our_prefix[PATH_MAX];
@@ -133,7 +134,7 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
             return RAFT_BUSY;
         }
         if (S_ISSOCK(info.st_mode)) {
-            (void)unlinkat(dirfd(folder), name, 0); /* After an error the node removes it. */
+            (void)unlinkat(dirfd(folder), name, 0); /* If this fails, the node removes it. */
         }
     }
     for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Converts the command line of a user's program to the form that a cluster stores. */
+/* Converts the command line of a user's program to the form that a cluster stores: quoted words,
+ * with absolute paths for files. Also compares a command line with a stored one. */
 #include "spec/program.h"
 
 #include <stdio.h>
@@ -180,13 +181,14 @@ enum raft_error raft_spec_program_settle(const char *folder, const struct raft_r
         if (recipe->package[0] != 0 && strncmp(word, "/usr/", 5) == 0 &&
             strchr(word, '{') == NULL) {
             word[strcspn(word, ":")] = 0;
-            error = access(word, F_OK) == 0 ? RAFT_OK
-                                            : raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
-                                                             "there is no file %s", word);
+            if (access(word, F_OK) != 0) {
+                error = raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
+                                       "there is no file %s", word);
+            }
         }
         bool needs_shell =
             strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 || strstr(word, "=$") != NULL;
-        if (needs_shell && strcmp(words.words[i - 1], "-c") != 0) {
+        if (needs_shell && strcmp(words.words[i - 1], "-c") != 0) { /* only a warning */
             snprintf(message, message_bytes, "the program gets \"%.60s\" as it is: " NO_SHELL,
                      word);
         }

@@ -130,7 +130,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
      * is compared below. */
     static const uint32_t ignored =
         RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_HTTP_OPEN | RAFT_SPEC_GIVEN_TIMING;
-    /* The settings that a config.json implies (spec_file.h). */
+    /* A file in the format of the course (config.json) implies these settings (spec_file.h). */
     static const uint32_t given_by_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
                                             RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;
     const struct raft_spec *spec = &file->spec;
@@ -144,11 +144,13 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
         }
         raft_fields_show(row, stored, stored_text, sizeof stored_text);
         raft_fields_show(row, spec, file_text, sizeof file_text);
-        /* Both `program` and `run`. If the file has neither, the command line may have it. */
+        /* The keys `program` and `run` both set this member. If it is empty, the program may be on
+         * the command line. */
         bool is_program = row->offset == offsetof(struct raft_spec, program);
-        if (strcmp(stored_text, file_text) == 0 ||
-            (is_program && (spec->program[0] == 0 ||
-                            raft_spec_program_is_same(spec->program, stored->program)))) {
+        bool is_same_program =
+            is_program &&
+            (spec->program[0] == 0 || raft_spec_program_is_same(spec->program, stored->program));
+        if (is_same_program || strcmp(stored_text, file_text) == 0) {
             continue;
         }
         if (row->given == RAFT_SPEC_GIVEN_TOKEN) { /* a secret */
@@ -235,7 +237,7 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
 bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft_spec *stored,
                             char *text, size_t bytes)
 {
-    if (stored->file == file->digest) { /* The digest lacks the values of these two settings. */
+    if (stored->file == file->digest) { /* The same file, except for two unhashed values. */
         return differs_in_settings(file, stored, RAFT_SPEC_GIVEN_FOUNDING | RAFT_SPEC_GIVEN_COPIES,
                                    text, bytes);
     }

@@ -93,7 +93,7 @@ bool raft_story_inject(struct raft_story *story)
     struct raft_entry entries[ENTRIES_MAX];
     raft_story_set from;
     raft_story_set to;
-    bool both;
+    bool both; /* directions */
     if (!raft_story_link(story, story->words[1], &from, &to, &both) ||
         !raft_story_type(story, story->words[2], &message.type) ||
         !raft_story_options(story, 3, inject_options[message.type], inject_usage)) {
@@ -130,7 +130,7 @@ bool raft_story_add_links(struct raft_story *story, const char *word, struct raf
 {
     raft_story_set from;
     raft_story_set to;
-    bool both;
+    bool both; /* directions */
     if (!raft_story_link(story, word, &from, &to, &both)) {
         return false;
     }
@@ -139,6 +139,7 @@ bool raft_story_add_links(struct raft_story *story, const char *word, struct raf
     return true;
 }
 
+/* Runs the action for each link that the word names. Returns false if the story has failed. */
 static bool each_link(struct raft_story *story, const char *word, link_action *action)
 {
     struct raft_fault links = {.id = 0};
@@ -195,6 +196,7 @@ static void handle_held_message(struct raft_story *story, raft_id from, raft_id 
     enum raft_sim_fate fate = parse_fate(story->words[0]);
     if (story->words_count > 2 && strcmp(story->words[2], "all") == 0 && fate != RAFT_SIM_COPY) {
         while (raft_sim_link_nth(raft_story_world(story), from, to, 1, fate)) {
+            /* Each call removes the first held message. */
         }
         return;
     }
@@ -241,6 +243,7 @@ static enum raft_sim_fate parse_fate(const char *verb)
     return strcmp(verb, "copy") == 0 ? RAFT_SIM_COPY : RAFT_SIM_DELIVER;
 }
 
+/* "drop n1>n2 append 3": loses the next messages of a type, or of `any` type (0). */
 static void drop_next(struct raft_story *story, raft_id from, raft_id to)
 {
     uint64_t count = 1;
@@ -282,7 +285,7 @@ static bool read_body(struct raft_story *story, struct raft_message *message,
     case RAFT_MESSAGE_TIMEOUT_NOW:
     case RAFT_MESSAGE_READ:
         return true;
-    case RAFT_MESSAGE_SNAPSHOT: /* Its image does not exist. */
+    case RAFT_MESSAGE_SNAPSHOT: /* It announces one byte, which no node has. */
         message->snapshot.bytes = 1;
         return (raft_story_value(story, "last") != NULL ||
                 raft_story_fail(story, "a snapshot needs its last=INDEX^TERM")) &&

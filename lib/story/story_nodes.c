@@ -119,22 +119,23 @@ bool raft_story_campaign(struct raft_story *story)
 bool raft_story_transfer(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
-    unsigned end = raft_story_first_option(story);
+    unsigned named = raft_story_first_option(story) - 1; /* nodes before the options */
     const char *from = raft_story_value(story, "node");
     const char *to = raft_story_value(story, "to");
     raft_id from_id = 0;
     raft_id to_id = 0;
-    if ((end > 1 && from != NULL) || (end > 2 && to != NULL) || end > 3) {
+    if ((named >= 1 && from != NULL) || (named >= 2 && to != NULL) || named > 2) {
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
     from = from != NULL ? from : "leader";
-    from = end > 1 ? story->words[1] : from;
-    to = end > 2 ? story->words[2] : to;
+    from = named >= 1 ? story->words[1] : from;
+    to = named >= 2 ? story->words[2] : to;
     if (!raft_story_node(story, from, &from_id) ||
         (to != NULL && !raft_story_node(story, to, &to_id))) {
         return false;
     }
-    if (end == 2 && to == NULL && raft_sim_process(sim, from_id)->facts->role != RAFT_ROLE_LEADER) {
+    if (named == 1 && to == NULL &&
+        raft_sim_process(sim, from_id)->facts->role != RAFT_ROLE_LEADER) {
         to_id = from_id;
         from_id = raft_sim_leader(sim);
     }
@@ -163,8 +164,8 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
     return true;
 }
 
-/* Only with checked=1 must the leader have heard a majority of the new voters. The trace shows a
- * refusal. */
+/* Asks node `id` to change the members. With checked=1 it refuses unless it has recently heard a
+ * majority of the new voters. A refusal is no error: the trace shows it. */
 static bool request_change(struct raft_story *story, raft_id id, const struct raft_config *config)
 {
     const struct raft_change_request request = {
@@ -211,11 +212,12 @@ static bool read_member(struct raft_story *story, const struct raft_config *conf
         raft_story_warn(story, "%s is ignored: for several nodes write change", story->words[i]);
     }
     if (raft_story_first_option(story) > 2) {
-        bool good = raft_story_node(story, story->words[2], id);
-        bool is_member = good && raft_config_flags(config, *id) != 0;
-        return good && (is_member != is_new ||
-                        raft_story_fail(story, "n%u is %s", *id,
-                                        is_member ? "a member already" : "no member"));
+        if (!raft_story_node(story, story->words[2], id)) {
+            return false;
+        }
+        bool is_member = raft_config_flags(config, *id) != 0;
+        return is_new ? !is_member || raft_story_fail(story, "n%u is a member already", *id)
+                      : is_member || raft_story_fail(story, "n%u is no member", *id);
     }
     *id = is_new ? find_spare(story, config) : 0;
     return *id != 0 ||

@@ -13,7 +13,7 @@ enum { TERMS_MAX = 100000 };
 
 struct given_state {
     struct raft_log_state state;
-    raft_term terms[TERMS_MAX];
+    raft_term terms[TERMS_MAX]; /* of the entries in its log */
     uint32_t count;
     enum raft_role role;
     struct raft_known_peer peers[RAFT_NODES_MAX];
@@ -52,7 +52,7 @@ bool raft_story_state(struct raft_story *story)
         if (process->disk.full) {
             return raft_story_fail(story, "the disk of n%u is full: put state before disk", id);
         }
-        raft_sim_past(sim, id, &given.state, given.terms, given.count);
+        raft_sim_past(sim, id, &given.state, given.terms, given.count); /* Writes its disk. */
         if (process->facts->disk.term != given.state.term ||
             process->facts->disk.vote != given.state.vote) {
             return raft_story_fail(story, "n%u has another state already: give it only one", id);
@@ -145,7 +145,8 @@ static bool read_peers(struct raft_story *story, const char *key, struct given_s
             return false;
         }
         struct raft_known_peer *peer = find_or_add_peer(given, id);
-        *(key[0] == 'n' ? &peer->next : &peer->match) = index;
+        raft_index *field = strcmp(key, "next") == 0 ? &peer->next : &peer->match;
+        *field = index;
     }
     return true;
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and writes the fields of a struct by a table of rows. */
+/* Reads a YAML or JSON map into a struct, writes the struct as JSON, and reports mistakes. A table
+ * has one row for each member. A row may apply only to some "forms", such as the file that a person
+ * writes and the one that the program stores. */
 #include "tree/fields.h"
 
 #include <stdarg.h>
@@ -270,12 +272,12 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
                                 const char *name)
 {
     const char *nearest = NULL;
-    size_t best = strlen(name) > 3 ? 3 : 2; /* the least edit distance that is too large */
+    size_t limit = strlen(name) > 3 ? 3 : 2; /* The edit distance must be below it. */
     for (size_t i = 0; i < rows.count; i++) {
         const char *known = rows.rows[i].name;
         size_t mistakes = is_beginning(name, known) ? 0 : raft_text_mistakes(name, known);
-        if (is_of_form(&rows.rows[i], fields->form) && mistakes < best) {
-            best = mistakes;
+        if (is_of_form(&rows.rows[i], fields->form) && mistakes < limit) {
+            limit = mistakes;
             nearest = known;
         }
     }
@@ -333,7 +335,7 @@ static bool read_field(struct raft_fields *fields, const struct raft_tree *value
 bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
                       struct raft_fields_rows rows)
 {
-    bool is_partial = fields->is_partial;
+    bool is_partial = fields->is_partial; /* Allows unknown fields, but not in inner maps. */
     fields->is_partial = false;
     if (!fields->failed && map->kind != RAFT_TREE_MAP) {
         char names[NAMES_BYTES];
@@ -436,8 +438,9 @@ static void expect_number(struct raft_fields *fields, const struct raft_tree *va
     uint64_t number;
     bool is_number = value->text[0] != 0 && value->text[strspn(value->text, "0123456789")] == 0;
     snprintf(max, sizeof max, "%llu", (unsigned long long)range->max);
-    if (is_number && strstr(range->what, max) == NULL && value->text[0] != '0' &&
-        !raft_fields_digits(value->text, range->max, &number)) {
+    bool is_too_large =
+        is_number && value->text[0] != '0' && !raft_fields_digits(value->text, range->max, &number);
+    if (is_too_large && strstr(range->what, max) == NULL) {
         raft_fields_expect(fields, value, "%s, at most %s", range->what, max);
     } else {
         raft_fields_expect(fields, value, "%s", range->what);

@@ -124,7 +124,7 @@ static bool next_word(struct parser *parser)
 }
 
 /* Skips `&` or `|`, which may be doubled. */
-static bool take_symbol(struct parser *parser, char symbol)
+static bool skip_symbol(struct parser *parser, char symbol)
 {
     if (*parser->at != symbol) {
         return false;
@@ -138,7 +138,8 @@ static size_t word_bytes(const char *at)
     return strcspn(at, " \t\n&|");
 }
 
-static bool take_word(struct parser *parser, char *word, size_t bytes)
+/* Copies the word at the position, and moves past it. False: there is none, or it is too long. */
+static bool read_word(struct parser *parser, char *word, size_t bytes)
 {
     size_t n = word_bytes(parser->at);
     if (n == 0 || n >= bytes) {
@@ -150,7 +151,7 @@ static bool take_word(struct parser *parser, char *word, size_t bytes)
     return true;
 }
 
-static bool take_not(struct parser *parser)
+static bool skip_not(struct parser *parser)
 {
     if (strncmp(parser->at, "not", 3) == 0 && word_bytes(parser->at) == 3) {
         parser->at += 3;
@@ -174,7 +175,7 @@ static bool find_kind(const char *word, size_t bytes, enum raft_condition_kind *
 static bool parse_number(struct parser *parser, struct raft_condition_term *term, const char *rest)
 {
     term->is_relative = term->kind == RAFT_CONDITION_COMMIT && rest[0] == '+';
-    term->test = RAFT_BREAK_LEAST;
+    term->test = RAFT_BREAK_LEAST; /* >=, the test of commit+3 */
     size_t bytes = term->is_relative ? 1 : raft_compare_read(rest, &term->test);
     if (bytes == 0) {
         return refuse(parser, "needs a comparison like >=7:", term->text);
@@ -238,7 +239,7 @@ static bool parse_state(struct parser *parser, struct raft_condition_term *term,
 static bool parse_node(struct parser *parser, struct raft_condition_term *term)
 {
     char word[WORD_BYTES];
-    if (!next_word(parser) || !take_word(parser, word, sizeof word)) {
+    if (!next_word(parser) || !read_word(parser, word, sizeof word)) {
         bool is_long = parser->at != NULL && word_bytes(parser->at) > 0;
         return refuse(
             parser,
@@ -256,7 +257,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
         }
     }
     if (kinds[term->kind].follows == NODE_NUMBER) {
-        size_t name = strcspn(word, "=<>+"); /* A target may contain ! too. */
+        size_t name = strcspn(word, "=<>+"); /* A "!" ends the target only in "!=". */
         name -= name > 0 && word[name - 1] == '!' ? 1 : 0;
         if (!parse_number(parser, term, word + name)) {
             return false;
@@ -283,8 +284,8 @@ static bool is_node_next(const struct parser *parser)
     char word[RAFT_CONDITION_TEXT];
     enum raft_condition_kind kind;
     if (!next_word(&ahead) || *ahead.at == '&' || *ahead.at == '|' ||
-        measure_extension(&ahead) > 0 || take_not(&ahead) ||
-        !take_word(&ahead, word, sizeof word)) {
+        measure_extension(&ahead) > 0 || skip_not(&ahead) ||
+        !read_word(&ahead, word, sizeof word)) {
         return false;
     }
     return !find_kind(word, strcspn(word, "=!<>+"), &kind) ||
@@ -294,10 +295,10 @@ static bool is_node_next(const struct parser *parser)
 /* break, break=b1 */
 static bool parse_break(struct parser *parser, struct raft_condition_term *term, const char *rest)
 {
-    return *rest == 0 ||
-           (rest[0] == '=' && raft_text_number(rest + (rest[1] == 'b' ? 2 : 1), &term->number) &&
-            term->number != 0) ||
-           refuse(parser, "needs a breakpoint like break=b1:", term->text);
+    bool has_id = rest[0] == '=' &&
+                  raft_text_number(rest + (rest[1] == 'b' ? 2 : 1), &term->number) &&
+                  term->number != 0;
+    return *rest == 0 || has_id || refuse(parser, "needs a breakpoint like break=b1:", term->text);
 }
 
 /* A regex that begins an argument takes all of it; within an argument it ends at " & " or " | ". */
@@ -346,7 +347,7 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
         parser->at = strchr(parser->argv[parser->argument], 0);
         return true;
     }
-    if (!take_word(parser, term->text, sizeof term->text)) {
+    if (!read_word(parser, term->text, sizeof term->text)) {
         return refuse(parser, "a condition is missing before", parser->at);
     }
     size_t bytes = strcspn(term->text, "=!<>+");
@@ -373,7 +374,7 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
         return (term->kind == RAFT_CONDITION_FROZEN && !is_node_next(parser)) ||
                parse_node(parser, term);
     case REGEX:
-        return rest[*rest == '='] == 0
+        return *rest == 0 || strcmp(rest, "=") == 0
                    ? parse_regex(parser, term)
                    : refuse(parser, "needs a space before the regular expression:", term->text);
     }
@@ -385,10 +386,10 @@ static bool parse_terms(struct parser *parser)
     struct raft_condition *condition = parser->condition;
     bool expects_term = true;
     bool negated = false;
-    enum raft_condition_join join = RAFT_CONDITION_CLAUSE;
+    enum raft_condition_join join = RAFT_CONDITION_CLAUSE; /* no & or | before the term */
     while (next_word(parser)) {
-        bool is_and = take_symbol(parser, '&');
-        if (is_and || take_symbol(parser, '|')) {
+        bool is_and = skip_symbol(parser, '&');
+        if (is_and || skip_symbol(parser, '|')) {
             if (expects_term) {
                 return refuse(parser, "a condition is missing before", is_and ? "&" : "|");
             }
@@ -396,7 +397,7 @@ static bool parse_terms(struct parser *parser)
             expects_term = true;
             continue;
         }
-        if (take_not(parser)) {
+        if (skip_not(parser)) {
             negated = !negated;
             expects_term = true;
             continue;
