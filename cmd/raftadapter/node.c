@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node (node/kind.h) that passes messages between the server and a user's program.
+ * The kind of node (node/kind.h) that passes messages between lib/server and a user's program. A
+ * process has one such node, the global `adapter`, so most functions ignore their `node`.
  */
 #include <stdio.h>
 
@@ -78,14 +79,14 @@ const char *adapter_name_timer(const struct raft_node *node, raft_time due)
     (void)node;
     (void)due;
     (void)snprintf(text, sizeof text, "clock for %.3g ms",
-                   (double)adapter.common.options.core.heartbeat_interval / 5000);
+                   (double)adapter.common.options.core.heartbeat_interval / 5000); /* 1/5, in ms */
     return text;
 }
 
 /* Waits until the frozen program is idle, and sends what it has written. */
 static void run(struct raft_node *node)
 {
-    (void)raft_program_rest(adapter.lines.program, STEP_MS); /* Later output is read later. */
+    (void)raft_program_rest(adapter.lines.program, STEP_MS); /* A timeout loses no output. */
     read_output(node);
 }
 
@@ -150,7 +151,7 @@ static void read_output(struct raft_node *node)
     while (has_more) {
         has_more = lines_fill(&adapter.lines) && raft_clock_ms() < end;
         while (lines_read(&adapter.lines, &line)) {
-            (void)raft_adapter_take(&adapter.common, line); /* start.c has read init_ok. */
+            (void)raft_adapter_take(&adapter.common, line); /* true only for the answer to init */
         }
     }
     (void)lines_flush(&adapter.lines);
@@ -159,7 +160,7 @@ static void read_output(struct raft_node *node)
     }
     if (has_ended) {
         raft_adapter_explain_end(adapter_errors(), code, signal, text, sizeof text);
-        /* This comes first: a client that gets its answer looks for the cause. */
+        /* Publishes the cause first: the stop answers the clients, which then look for it. */
         adapter_publish_end(RAFT_SHM_EXIT_PROGRAM, text);
         raft_adapter_stop(&adapter.common);
         adapter_end(RAFT_SHM_EXIT_PROGRAM);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * completion: prints a script that calls `raftctl names` with the words typed so far. So the names
- * of nodes and clusters are current, and the three shells offer the same.
+ * of nodes and clusters are current, and the three shells offer the same. `names` prints one word
+ * in each line, perhaps with a tab and a description, or ":files" to ask for file names.
  */
 #include <stdio.h>
 #include <string.h>

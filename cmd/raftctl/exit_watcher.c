@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Watches processes and the reader of standard output with epoll, on a thread (exit_watcher.h).
+ * Watches processes and the reader of standard output with epoll, on a thread. When one of them
+ * ends, the thread "rings the bell": it wakes the commands that wait on the status table's futex.
  */
 #include "exit_watcher.h"
 
@@ -19,7 +20,7 @@
 /* What an event of epoll is about. */
 enum watched { WATCHED_STOP, WATCHED_READER, WATCHED_PROCESS };
 
-/* How often to check the reader of standard output where there is no thread. */
+/* How often to check the reader of standard output if the watcher could not be started. */
 enum { RECHECK_NS = 500000000 };
 
 enum { SUPERVISOR = RAFT_NODES_MAX }; /* its place in the list, after the slots of the nodes */
@@ -36,7 +37,7 @@ struct exit_watcher {
     int epoll;
     int stop; /* an eventfd that ends the thread */
     atomic_bool reader_left;
-    struct watched_process processes[SUPERVISOR + 1]; /* The thread does not use them. */
+    struct watched_process processes[SUPERVISOR + 1]; /* only for the command's own thread */
 };
 
 /* Each descriptor is reported once. EPOLLERR and EPOLLHUP need no flag (epoll_ctl(2)). */
@@ -143,14 +144,13 @@ bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm,
 {
     if (watcher != NULL) {
         if (!atomic_load(&watcher->reader_left)) {
-            (void)raft_shm_bell_wait(shm, bell,
-                                     limit_ns); /* The caller reads the table in any case. */
+            (void)raft_shm_bell_wait(shm, bell, limit_ns); /* A timeout is no error. */
         }
         return !atomic_load(&watcher->reader_left);
     }
     struct pollfd reader = output_reader();
     limit_ns = limit_ns < RECHECK_NS ? limit_ns : RECHECK_NS;
-    (void)raft_shm_bell_wait(shm, bell, limit_ns); /* The caller reads the table in any case. */
+    (void)raft_shm_bell_wait(shm, bell, limit_ns); /* A timeout is no error. */
     return poll(&reader, 1, 0) <= 0;
 }
 

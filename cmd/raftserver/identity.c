@@ -7,6 +7,9 @@
  * first value that a majority of the nodes shows is "pinned" as the right one. It changes only if a
  * majority of the same servers shows another one, as after a change of the members. The rule `self`
  * identifies these servers. The nodes exchange the values through notes in the status table.
+ *
+ * identity_check() and its parts return NULL for the right server, "" while that is undecided, or
+ * else the reason. As the index of a probe, RAFT_RECIPE_STEPS_MAX means that there is none.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,12 +30,12 @@ struct values {
     uint64_t self;
 };
 
-static struct values shown;  /* in the last answer of the probe for `cluster` */
-static struct values pinned; /* in the last answer with the right cluster */
-static uint64_t shown_ms;    /* since when the server shows shown.cluster */
-static bool is_unbroken;     /* it has shown the right cluster, and has always answered since */
-static bool is_asked;        /* the probe for `cluster` has answered or failed */
-static bool has_failed;      /* the last request of that probe has failed */
+static struct values shown;     /* in the last answer of the probe for `cluster` */
+static struct values pinned;    /* in the last answer with the right cluster */
+static uint64_t shown_ms;       /* since when the server shows shown.cluster */
+static bool is_still_confirmed; /* it has shown the right cluster, and has always answered since */
+static bool is_asked;           /* the probe for `cluster` has answered or failed */
+static bool has_failed;         /* the last request of that probe has failed */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
 static bool is_raftnode; /* the last answer names this node, or rejects the token */
 
@@ -64,7 +67,7 @@ static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *
         sum += raft_hash_word(RAFT_HASH_SEED, raft_hash_bytes(RAFT_HASH_SEED, word, strlen(word)));
     }
     free(value);
-    return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a number of JSON. */
+    return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a JSON number; never 0 */
 }
 
 static bool has_former_self(void)
@@ -91,14 +94,14 @@ void identity_add_to_note(struct raft_json *note)
 }
 
 /* Pins the value of the last answer if a majority confirms it: at first by showing it, later by
- * having pinned it or by showing it with an unchanged `self`. Returns as identity_check() does. */
+ * having pinned it or by showing it with an unchanged `self`. */
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    uint32_t asked = 1;                   /* nodes whose probe has answered or failed */
-    uint32_t equal = 1;                   /* nodes that show the value */
-    uint32_t backing = has_former_self(); /* nodes that confirm it as a changed value */
-    bool is_first = pinned.cluster == 0;  /* no node has pinned another value */
+    uint32_t asked = 1;                      /* nodes whose probe has answered or failed */
+    uint32_t equal = 1;                      /* nodes that show the value */
+    uint32_t confirming = has_former_self(); /* nodes that confirm it as a changed value */
+    bool is_first_pin = pinned.cluster == 0; /* no node has pinned another value */
     for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -106,13 +109,14 @@ static const char *compare_with_others(void)
             uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
             asked += raft_json_bool(note, "is_asked", false);
             equal += is_equal;
-            backing += theirs == shown.cluster ||
-                       (is_equal && raft_json_bool(note, "has_former_self", false));
-            is_first &= theirs == 0 || theirs == shown.cluster;
+            confirming += theirs == shown.cluster ||
+                          (is_equal && raft_json_bool(note, "has_former_self", false));
+            is_first_pin &= theirs == 0 || theirs == shown.cluster;
             raft_json_free(&note);
         }
     }
-    if (shown.cluster == pinned.cluster || (is_first ? equal : backing) > spec->nodes_count / 2) {
+    if (shown.cluster == pinned.cluster ||
+        (is_first_pin ? equal : confirming) > spec->nodes_count / 2) {
         if (pinned.cluster != 0 && shown.cluster != pinned.cluster) {
             adapter_tell(&adapter.common, 0,
                          "it shows a new value for cluster, as a majority does");
@@ -120,36 +124,37 @@ static const char *compare_with_others(void)
         pinned = shown;
         return NULL;
     }
-    if (is_first ? asked < spec->nodes_count
-                 : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS) {
+    if (is_first_pin ? asked < spec->nodes_count
+                     : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS) {
         return ""; /* The other nodes may still confirm it. */
     }
-    return is_first ? "it answers, but no majority has shown the same value for cluster yet"
-                    : "the rule for cluster finds another value than the majority had (if that is "
-                      "right, type raftctl down and connect again)";
+    return is_first_pin
+               ? "it answers, but no majority has shown the same value for cluster yet"
+               : "the rule for cluster finds another value than the majority had (if that is "
+                 "right, type raftctl down and connect again)";
 }
 
-static void take_cluster(struct raft_probe_answer *answer)
+static void store_cluster_answer(struct raft_probe_answer *answer)
 {
     uint64_t value = hash_rule(RAFT_RECIPE_CLUSTER, answer);
     bool is_new = value != shown.cluster || !is_asked;
-    is_unbroken &= value != 0 || shown.cluster == 0 || shown.cluster == pinned.cluster;
+    is_still_confirmed &= value != 0 || shown.cluster == 0 || shown.cluster == pinned.cluster;
     shown = (struct values){value, hash_rule(RAFT_RECIPE_SELF, answer)};
     has_failed = answer->failure != NULL;
     is_asked = true;
-    is_unbroken &= !has_failed;
+    is_still_confirmed &= !has_failed;
     if (is_new) {
         shown_ms = raft_clock_ms();
         probes_write_note(); /* for the other nodes */
     }
 }
 
-/* Judges an answer by the last value of `cluster`. Returns as identity_check() does. */
+/* Judges an answer by the last value of `cluster`. */
 static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *answer)
 {
     if (shown.cluster != 0) {
         const char *why = compare_with_others();
-        is_unbroken |= why == NULL;
+        is_still_confirmed |= why == NULL;
         return why;
     }
     if (has_failed) {
@@ -157,7 +162,7 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
     }
     /* A confirmed server may lack the value while it is a candidate or shows no state. */
     bool may_lack_value =
-        is_unbroken && !raft_probe_has_state(&probes.reading, index, &answer->text);
+        is_still_confirmed && !raft_probe_has_state(&probes.reading, index, &answer->text);
     return may_lack_value ? NULL : "it answers, but shows no value for cluster";
 }
 
@@ -169,7 +174,7 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     static uint64_t last_news[RAFT_RECIPE_STEPS_MAX]; /* a hash for each probe; 0 = none */
     uint32_t cluster_probe = identity_find_probe();
     if (index == cluster_probe) {
-        take_cluster(answer);
+        store_cluster_answer(answer);
     }
     if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
         last_news[index] = 0;
@@ -182,15 +187,15 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     if (is_early || !is_asked) {
         return "";
     }
-    is_unbroken &= shown.cluster != 0 || why == NULL;
+    is_still_confirmed &= shown.cluster != 0 || why == NULL;
     return why;
 }
 
-/* Takes `self` of an answer; "" = none. Returns another node that answers with it, or 0.
+/* Publishes the `self` of an answer ("" = none). Returns another node with the same one, or 0.
  * Each node writes its note before it reads the others, so at least one of two sees the other. */
 static raft_id find_same_self(const char *self)
 {
-    static uint64_t same; /* bits of slots; kept while a note is being written */
+    static uint64_t same; /* a bit for each such slot; it stays if the note cannot be read */
     const struct raft_spec *spec = &server.parts->spec;
     raft_id other = 0;
     if (strncmp(self, answers_as, sizeof answers_as - 1) != 0) {

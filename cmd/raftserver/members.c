@@ -2,8 +2,9 @@
  *
  * Keeps the members of the cluster for the node's status. They come from GET /members of a raftnode
  * on another host, from etcd (members_etcd.c) or from the recipe (voters.c). The supervisor finds
- * their addresses in the note of the probes. This file also compares the "foundings" of watched
- * raftnodes: the random id that a cluster gets at its bootstrap.
+ * their addresses in this process's "note", a JSON text in the status table. This file also
+ * compares the "foundings" of watched raftnodes: the random id that a cluster gets at its
+ * bootstrap.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,10 +17,10 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
-static bool is_asking;
+static bool is_asking;          /* a GET /members is under way */
 static bool has_other_founding; /* when the last note was written */
 static char warning[160];
-static struct raft_status known; /* only its configuration; config.count 0 = none was read */
+static struct raft_status last_read; /* only its configuration; config.count 0 = none was read */
 
 /* The watched nodes, by slot. An entry keeps its old value while the node's note cannot be read. */
 static struct {
@@ -36,8 +37,8 @@ static uint32_t read_flags(const char *kind, bool is_joint)
                                           : RAFT_MEMBER_LEARNER;
 }
 
-/* Whether this member is watched on the port of its Raft endpoint. */
-static bool is_http_port(raft_id id, const char *text)
+/* Whether the member's HTTP port has the same number as its Raft endpoint, `text`. */
+static bool uses_one_port(raft_id id, const char *text)
 {
     const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, id);
     struct raft_endpoint endpoint = {.port = 0};
@@ -74,7 +75,7 @@ static void check_redirects(void)
     }
 }
 
-static void take_members(void *context, struct raft_probe_answer *answer)
+static void handle_members_answer(void *context, struct raft_probe_answer *answer)
 {
     struct raft_json *json = NULL;
     struct raft_config config = {.count = 0};
@@ -89,7 +90,7 @@ static void take_members(void *context, struct raft_probe_answer *answer)
     for (size_t i = 0; is_fine && i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
         raft_id id = raft_text_node(raft_json_string(member, "id", ""));
-        has_one_port |= is_http_port(id, raft_json_string(member, "endpoint", ""));
+        has_one_port |= uses_one_port(id, raft_json_string(member, "endpoint", ""));
         is_fine = id != 0 && raft_config_set(&config, id,
                                              read_flags(raft_json_string(member, "as", ""),
                                                         raft_json_bool(json, "joint", false)));
@@ -112,12 +113,12 @@ void members_ask(void)
     char why[256];
     voters_report();
     if (probes.recipe.has_rest) {
-        is_asking =
-            is_asking || clients_ask(&step, (struct raft_recipe_words){0},
-                                     (struct raft_probe_request){.done = take_members}, why);
+        is_asking = is_asking ||
+                    clients_ask(&step, (struct raft_recipe_words){0},
+                                (struct raft_probe_request){.done = handle_members_answer}, why);
     } else if (probes.recipe.is_etcd && !probes.has_wire_facts &&
                !raft_spec_is_watched(&server.parts->spec)) {
-        members_ask_etcd(); /* While the messages give the facts, no member has changed. */
+        members_ask_etcd(); /* As long as messages give the state, no member has changed. */
     }
 }
 
@@ -129,9 +130,9 @@ const char *members_cause(bool has_answered)
 
 void members_set(const struct raft_config *config, raft_index index, bool is_committed)
 {
-    known.config = *config;
-    known.config_index = index;
-    known.config_committed = is_committed;
+    last_read.config = *config;
+    last_read.config_index = index;
+    last_read.config_committed = is_committed;
 }
 
 void members_add_to_note(struct raft_json *note)
@@ -188,8 +189,9 @@ void members_status(struct raft_node_status *status)
 {
     struct raft_status *core = &status->core;
     const struct raft_spec *spec = &server.parts->spec;
+    /* For etcd, removes the initial members that have left. Flags 0 remove a member. */
     for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
-        raft_id id = core->config.members[i].id; /* a founder, which may have left */
+        raft_id id = core->config.members[i].id;
         const struct raft_spec_node *node = raft_spec_find(spec, id);
         if (node == NULL || node->member == RAFT_SPEC_GONE) {
             (void)raft_config_set(&core->config, id, 0);
@@ -197,9 +199,9 @@ void members_status(struct raft_node_status *status)
     }
     voters_status(status);
     status->unknown |= has_other_founding ? RAFT_SHM_OTHER_FOUNDING : 0;
-    if (known.config.count > 0) {
-        core->config = known.config;
-        core->config_index = known.config_index;
-        core->config_committed = known.config_committed;
+    if (last_read.config.count > 0) {
+        core->config = last_read.config;
+        core->config_index = last_read.config_index;
+        core->config_committed = last_read.config_committed;
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Publishes the voters of a server that runs here, as the rule `voters` reads them. They have no
- * index, so the supervisor does not store them, and a node that has left can join again.
+ * Publishes the voters of a third-party server on this machine, as the rule `voters` of its recipe
+ * reads them. They have no log index, so the supervisor does not store them, and a node that has
+ * left can join again.
  */
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +19,7 @@
 static bool had_other_leader;
 
 /* Returns NULL if no rule gives the voters. etcd is asked for its members without one. */
-static const struct raft_probe_source *find_source(void)
+static const struct raft_probe_source *find_voters_probe(void)
 {
     uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
     bool is_used = index != RAFT_RECIPE_STEPS_MAX && !probes.recipe.is_etcd &&
@@ -27,7 +28,7 @@ static const struct raft_probe_source *find_source(void)
 }
 
 /* Returns whether there are voters that are not nodes of this cluster. */
-static bool has_others(const struct raft_probe_source *source)
+static bool has_outside_voters(const struct raft_probe_source *source)
 {
     if (source == NULL) {
         return members_has_others();
@@ -46,9 +47,9 @@ static bool leads_without_vote(const struct raft_probe_source *source, enum raft
 
 void voters_status(struct raft_node_status *status)
 {
-    const struct raft_probe_source *source = find_source();
+    const struct raft_probe_source *source = find_voters_probe();
     struct raft_status *core = &status->core;
-    if (has_others(source)) {
+    if (has_outside_voters(source)) {
         /* The leader may be an outside voter, which no probe reads. With an unknown role at this
          * node, readers do not conclude that there is no leader. */
         bool may_follow_other =
@@ -65,19 +66,20 @@ void voters_status(struct raft_node_status *status)
 
 uint32_t voters_count_needed(void)
 {
-    const struct raft_probe_source *source = find_source();
+    const struct raft_probe_source *source = find_voters_probe();
     if (source == NULL) {
         return 0;
     }
     const struct raft_probe_voters *voters = &source->voters;
-    bool votes = raft_config_flags(&voters->nodes, adapter.common.id) != 0;
-    return votes ? voters->count / 2 + 1 : server.parts->spec.nodes_count;
+    bool is_listed = raft_config_flags(&voters->nodes, adapter.common.id) != 0;
+    /* A list without this node may be incomplete. Then only all nodes are a sure majority. */
+    return is_listed ? voters->count / 2 + 1 : server.parts->spec.nodes_count;
 }
 
 const char *voters_find_doubt(void)
 {
     static char text[RAFT_SHM_CAUSE_TEXT];
-    const struct raft_probe_source *source = find_source();
+    const struct raft_probe_source *source = find_voters_probe();
     struct raft_node_status status = {.unknown = 0};
     if (source == NULL) {
         return members_has_others()
@@ -87,16 +89,16 @@ const char *voters_find_doubt(void)
     raft_probe_conclude(&probes.reading, &status);
     (void)snprintf(text, sizeof text, "its voters (%.90s) %s, so its quorum is not known",
                    source->values[RAFT_RECIPE_VOTERS],
-                   has_others(source) ? "have a name that matches no node"
-                                      : "lack itself, although it leads");
-    bool is_wrong = has_others(source) || leads_without_vote(source, status.core.role);
+                   has_outside_voters(source) ? "have a name that matches no node"
+                                              : "lack itself, although it leads");
+    bool is_wrong = has_outside_voters(source) || leads_without_vote(source, status.core.role);
     return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : NULL;
 }
 
 bool voters_has_left(void)
 {
     static struct raft_view view;
-    const struct raft_probe_source *source = find_source();
+    const struct raft_probe_source *source = find_voters_probe();
     if (source == NULL) {
         return false;
     }
@@ -109,31 +111,32 @@ bool voters_has_left(void)
 
 void voters_report(void)
 {
-    static bool had_others;
-    static struct raft_config told; /* count 0 = all nodes */
-    const struct raft_probe_source *source = find_source();
+    static bool had_outside_voters;
+    static struct raft_config reported; /* count 0 = all nodes */
+    const struct raft_probe_source *source = find_voters_probe();
     struct raft_config nodes = {.count = 0};
     bool has_list = source != NULL && source->voters.count > 0;
     had_other_leader = source != NULL && !has_list &&
                        (had_other_leader || raft_probe_other_leader(&probes.reading) != NULL);
-    if (source != NULL && (has_list ? source->voters.may_be_nodes : !had_other_leader)) {
-        return; /* Nothing certain is known of the voters. */
+    bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_other_leader;
+    if (source != NULL && is_uncertain) {
+        return;
     }
     if (source != NULL &&
         !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {
         nodes = source->voters.nodes;
     }
-    if (has_others(source) == had_others && raft_config_equals(&nodes, &told)) {
+    if (has_outside_voters(source) == had_outside_voters && raft_config_equals(&nodes, &reported)) {
         return;
     }
-    had_others = has_others(source);
-    told = nodes;
-    const char *names = has_list     ? source->values[RAFT_RECIPE_VOTERS]
-                        : had_others ? "some that raftctl does not run"
-                                     : "only nodes of this cluster";
+    had_outside_voters = has_outside_voters(source);
+    reported = nodes;
+    const char *names = has_list             ? source->values[RAFT_RECIPE_VOTERS]
+                        : had_outside_voters ? "some that raftctl does not run"
+                                             : "only nodes of this cluster";
     char shown[RAFT_PROBE_VALUE_BYTES];
     char text[RAFT_SHM_TEXT];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
     raft_text_format(text, sizeof text, "its voters: %s", shown);
-    server_tell_change(RAFT_SHM_CHANGE_VOTERS, had_others, text);
+    server_tell_change(RAFT_SHM_CHANGE_VOTERS, had_outside_voters, text);
 }

@@ -86,7 +86,7 @@ static int stop_cluster(struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
-    if (call->view != NULL && call->view->is_probed) {
+    if (call->view != NULL && call->view->is_probed) { /* Another version wrote the table. */
         return down_other_version(call, grace);
     }
     if (!view_runs(call->view)) {
@@ -109,11 +109,12 @@ static int stop_cluster(struct call *call)
     return code;
 }
 
-/* No error is fatal here: --all goes on with the next cluster. */
-static int down_one(struct call *call)
+/* Stops one cluster, and with --wipe deletes its data. No error is fatal, so --all can go on. */
+static int stop_and_wipe(struct call *call)
 {
     bool wipes = options_given(&call->options, "wipe");
     int code = wipes ? remove_check(call) : EXIT_DONE;
+    /* Leftovers are data without a cluster.json. There is no cluster to stop then. */
     if (code == EXIT_DONE && !(wipes && remove_has_leftovers(call))) {
         code = stop_cluster(call);
     }
@@ -143,11 +144,11 @@ static int down_all(struct call *call)
     /* One that cannot be stopped must not keep the others running. */
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call one;
-        int ended = clusters_call(call, clusters.names[i], &one);
-        if (ended == EXIT_DONE) {
-            ended = down_one(&one);
+        int one_code = clusters_call(call, clusters.names[i], &one);
+        if (one_code == EXIT_DONE) {
+            one_code = stop_and_wipe(&one);
         }
-        code = code == EXIT_DONE ? ended : code;
+        code = code == EXIT_DONE ? one_code : code;
         call_close(&one);
     }
     if (code == EXIT_DONE && clusters.count == 0) {
@@ -162,7 +163,9 @@ static int run_down(struct call *call)
     bool all = options_given(&call->options, "all");
     const char *name = options_text(&call->options, "cluster", NULL);
     const char *from_environment = getenv("RAFTCTL_CLUSTER");
-    if (all && name != NULL && (from_environment == NULL || strcmp(name, from_environment) != 0)) {
+    bool is_name_typed =
+        name != NULL && (from_environment == NULL || strcmp(name, from_environment) != 0);
+    if (all && is_name_typed) {
         return complain(call, EXIT_USAGE, "either -c %s, or --all, which means every cluster",
                         name);
     }
@@ -173,5 +176,5 @@ static int run_down(struct call *call)
         call_confirm(call, "Remove all data of %s%s?", all ? "all clusters" : "cluster ",
                      all ? "" : call->paths.name);
     }
-    return all ? down_all(call) : down_one(call);
+    return all ? down_all(call) : stop_and_wipe(call);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * start, stop, restart, kill, pause, resume: asks the supervisor to do this with some nodes.
+ * start, stop, restart, kill, pause, resume: asks the supervisor to do this with some nodes. Also
+ * converts the names and numbers of signals for `kill`.
  */
 #include <signal.h>
 #include <string.h>
@@ -166,7 +167,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
     char text[1100];
     /* For stop and restart, --timeout is the grace period. */
     bool has_grace = call->command->options == stop_options;
-    uint32_t ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
+    uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     must(call_open(call, false));
     must(call_target(call, call->argv[0], &target));
     describe_change(call, &target, done, text, sizeof text);
@@ -175,9 +176,9 @@ static int change_nodes(struct call *call, const char *done, int signal)
     if (signal != 0) {
         raft_json_add_integer(request, "signal", signal);
     }
-    raft_json_add_integer(request, "timeout_ms", ms);
+    raft_json_add_integer(request, "timeout_ms", timeout_ms);
     const struct raft_json *answer =
-        must_send_to_supervisor(call, request, ms + (has_grace ? ANSWER_MS : 1000));
+        must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
     print_change(call, answer, &target, "%s", text);
     return EXIT_DONE;
 }
@@ -218,7 +219,7 @@ static bool has_paused(const struct call *call, const struct raft_target *nodes)
     return is_found;
 }
 
-/* People also type `resume` after `freeze`. */
+/* Users also type `resume` after `freeze`. They get that hint even without an argument. */
 static int run_resume(struct call *call)
 {
     struct raft_target nodes;
@@ -266,7 +267,7 @@ static int parse_signal(const char *text)
     return 0;
 }
 
-/* Rewrites the first argument such as -9 or -TERM to the option -s9 or -sTERM. */
+/* Finds the first argument like -9 or -TERM, and rewrites it to the option -s9 or -sTERM. */
 void translate_signal(int argc, char **argv)
 {
     static char word[32]; /* getopt and the call keep pointers to it */

@@ -30,10 +30,10 @@ const struct command command_snapshot = {
 
 enum { TIMEOUT_MS = 30000 };
 
-static bool is_dropped; /* set by is_outcome() */
+static bool is_dropped; /* set by is_stored_or_dropped() */
 
 /* Does the event say that the node has stored its snapshot, or has dropped it? */
-static bool is_outcome(const struct raft_shm_event *event, const struct waiting *waiting)
+static bool is_stored_or_dropped(const struct raft_shm_event *event, const struct waiting *waiting)
 {
     if (event->node != waiting->node) {
         return false;
@@ -48,7 +48,7 @@ static int run_snapshot(struct call *call)
 {
     raft_id id = 0;
     must(call_open_node(call, &id));
-    uint64_t after = call->view->seq;
+    uint64_t after = call->view->seq; /* Only later events count. */
     uint32_t timeout = call_timeout(call, TIMEOUT_MS);
     struct raft_json *request = request_new(call, "snapshot");
     if (options_given(&call->options, "keep")) {
@@ -56,13 +56,13 @@ static int run_snapshot(struct call *call)
     }
     const struct raft_json *answer = must_send_to_node(call, id, request, timeout);
     long long index = raft_json_integer(answer, "index", 0);
-    bool taken = raft_json_bool(answer, "taken", false);
-    if (taken) {
+    bool is_new = raft_json_bool(answer, "taken", false); /* false: it had this snapshot */
+    if (is_new) {
         struct waiting waiting = {
             .after = after,
             .timeout_ms = timeout,
             .deaths_matter = true,
-            .is_awaited = is_outcome,
+            .is_awaited = is_stored_or_dropped,
             .node = id,
             .index = (raft_index)index,
             .late = "the snapshot is not stored: it takes longer, or the disk has no space for it"};
@@ -77,6 +77,6 @@ static int run_snapshot(struct call *call)
     }
     struct raft_target target = {.count = 1, .ids = {id}};
     print_change(call, answer, &target, "n%u has a snapshot of entry %lld%s", id, index,
-                 taken ? "" : " already");
+                 is_new ? "" : " already");
     return EXIT_DONE;
 }

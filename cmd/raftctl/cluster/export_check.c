@@ -21,7 +21,7 @@ static bool is_placeholder(const char *text)
            text[1 + strspn(text + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] == 0;
 }
 
-/* The messages do not show the token, which may be a real one. */
+/* Refuses an http_token that cannot work as meant. It is a secret, so no message shows it. */
 static void check_token(const struct export_plan *plan)
 {
     const char *token = plan->spec.http_token;
@@ -72,23 +72,24 @@ void export_check_spec(const struct export_plan *plan)
     }
 }
 
-/* True for a loopback address; with with_any also for 0.0.0.0 and ::. */
-static bool is_own_machine(const struct raft_endpoint *endpoint, bool with_any)
+/* True for a loopback address; with accepts_wildcard also for 0.0.0.0 and ::. */
+static bool is_own_machine(const struct raft_endpoint *endpoint, bool accepts_wildcard)
 {
     union raft_socket_address address;
     if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
         return false;
     }
-    bool is_any = address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr == htonl(INADDR_ANY)
-                                                   : IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr);
-    return raft_endpoint_is_loopback(&address) || (with_any && is_any);
+    bool is_wildcard = address.any.sa_family == AF_INET
+                           ? address.v4.sin_addr.s_addr == htonl(INADDR_ANY)
+                           : IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr);
+    return raft_endpoint_is_loopback(&address) || (accepts_wildcard && is_wildcard);
 }
 
 bool export_is_local(const struct raft_spec *spec)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_endpoint endpoint = spec->nodes[i].endpoint;
-        if (raft_spec_is_watched(spec)) { /* The endpoint is that of its watcher. */
+        if (raft_spec_is_watched(spec)) { /* `endpoint` is only its local watcher's. */
             snprintf(endpoint.host, sizeof endpoint.host, "%s", spec->nodes[i].server.host);
         }
         if (!is_own_machine(&endpoint, false)) {
@@ -98,7 +99,7 @@ bool export_is_local(const struct raft_spec *spec)
     return true;
 }
 
-/* Checks that the other node can send to the node. */
+/* Ends the program unless `other` can send to `node`. */
 static void check_pair(const struct export_plan *plan, const struct raft_spec_node *node,
                        const struct raft_spec_node *other)
 {
@@ -134,6 +135,7 @@ static void check_ports(const struct export_plan *plan, const struct raft_spec_n
     }
 }
 
+/* Checks ports and addresses, and clears the HTTP address of each node with `http: none`. */
 void export_check_hosts(struct export_plan *plan)
 {
     struct raft_spec *spec = &plan->spec;

@@ -13,7 +13,7 @@
 #include "spec/program.h"
 
 #define SCRIPT  "share/raftctl/lab/build.sh"
-#define PROGRAM "lab/raft" /* in the data folder, which has the nodes' working folders */
+#define PROGRAM "lab/raft" /* in the data folder; the nodes run one level below it */
 
 enum { RESTART_MS = 60000 };
 
@@ -68,21 +68,21 @@ static bool read_lab(const struct call *call, char program[PATH_MAX], char folde
     char path[PATH_MAX];
     char message[256];
     struct raft_spec spec;
-    struct stat about;
+    struct stat status;
     raft_paths_spec(&call->paths, path, sizeof path);
-    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && /* A pipe could block. */
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && /* A pipe could block. */
            raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
            lab_folder(spec.program, folder) &&
            snprintf(program, PATH_MAX, "%s/" PROGRAM, call->paths.data) < PATH_MAX;
 }
 
 /* Returns when a file was written, in nanoseconds since 1970; 0 if it does not exist. */
-static uint64_t written_at(const char *path)
+static uint64_t read_mtime_ns(const char *path)
 {
-    struct stat about;
-    return stat(path, &about) != 0
+    struct stat status;
+    return stat(path, &status) != 0
                ? 0
-               : (uint64_t)about.st_mtim.tv_sec * 1000000000 + (uint64_t)about.st_mtim.tv_nsec;
+               : (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
 }
 
 void lab_build(const struct call *call)
@@ -93,14 +93,15 @@ void lab_build(const struct call *call)
     if (!read_lab(call, program, folder)) {
         return;
     }
-    uint64_t before = written_at(program);
+    uint64_t before = read_mtime_ns(program);
     must(run_script(call, "--update", folder, program, found));
-    if (before != 0 && before != written_at(program)) {
+    if (before != 0 && before != read_mtime_ns(program)) {
         say(call, "built the changed sources of %s", folder);
     }
 }
 
-/* The program is stored beside the clusters, in a folder whose name no cluster can have. */
+/* Builds the solution for `sim`. The program goes into .labs, beside the clusters' data folders; no
+ * cluster can have that name. The paths of a cluster "lab" serve only to find that place. */
 int lab_build_cached(const struct call *call, const char *folder, char program[PATH_MAX])
 {
     char found[PATH_MAX];
@@ -123,7 +124,7 @@ void lab_restart_old(struct call *call)
     char folder[PATH_MAX];
     char names[512];
     struct raft_target old = {.count = 0};
-    uint64_t built = read_lab(call, program, folder) ? written_at(program) : 0;
+    uint64_t built = read_lab(call, program, folder) ? read_mtime_ns(program) : 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_UP && node->service.started < built) {

@@ -32,7 +32,7 @@ static const struct member_verb {
     const char *as;   /* the kind of member in the request; NULL = it does not change */
     const char *kind; /* the kind in the view at the end: a "joining" node becomes a "voter" */
     const char *done; /* printed after the node's name */
-    bool takes_address, is_new, gives_vote;
+    bool takes_address, is_new, gives_vote; /* is_new: the node is not a member yet */
 } verbs[VERBS] = {
     [ADD] = {"add", "joining", "voter", "is a voter", .takes_address = true, .is_new = true,
              .gives_vote = true},
@@ -77,9 +77,9 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     return answer.outcome == RAFT_CLIENT_NO_LEADER ? EXIT_NO_LEADER : EXIT_UNKNOWN;
 }
 
-/* Lets the supervisor write an event with the command line. The request for that is "touch". It
- * changes no node, but needs a valid id, so this sends the id of the first node. */
-static void note_command(struct call *call)
+/* Makes the supervisor write an event with the command line. The request "touch" does only that. It
+ * needs a valid id, so this sends that of the first node. */
+static void log_command(struct call *call)
 {
     struct raft_json *request = request_new(call, "member");
     raft_json_add_string(request, "op", "touch");
@@ -106,7 +106,7 @@ void watched_transfer(struct call *call, raft_id to)
         }
     }
     raft_json_add_integer(body, "id", to);
-    note_command(call);
+    log_command(call);
     int code = send_to_leader(call, "leader", body, &index, why);
     raft_json_free(&body);
     bool is_no_voter = strcmp(why, raft_refusal_text(RAFT_REFUSAL_NO_SUCH_PEER)) == 0;
@@ -196,7 +196,8 @@ static void check_address(struct call *call, raft_id id)
         const struct raft_spec_node *node = &spec.nodes[i];
         bool is_there =
             strcasecmp(node->server.host, typed.host) == 0 && node->server.ports[0] == typed.port;
-        if (is_there != (node == own) && is_node_answering(call, node->id)) {
+        bool contradicts = node == own ? !is_there : is_there;
+        if (contradicts && is_node_answering(call, node->id)) {
             fatal(call, EXIT_REFUSED,
                   "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
                   "Check the id and the address, and connect with the new cluster.json "
@@ -208,7 +209,7 @@ static void check_address(struct call *call, raft_id id)
 
 /* Writes the address at which the node is probed. Returns false if it is not probed: the supervisor
  * drops a node that is no member, also after the view was read. */
-static bool find_probed(struct call *call, raft_id id, char text[ADDRESS_BYTES])
+static bool find_probed_address(struct call *call, raft_id id, char text[ADDRESS_BYTES])
 {
     struct raft_spec spec;
     struct raft_endpoint http = {.port = 0};
@@ -233,7 +234,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     char probed[ADDRESS_BYTES];
     char name[16];
     snprintf(name, sizeof name, "n%u", id);
-    bool is_answering = find_probed(call, id, probed) && is_node_answering(call, id);
+    bool is_answering = find_probed_address(call, id, probed) && is_node_answering(call, id);
     const char *leader_has = raft_json_string(raft_json_get(note, "http"), name, probed);
     if (!is_forced && is_answering && (verb->takes_address || strcmp(leader_has, probed) != 0)) {
         /* The node answers there. A promotion sends it only if the leader lists another one. */
@@ -280,12 +281,12 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
 
 /* Waits until the node answers over HTTP, before it gets a vote. Until then it is a learner and
  * cannot lead, so no client is redirected to an address that may be wrong. */
-static void await_answer(struct call *call, raft_id id, uint64_t end_ms)
+static void await_http_answer(struct call *call, raft_id id, uint64_t end_ms)
 {
     for (; !is_node_answering(call, id); pause_and_refresh(call)) {
         if (raft_clock_ms() >= end_ms) {
             char probed[ADDRESS_BYTES];
-            bool is_probed = find_probed(call, id, probed);
+            bool is_probed = find_probed_address(call, id, probed);
             fatal(call, EXIT_REFUSED,
                   "n%u does not answer HTTP at %s, so it stays a learner. Start it, or type "
                   "raftctl member move n%u HOST:PORT HOST:HTTP_PORT; then raftctl member promote "
@@ -316,7 +317,8 @@ int watched_member(struct call *call, uint64_t timeout_ms)
         verb++;
     }
     raft_id id = call->argc > ARG_NODE ? raft_text_node(call->argv[ARG_NODE]) : 0;
-    if (verb == verbs + VERBS || (verb->takes_address ? call->argc < 3 : call->argc != 2) ||
+    if (verb == verbs + VERBS ||
+        (verb->takes_address ? call->argc <= ARG_ADDRESS : call->argc != ARG_NODE + 1) ||
         (verb->is_new && id == 0) || options_given(&call->options, "wipe")) {
         fatal(call, EXIT_USAGE,
               "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
@@ -331,14 +333,14 @@ int watched_member(struct call *call, uint64_t timeout_ms)
               id);
     }
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
-    note_command(call);
+    log_command(call);
     /* A node gets its vote only after it has answered as a learner. */
     if (verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0 &&
         !options_given(&call->options, "force")) {
         if (verb->is_new) {
             change_member(call, &verbs[ADD_LEARNER], id, end_ms);
         }
-        await_answer(call, id, end_ms);
+        await_http_answer(call, id, end_ms);
     }
     change_member(call, verb, id, end_ms);
     if (verb == &verbs[MOVE]) {

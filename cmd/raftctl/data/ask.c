@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends one request of a data command to the cluster, and explains a failure. */
+/* What the data commands (put, bank, queue) share: opens a client, sends one request, explains a
+ * failure, checks arguments, and writes results as JSON. */
 #include "data/ask.h"
 
 #include <stdlib.h>
@@ -102,7 +103,8 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
     return verb;
 }
 
-/* Refuses a cluster that runs another app than the command needs, and names its commands. */
+/* Ends the program if the command does not suit the cluster: because it runs elsewhere, or has
+ * another app. In the second case, names the commands for that app. */
 static void check_app(const struct call *call)
 {
     const char *app = call->view->cluster.app;
@@ -227,8 +229,8 @@ static void explain_no_leader(const struct call *call, raft_id only)
     }
 }
 
-/* Returns whether the node's own text replaces the client's reason. */
-static bool prefers_said(const struct raft_client_answer *answer)
+/* Returns whether the node's own text (`said`) replaces the client's reason (`why`). */
+static bool prefers_node_text(const struct raft_client_answer *answer)
 {
     return answer->said[0] != 0 &&
            (answer->status == RAFT_REPLY_UNKNOWN || answer->outcome == RAFT_CLIENT_NO_LEADER);
@@ -237,8 +239,8 @@ static bool prefers_said(const struct raft_client_answer *answer)
 void ask_describe_failure(const struct raft_client_answer *answer, char text[ASK_REASON_BYTES])
 {
     raft_text_format(text, ASK_REASON_BYTES, "%s",
-                     prefers_said(answer) ? answer->said : answer->why);
-    if (!prefers_said(answer) && answer->said[0] != 0) {
+                     prefers_node_text(answer) ? answer->said : answer->why);
+    if (!prefers_node_text(answer) && answer->said[0] != 0) {
         append(text, ASK_REASON_BYTES, ": %s", answer->said);
     }
 }
@@ -255,8 +257,8 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
     int code = is_unknown ? EXIT_UNKNOWN : is_leaderless ? EXIT_NO_LEADER : EXIT_FALSE;
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
-             prefers_said(answer) ? answer->said : answer->why);
-    if (!prefers_said(answer) && answer->said[0] != 0) {
+             prefers_node_text(answer) ? answer->said : answer->why);
+    if (!prefers_node_text(answer) && answer->said[0] != 0) {
         fputs("  ", stderr);
         raft_text_print(stderr, answer->said);
         fputc('\n', stderr);
@@ -289,8 +291,8 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     history_end(call, &record, answer);
     if (answer->outcome != RAFT_CLIENT_OK) {
         int code = ask_explain(call, target.only, answer);
-        /* EXIT_FALSE is a result, such as "no such key", so a refusal needs another code. A busy
-         * node was asked until the timeout. */
+        /* For most commands EXIT_FALSE is a result, such as "no such key", so a refusal needs
+         * another code. is_never_false marks the others. "Busy" means that the time has run out. */
         if (code == EXIT_FALSE && answer->status == RAFT_REPLY_BUSY &&
             (!asking->is_never_false || !raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS))) {
             code = EXIT_TIMEOUT;

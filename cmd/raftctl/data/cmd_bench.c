@@ -70,9 +70,9 @@ struct result {
     const struct bench_plan *plan;
     struct bench_stats stats;
     double seconds;
-    uint64_t unsent; /* requests that were due, but found no free client */
-    int signal;      /* that has ended the requests; 0 = none */
-    bool is_reader_gone;
+    uint64_t unsent;     /* requests that were due, but found no free client */
+    int signal;          /* the one that has ended the run; 0 = none */
+    bool is_reader_gone; /* standard output was closed */
     bool is_cluster_down;
 };
 
@@ -142,10 +142,10 @@ static void print_second(const struct call *call, const struct bench_stats *stat
                percentile_ms(&all, 500), percentile_ms(&all, 990), (double)all.max_us / 1000,
                stats->failed);
     }
-    (void)fflush(stdout); /* A closed output ends the loop. */
+    (void)fflush(stdout); /* wait_until() notices a closed output. */
 }
 
-/* The columns of the result, in thousandths; the maximum follows. */
+/* The percentiles in the result, with their column heads and JSON keys. */
 static const struct {
     uint32_t thousandths;
     const char *head;
@@ -194,7 +194,7 @@ static void print_table(const struct call *call, const struct result *result)
 {
     struct table table;
     table_init(&table, PERCENTILES + 4); /* with the kind, requests, rate and maximum */
-    table.right = ~UINT64_C(1);          /* all but the first column */
+    table.right = ~UINT64_C(1);          /* right-aligns all but the first column */
     table_add(&table, BOLD, "%s", "");
     table_add(&table, BOLD, "REQUESTS");
     table_add(&table, BOLD, "PER SECOND");
@@ -278,7 +278,7 @@ static void follow_bench(struct call *call, struct bench *bench, int signals, st
     }
 }
 
-static int explain_stop(struct call *call, const struct result *result)
+static int find_exit_code(struct call *call, const struct result *result)
 {
     const struct latency *latencies = result->stats.latencies;
     if (result->signal != 0) {
@@ -306,8 +306,8 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
     follow_bench(call, bench, signals, &result);
     close(signals);
     (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
-    uint64_t taken_us = workload_now_us() - bench_begin_us(bench);
-    result.seconds = (double)taken_us / SECOND_US;
+    uint64_t elapsed_us = workload_now_us() - bench_begin_us(bench);
+    result.seconds = (double)elapsed_us / SECOND_US;
     result.unsent = bench_stop(bench);
     bench_take(bench, &stats);
     add_stats(&result.stats, &stats);
@@ -315,7 +315,7 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
         return EXIT_DONE;
     }
     print_result(call, &result);
-    return explain_stop(call, &result);
+    return find_exit_code(call, &result);
 }
 
 static int run_bench(struct call *call)

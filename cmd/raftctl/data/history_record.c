@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Appends each request of a client and its answer to the history file. */
+/* Appends each request of a client and its answer, as JSON lines, to the file in RAFTCTL_HISTORY.
+ * Reads that may be stale are left out. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -25,7 +26,7 @@ static bool is_shorter_in_base64(struct raft_span bytes)
     return is_shorter;
 }
 
-/* The reader of the file accepts no NUL in a text, and limits the length of a line. */
+/* Uses base64 alone if needed: the file's reader accepts no NUL, and limits a line's length. */
 static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
     if ((bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) ||
@@ -71,7 +72,7 @@ static bool write_line(const struct history_record *record, struct raft_json **j
     ssize_t written = write(record->fd, text, bytes);
     free(text);
     raft_json_free(json);
-    errno = written >= 0 && written < (ssize_t)bytes ? ENOSPC : errno;
+    errno = written >= 0 && written < (ssize_t)bytes ? ENOSPC : errno; /* a short write */
     return written == (ssize_t)bytes;
 }
 
@@ -86,7 +87,7 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
     }
     bool has_recipe = call_spec(call, &spec) == EXIT_DONE && spec.recipe[0] != 0 &&
                       raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;
-    return has_recipe && !recipe.is_linearizable && !recipe.has_rest;
+    return has_recipe && !recipe.is_linearizable && !recipe.has_rest; /* has_rest: a raftnode */
 }
 
 void history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
@@ -162,6 +163,7 @@ void history_end(const struct call *call, struct history_record *record,
     struct raft_kv_result result;
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "answer", record->name);
+    /* Some nodes do not return the present value after a failed cas. */
     bool hides_value = answer->outcome == RAFT_CLIENT_OK &&
                        !raft_view_can(call->view, RAFT_CAN_SHOW_VALUE) &&
                        raft_kv_result(answer->result, &result) && result.status == RAFT_KV_MISMATCH;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes and sends the requests of `load` and `bench` for each app. */
+/* Encodes and sends the requests of `load` and `bench` for each app. `number` counts the changes
+ * from 1; WORKLOAD_READ stands for a read. A queue gets one create, then put and get in turn. */
 #include "data/workload.h"
 
 #include <string.h>
@@ -46,7 +47,7 @@ struct raft_span workload_encode(const struct workload *workload, uint64_t numbe
     return command;
 }
 
-/* Returns whether the app has answered with an error, and sets *why then. */
+/* Returns whether the app has answered with an error. *why is meaningful only then. */
 static bool is_refused(const char *app, uint64_t number, struct raft_span result,
                        struct raft_span *why)
 {
@@ -64,7 +65,8 @@ static bool is_refused(const char *app, uint64_t number, struct raft_span result
         return false;
     }
     *why = kv.value;
-    return kv.status != RAFT_KV_OK && (kv.status != RAFT_KV_NOT_FOUND || number != WORKLOAD_READ);
+    bool reads_missing_key = kv.status == RAFT_KV_NOT_FOUND && number == WORKLOAD_READ;
+    return kv.status != RAFT_KV_OK && !reads_missing_key;
 }
 
 void workload_check(const struct workload *workload, uint64_t number,

@@ -51,7 +51,7 @@ const struct command command_trace = {
 
 struct trace {
     struct call *call;
-    struct raft_fault links;                /* its rows are the wanted links; kind "" = all */
+    struct raft_fault links;                /* no fault, only a set of links; kind "" = all */
     raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
     uint32_t types;                         /* mask of 1 << type; 0 = all */
     uint64_t messages_left;                 /* messages to print */
@@ -124,7 +124,7 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
 }
 
 /* Prints or draws a message, if the options select it. */
-static void take_flow(void *context, const struct raft_message_flow *flow)
+static void show_flow(void *context, const struct raft_message_flow *flow)
 {
     struct trace *trace = context;
     const struct raft_message *message = &flow->message;
@@ -132,12 +132,14 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
     bool is_heartbeat = message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
     bool is_ack = message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
     bool is_wanted_heartbeat = is_heartbeat && (trace->types >> RAFT_BREAK_HEARTBEAT & 1) != 0;
-    bool is_type =
+    bool has_wanted_type =
         trace->types == 0 || (trace->types >> message->type & 1) != 0 || is_wanted_heartbeat;
     bool is_hidden = (is_heartbeat || is_ack) && !is_wanted_heartbeat &&
                      !options_given(&trace->call->options, "all");
-    bool is_later = trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
-    if (trace->messages_left == 0 || is_later || !is_type || !is_on_link(trace, message)) {
+    bool is_after_end =
+        trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
+    if (trace->messages_left == 0 || is_after_end || !has_wanted_type ||
+        !is_on_link(trace, message)) {
         return;
     }
     if (is_hidden) {
@@ -164,7 +166,7 @@ static void take_flow(void *context, const struct raft_message_flow *flow)
 
 /* Selects the messages of the election: those before the win, late votes, and the first append of
  * the new leader to each node. */
-static void take_election(void *context, const struct raft_message_flow *flow)
+static void show_election_flow(void *context, const struct raft_message_flow *flow)
 {
     enum { SAME_STEP_NS = 2000000 }; /* between a message and an event of one step */
     struct trace *trace = context;
@@ -174,18 +176,19 @@ static void take_election(void *context, const struct raft_message_flow *flow)
     if (election->begin == 0 || flow->sent + SAME_STEP_NS < election->begin) {
         return;
     }
-    bool is_before = election->won == 0 || flow->sent < election->won;
-    bool is_first = !is_before && message->type == RAFT_MESSAGE_APPEND &&
-                    message->from == election->leader && (trace->reached & to) == 0;
+    bool is_before_win = election->won == 0 || flow->sent < election->won;
+    bool is_first_append = !is_before_win && message->type == RAFT_MESSAGE_APPEND &&
+                           message->from == election->leader && (trace->reached & to) == 0;
     bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
                         message->to == election->leader && message->term <= election->term;
-    trace->reached |= is_first ? to : 0;
-    if (is_before || is_first || is_late_vote) {
-        take_flow(trace, flow);
+    trace->reached |= is_first_append ? to : 0;
+    if (is_before_win || is_first_append || is_late_vote) {
+        show_flow(trace, flow);
     }
 }
 
-/* May records of this node from after `time` be overwritten? id 0 = of any node. */
+/* Whether this node (0 = any) may have lost records from after `time`: its ring has wrapped, and
+ * its oldest record is not older than that. */
 static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time)
 {
     struct raft_shm_messages_cursor cursor = {.lost = 0};
@@ -198,14 +201,14 @@ static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time
     return is_found;
 }
 
-/* Takes the messages of the last election, which the nodes have recorded. */
+/* Shows the messages of the last election, which the nodes have recorded. */
 static void read_election(struct trace *trace, struct raft_flows *flows,
                           struct raft_timeline *timeline)
 {
     raft_timeline_read(timeline, trace->call->shm);
     trace->election = raft_timeline_election(timeline);
-    const struct raft_flows_source source = {trace->call->shm, trace->call->view, take_election,
-                                             trace};
+    const struct raft_flows_source source = {trace->call->shm, trace->call->view,
+                                             show_election_flow, trace};
     if (is_overwritten(source.shm, trace->election.leader, trace->election.won)) {
         trace->reached = UINT64_MAX; /* The oldest appends that are left may not be its first. */
     }
@@ -222,6 +225,7 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
     }
 }
 
+/* Returns the mask of --type. Of the types from RAFT_BREAK_REQUEST on, only heartbeat is shown. */
 static uint32_t read_types(const struct call *call)
 {
     const char *text = options_text(&call->options, "type", NULL);
@@ -282,7 +286,8 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
-        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0; /* ^C counts once. */
+        /* After the end, SIGNALS is not polled: it stays readable. */
+        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
         refresh_view(trace);
         if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end_ms))) {
             trace->end = raft_shm_wall(shm);
@@ -290,7 +295,7 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         is_last = !view_runs(trace->call->view) ||
                   (trace->end != 0 && raft_shm_wall(shm) > trace->end + RAFT_FLOWS_OVERDUE_NS);
         raft_shm_messages_want(shm);
-        const struct raft_flows_source source = {shm, trace->call->view, take_flow, trace};
+        const struct raft_flows_source source = {shm, trace->call->view, show_flow, trace};
         raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
         bool is_output_closed = ends[OUTPUT].revents != 0 || fflush(stdout) != 0;
         is_last = is_last || trace->messages_left == 0 || is_output_closed ||

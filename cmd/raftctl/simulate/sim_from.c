@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a frozen cluster as a story (raftctl-story(7)): terms, votes, logs, commit indexes,
- * and what the leader knows of the others. Messages on their way and the app's data are not in it.
+ * Writes the state of a frozen cluster as a story (raftctl-story(7)): terms, votes, logs, commit
+ * indexes, and what the leader knows of the others. Messages on their way and the app's data are
+ * not in it.
  */
 
 #include <inttypes.h>
@@ -27,12 +28,12 @@ struct node_logs {
 
 static void check_cluster(const struct call *call);
 static void read_logs(struct call *call, struct node_logs *logs);
-static void read_log(struct call *call, uint32_t place, struct node_logs *logs);
-static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs);
+static void read_log(struct call *call, uint32_t node_index, struct node_logs *logs);
+static bool copy_log(const struct raft_view *view, uint32_t node_index, struct node_logs *logs);
 static void fill_gaps(const struct raft_view *view, struct node_logs *logs);
 static void write_story(const struct call *call, const struct node_logs *logs, FILE *out);
 static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
-                       uint32_t place, FILE *out);
+                       uint32_t node_index, FILE *out);
 static void write_peers(const struct raft_shm_node *leader, FILE *out);
 static void write_timeouts(const struct raft_view *view, FILE *out);
 static void write_starts(const struct raft_view *view, FILE *out);
@@ -105,9 +106,9 @@ static void read_logs(struct call *call, struct node_logs *logs)
     fill_gaps(view, logs);
 }
 
-static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
+static void read_log(struct call *call, uint32_t node_index, struct node_logs *logs)
 {
-    const struct raft_view_node *node = &call->view->nodes[place];
+    const struct raft_view_node *node = &call->view->nodes[node_index];
     struct log_range range = {.first = (int64_t)(logs->common > 0 ? logs->common : 1), .last = -1};
     raft_index last = node->node.last;
     if (last > ENTRIES_MAX || last > logs->common + ENTRIES_AFTER_COMMON_MAX) {
@@ -116,9 +117,9 @@ static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
               " entries (at most %d), and %" PRIu64 " are not committed on all nodes (at most %d)",
               node->id, last, ENTRIES_MAX, last - logs->common, ENTRIES_AFTER_COMMON_MAX);
     }
-    logs->nodes[place].terms =
-        raft_calloc(ENTRIES_AFTER_COMMON_MAX + 1, sizeof *logs->nodes[place].terms);
-    logs->nodes[place].last = last;
+    logs->nodes[node_index].terms =
+        raft_calloc(ENTRIES_AFTER_COMMON_MAX + 1, sizeof *logs->nodes[node_index].terms);
+    logs->nodes[node_index].last = last;
     bool can_answer = node->process != RAFT_SHM_PROCESS_PAUSED;
     struct raft_json *entries = last > 0 && can_answer ? log_fetch(call, node->id, &range) : NULL;
     for (size_t i = 0; entries != NULL && i < raft_json_count(entries); i++) {
@@ -128,27 +129,27 @@ static void read_log(struct call *call, uint32_t place, struct node_logs *logs)
         if (index == logs->common) {
             logs->common_term = term;
         } else if (index > logs->common && index <= last) {
-            logs->nodes[place].terms[index - logs->common - 1] = term;
+            logs->nodes[node_index].terms[index - logs->common - 1] = term;
         }
     }
     raft_json_free(&entries);
     raft_index snapshot = node->node.snapshot_index;
     if (snapshot > logs->common && snapshot <= last) {
-        logs->nodes[place].terms[snapshot - logs->common - 1] = node->node.snapshot_term;
+        logs->nodes[node_index].terms[snapshot - logs->common - 1] = node->node.snapshot_term;
     }
 }
 
-/* Copies the terms of a paused node from a node that has its last entry. Two logs with the same
- * entry at an index are the same up to there (Raft paper, figure 3). */
-static bool copy_log(const struct raft_view *view, uint32_t place, struct node_logs *logs)
+/* A paused node cannot answer, so this copies its terms from a node that has its last entry. Two
+ * logs with the same entry at an index are the same up to there (Raft paper, figure 3). */
+static bool copy_log(const struct raft_view *view, uint32_t node_index, struct node_logs *logs)
 {
-    raft_index count = logs->nodes[place].last - logs->common;
-    raft_term *own = logs->nodes[place].terms;
+    raft_index count = logs->nodes[node_index].last - logs->common;
+    raft_term *own = logs->nodes[node_index].terms;
     ASSERT(own != NULL); /* read_log() made it. */
     for (uint32_t i = 0; i < view->nodes_count && count > 0; i++) {
         const raft_term *terms = logs->nodes[i].terms;
-        if (terms != NULL && logs->nodes[i].last >= logs->nodes[place].last &&
-            terms[count - 1] == view->nodes[place].node.last_term) {
+        if (terms != NULL && logs->nodes[i].last >= logs->nodes[node_index].last &&
+            terms[count - 1] == view->nodes[node_index].node.last_term) {
             memcpy(own, terms, count * sizeof *terms);
             return true;
         }
@@ -177,8 +178,8 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
             matches[i] |= *term == committed_term && committed_term != 0;
         }
     }
-    /* Gives each entry that is still unknown the term before it. The log of a node that is down may
-     * be shorter than its record says. */
+    /* Entries are still unknown if the log of a node that is down is shorter than its record says.
+     * They get the term before them. */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_term previous = logs->common_term > 0 ? logs->common_term : 1;
         for (raft_index at = 0; logs->common + at < logs->nodes[i].last; at++) {
@@ -215,7 +216,7 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
 
 /* "state n1 log=1x40,2 term=2 vote=n1 commit=40" */
 static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
-                       uint32_t place, FILE *out)
+                       uint32_t node_index, FILE *out)
 {
     const struct raft_shm_node *record = &node->node;
     const char *comma = "";
@@ -231,7 +232,7 @@ static void write_node(const struct raft_view_node *node, const struct node_logs
         comma = ",";
     }
     for (raft_index at = 0; logs->common + at < record->last;) {
-        const raft_term *terms = logs->nodes[place].terms;
+        const raft_term *terms = logs->nodes[node_index].terms;
         raft_index same = 1;
         while (logs->common + at + same < record->last && terms[at + same] == terms[at]) {
             same++;
@@ -267,30 +268,30 @@ static void write_peers(const struct raft_shm_node *leader, FILE *out)
 static void write_timeouts(const struct raft_view *view, FILE *out)
 {
     raft_time shortest = view->cluster.election_timeout;
-    bool is_begun = false;
+    bool has_begun_line = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
         raft_time timeout = node->election_deadline - node->heard;
         if (node->heard != 0 && timeout >= shortest && timeout < 2 * shortest) {
-            (void)fprintf(out, "%s n%u=%" PRIu64 "us", is_begun ? "" : "timeout", node->id,
+            (void)fprintf(out, "%s n%u=%" PRIu64 "us", has_begun_line ? "" : "timeout", node->id,
                           timeout);
-            is_begun = true;
+            has_begun_line = true;
         }
     }
-    (void)fputs(is_begun ? "\n" : "", out);
+    (void)fputs(has_begun_line ? "\n" : "", out);
 }
 
 static void write_starts(const struct raft_view *view, FILE *out)
 {
-    bool is_begun = false;
+    bool has_begun_line = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         enum raft_shm_process process = view->nodes[i].process;
         if (process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_PAUSED) {
-            (void)fprintf(out, "%s n%u", is_begun ? "" : "start", view->nodes[i].id);
-            is_begun = true;
+            (void)fprintf(out, "%s n%u", has_begun_line ? "" : "start", view->nodes[i].id);
+            has_begun_line = true;
         }
     }
-    (void)fputs(is_begun ? "\n" : "", out);
+    (void)fputs(has_begun_line ? "\n" : "", out);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].process == RAFT_SHM_PROCESS_PAUSED) {
             (void)fprintf(out, "pause n%u\n", view->nodes[i].id);
@@ -302,10 +303,10 @@ static void write_starts(const struct raft_view *view, FILE *out)
 static void write_faults(const struct raft_view *view, FILE *out)
 {
     uint64_t cut[RAFT_NODES_MAX] = {0};
-    char quality[RAFT_LINK_TEXT + 1] = " ";
+    char quality[RAFT_LINK_TEXT + 1] = " "; /* The text follows this blank. */
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        bool is_cut = !raft_link_is_shaped(&fault->link);
+        bool is_cut = !raft_link_is_shaped(&fault->link); /* shaped: it has loss, delay, .. */
         for (uint32_t slot = 0; is_cut && slot < RAFT_NODES_MAX; slot++) {
             cut[slot] |= fault->row[slot];
         }
@@ -322,18 +323,18 @@ static void write_links(const struct raft_view *view, const char *command, const
                         const char *quality, FILE *out)
 {
     for (uint32_t from = 0; from < view->nodes_count; from++) {
-        bool is_begun = false;
+        bool has_begun_line = false;
         for (uint32_t to = 0; to < view->nodes_count; to++) {
             if (to == from || (rows[view->nodes[from].slot] >> view->nodes[to].slot & 1) == 0) {
                 continue;
             }
-            if (!is_begun) {
+            if (!has_begun_line) {
                 (void)fprintf(out, "%s n%u", command, view->nodes[from].id);
             }
-            (void)fprintf(out, "%cn%u", is_begun ? ',' : '>', view->nodes[to].id);
-            is_begun = true;
+            (void)fprintf(out, "%cn%u", has_begun_line ? ',' : '>', view->nodes[to].id);
+            has_begun_line = true;
         }
-        if (is_begun) {
+        if (has_begun_line) {
             (void)fprintf(out, "%s\n", quality);
         }
     }

@@ -29,11 +29,11 @@ static bool can_answer(const struct call *call, raft_id id)
            (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_SHOW_LOG));
 }
 
-static void fetch(struct call *call, struct logs *logs)
+static void fetch_logs(struct call *call, struct logs *logs)
 {
-    const struct log_range range = {-ENTRIES, -1};
+    const struct log_range range = {-ENTRIES, -1}; /* counted from the end */
     int64_t last = 0;
-    int64_t highest = 0;
+    int64_t highest_term = 0;
     for (uint32_t i = 0; i < logs->count; i++) {
         if (can_answer(call, logs->ids[i])) {
             logs->entries[i] = log_fetch(call, logs->ids[i], &range);
@@ -44,11 +44,11 @@ static void fetch(struct call *call, struct logs *logs)
             int64_t index = raft_json_integer(entry, "index", 0);
             int64_t term = raft_json_integer(entry, "term", 0);
             last = index > last ? index : last;
-            highest = term > highest ? term : highest;
+            highest_term = term > highest_term ? term : highest_term;
         }
     }
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;
-    logs->width = snprintf(NULL, 0, "%" PRId64, highest);
+    logs->width = snprintf(NULL, 0, "%" PRId64, highest_term);
 }
 
 /* Writes the terms of node i: "1 1 2". A dash is an entry that a snapshot has replaced. */
@@ -72,8 +72,8 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
 }
 
 /* Explains a line without terms, which would look like an empty log. node may be NULL. */
-static void write_end(const struct call *call, const struct raft_view_node *node,
-                      const struct raft_json *entries, char text[TEXT_BYTES])
+static void explain_empty_line(const struct call *call, const struct raft_view_node *node,
+                               const struct raft_json *entries, char text[TEXT_BYTES])
 {
     size_t count = raft_json_count(entries);
     if (count > 0) {
@@ -94,7 +94,7 @@ static void print_json(const struct call *call, raft_id id, const struct raft_js
     for (size_t i = 0; i < raft_json_count(entries); i++) {
         raft_json_add_integer(terms, NULL, raft_json_integer(raft_json_at(entries, i), "term", 0));
     }
-    if (entries == NULL) { /* The node cannot answer. */
+    if (entries == NULL) { /* The node cannot answer: null replaces the empty list. */
         raft_json_add_null(json, "terms");
     }
     print_object(json);
@@ -104,7 +104,7 @@ static void print_table(const struct call *call, const struct logs *logs)
 {
     struct table table;
     table_init(&table, 3);
-    table.right = 1 << 1; /* COMMIT */
+    table.right = 1 << 1; /* right-aligns the column COMMIT */
     table_add(&table, BOLD, "ID");
     table_add(&table, BOLD, "COMMIT");
     table_add(&table, BOLD, "TERMS FROM INDEX %" PRId64, logs->first);
@@ -114,7 +114,7 @@ static void print_table(const struct call *call, const struct logs *logs)
         if (logs->entries[i] != NULL) {
             write_terms(logs, i, text);
             if (text[0] == 0) {
-                write_end(call, node, logs->entries[i], text);
+                explain_empty_line(call, node, logs->entries[i], text);
             }
         } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
             snprintf(text, sizeof text, "not running: it cannot answer");
@@ -128,6 +128,7 @@ static void print_table(const struct call *call, const struct logs *logs)
     table_print(&table, stdout, call->colour);
 }
 
+/* A stopped cluster has no view. Its nodes are then read from its cluster file. */
 static void list_nodes(const struct call *call, struct logs *logs)
 {
     static struct raft_spec spec; /* too large for a stack */
@@ -144,7 +145,7 @@ int log_terms(struct call *call)
 {
     struct logs logs = {.count = 0};
     list_nodes(call, &logs);
-    fetch(call, &logs);
+    fetch_logs(call, &logs);
     for (uint32_t i = 0; call->json && i < logs.count; i++) {
         print_json(call, logs.ids[i], logs.entries[i]);
     }

@@ -142,9 +142,9 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     raft_json_add_string(json, "cluster", view->name);
     raft_json_add_string(json, "health", raft_health_name(view->health));
     struct raft_reason cause;
-    bool is_known = raft_reasons_frozen(view, &cause) || raft_reasons_view(view, &cause);
-    raft_json_add_string(json, "cause", is_known ? cause.text : NULL);
-    raft_json_add_string(json, "advice", is_known && cause.more[0] != 0 ? cause.more : NULL);
+    bool has_cause = raft_reasons_frozen(view, &cause) || raft_reasons_view(view, &cause);
+    raft_json_add_string(json, "cause", has_cause ? cause.text : NULL);
+    raft_json_add_string(json, "advice", has_cause && cause.more[0] != 0 ? cause.more : NULL);
     raft_json_add_bool(json, "supervised", view->supervised);
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_bool(json, "edited", view->edited);
@@ -208,6 +208,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
         raft_json_add_string(json, "was", raft_shm_member_name(data->member_was));
         raft_json_add_string(json, "now", raft_shm_member_name(data->member_now));
     } else if (data->change == RAFT_SHM_CHANGE_VERDICT && event->a - 1 < RAFT_LIVE_COUNT) {
+        /* a is 1 + the check. For a = 0 the subtraction wraps, and the test fails. */
         raft_json_add_string(json, "check", raft_live_name((enum raft_live_check)(event->a - 1)));
         raft_json_add_count(json, "term", event->c);
         struct raft_json *messages = raft_json_add_array(json, "messages");
@@ -234,7 +235,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     raft_shm_event_text(event, text, sizeof text);
     raft_json_add_string(json, "text", text);
     struct raft_json *numbers = raft_json_add_array(json, "numbers");
-    /* Of a refused vote, c has the reason and more. Users get only the reason. */
+    /* For a refused vote, c holds the reason and a time. Users get only the reason. */
     bool is_refusal = event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_VOTE_REFUSED;
     raft_json_add_integer(numbers, NULL, (int64_t)event->a);
     raft_json_add_integer(numbers, NULL, (int64_t)event->b);
@@ -245,8 +246,8 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     return json;
 }
 
-static void add_verdict(struct raft_json *json, const struct raft_json *verdict,
-                        enum raft_live_check check)
+static void add_failure_details(struct raft_json *json, const struct raft_json *verdict,
+                                enum raft_live_check check)
 {
     const struct raft_json *lines = raft_json_get(verdict, "messages");
     int64_t time = raft_json_integer(verdict, "cluster_time_ms", -1);
@@ -279,7 +280,7 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
         bool has_text = result.state != RAFT_LIVE_OK && result.text[0] != 0;
         raft_json_add_string(json, "text", has_text ? result.text : NULL);
         if (result.state == RAFT_LIVE_BROKEN) {
-            add_verdict(json, checks->verdicts[i], i);
+            add_failure_details(json, checks->verdicts[i], i);
         }
     }
     return list;

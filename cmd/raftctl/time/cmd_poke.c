@@ -46,7 +46,7 @@ struct edit {
 
 static void read_field(const struct call *call, const char *text, struct edit *edit);
 static void read_log(const struct call *call, const char *text, struct edit *edit);
-static struct raft_json *request_log(struct call *call, raft_id id, struct edit *edit);
+static struct raft_json *make_log_request(struct call *call, raft_id id, struct edit *edit);
 
 static int run_poke(struct call *call)
 {
@@ -59,9 +59,9 @@ static int run_poke(struct call *call)
         append(what, sizeof what, " %s", call->argv[i]);
     }
     must(call_open_node(call, &id));
-    parked_find(call, call->argv[0], false, &nodes);
+    parked_find(call, call->argv[0], false, &nodes); /* Fails unless the node is frozen. */
     struct raft_json *request =
-        edit.first > 0 ? request_log(call, id, &edit) : request_new(call, "poke");
+        edit.first > 0 ? make_log_request(call, id, &edit) : request_new(call, "poke");
     if (edit.term >= 0) {
         raft_json_add_integer(request, "term", edit.term);
     }
@@ -115,6 +115,7 @@ static int64_t read_number(const struct call *call, const char *text, const char
 {
     char word[24];
     uint64_t number = 0;
+    /* A word that is too long becomes empty, and is refused below. */
     snprintf(word, sizeof word, "%.*s", (int)(bytes < sizeof word ? bytes : 0), at);
     if (!raft_text_number(word, &number) || number == 0 || number > INT64_MAX) {
         fatal(call, EXIT_USAGE, "log=%s: \"%s\" is no %s", text, word, what);
@@ -143,9 +144,9 @@ static void read_log(const struct call *call, const char *text, struct edit *edi
 
 /* Returns a request with "truncate" and "append": what differs from the present log. Raises the
  * term of the edit to that of the last entry, unless it is given. */
-static struct raft_json *request_log(struct call *call, raft_id id, struct edit *edit)
+static struct raft_json *make_log_request(struct call *call, raft_id id, struct edit *edit)
 {
-    const struct log_range all = {1, -1};
+    const struct log_range all = {.first = 1, .last = -1}; /* -1 = the last entry */
     struct raft_json *entries = log_fetch(call, id, &all);
     const struct raft_view_node *node = raft_view_find(call->view, id);
     size_t count = raft_json_count(entries);

@@ -58,6 +58,12 @@ struct passed {
     char text[160]; /* those that have changed something: "put a b at n1" */
 };
 
+/* False for a timer and for "no input", which are the last two kinds. */
+static bool is_waiting_input(const struct next_step *step)
+{
+    return step->next.kind < RAFT_GATE_TIMER;
+}
+
 /* Asks each node for its next input, and returns the one that comes first. */
 static struct next_step find_next(struct call *call, const struct raft_target *nodes)
 {
@@ -80,7 +86,8 @@ static void step_node(struct call *call, raft_id id)
 }
 
 /* Processes an input of a client, or the write that it has caused. */
-static void pass_client(struct call *call, const struct next_step *choice, struct passed *passed)
+static void step_client_input(struct call *call, const struct next_step *choice,
+                              struct passed *passed)
 {
     struct raft_json *answer = parked_ask(call, choice->id, "step");
     const char *command = raft_json_string(raft_json_get(answer, "input"), "content", NULL);
@@ -102,14 +109,14 @@ static void step_message(struct call *call, const struct raft_target *nodes)
     struct passed passed = {.count = 0};
     while (passed.count < MANY_STEPS &&
            (choice.is_client || (choice.next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
-        pass_client(call, &choice, &passed);
+        step_client_input(call, &choice, &passed);
         choice = find_next(call, nodes);
     }
     if (passed.count > 0 && !call->json && !call->quiet) {
         printf("passed %llu input%s of clients%s\n", (unsigned long long)passed.count,
                passed.count == 1 ? "" : "s", passed.text);
     }
-    if (passed.count == 0 || choice.next.kind < RAFT_GATE_TIMER) {
+    if (passed.count == 0 || is_waiting_input(&choice)) {
         step_node(call, choice.id);
     }
 }
@@ -120,7 +127,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
     uint64_t steps_max = options_number(&call->options, "count", MANY_STEPS);
     for (uint64_t i = 0;; i++) {
         struct next_step choice = find_next(call, nodes);
-        if (choice.next.kind >= RAFT_GATE_TIMER) {
+        if (!is_waiting_input(&choice)) {
             return EXIT_DONE;
         }
         if (i == steps_max) {
@@ -132,7 +139,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
 }
 
 /* Prints one line for the timer steps that were left out, and resets their count. */
-static void print_silent(uint64_t *count)
+static void print_silent_steps(uint64_t *count)
 {
     if (*count > 0) {
         printf("time passed: %llu timer step%s without an effect\n", (unsigned long long)*count,
@@ -142,8 +149,8 @@ static void print_silent(uint64_t *count)
 }
 
 /* Steps until the condition is true. Heartbeats never end, so it gives up after idle_max steps in a
- * row that change nothing. This limit allows for an election timeout, which is ten or twenty
- * heartbeats. Inputs of clients do not count, nor "silent" steps: timers that send nothing. */
+ * row that change nothing; that is enough for an election timeout of twenty heartbeats. Inputs of
+ * clients and "silent" steps (timers that send nothing) do not count as idle. */
 static int step_until(struct call *call, const struct raft_target *nodes, const char *text)
 {
     struct raft_condition *condition = NULL;
@@ -157,7 +164,7 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
     waiting_parse(call, 1, &text, call->view->seq, "--until: ", &condition);
     for (uint64_t steps = 0; !waiting_test(call, condition, &cursor); steps++) {
         if (steps == steps_max || idle == idle_max) {
-            print_silent(&silent);
+            print_silent_steps(&silent);
             (void)complain(call, EXIT_FALSE, "not true after %" PRIu64 " step%s%s", steps,
                            steps == 1 ? "" : "s",
                            idle == idle_max ? ", of which the last ones changed nothing (--count "
@@ -176,11 +183,11 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
         if (is_silent && !has_notes && !call->json && !call->quiet) {
             silent++;
         } else {
-            print_silent(&silent);
+            print_silent_steps(&silent);
             parked_print(call, choice.id, answer);
         }
     }
-    print_silent(&silent);
+    print_silent_steps(&silent);
     raft_condition_free(&condition);
     return EXIT_DONE;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tab completion for the dashboard's command line. Each candidate is offered to a struct
- * completion, and what all matching candidates have in common is then typed. */
+/* Tab completion for the dashboard's command line. offer_word() gets each possible word. The common
+ * beginning of those that match is then added to the line. */
 #include <stdio.h>
 #include <string.h>
 
@@ -44,14 +44,14 @@ static void offer_commands(struct completion *completion)
 }
 
 /* Offers kinds of partitions or targets, if the command of the line takes them. */
-static void offer_arguments(struct completion *completion, const char *line, bool is_first)
+static void offer_arguments(struct completion *completion, const char *line, bool is_first_argument)
 {
     char name[64];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(line, " "), line);
     const struct command *command = command_find(name);
-    const char *kind = command == NULL ? NULL
-                       : is_first      ? command->completes
-                                       : command->completes_rest;
+    const char *kind = command == NULL     ? NULL
+                       : is_first_argument ? command->completes
+                                           : command->completes_rest;
     if (kind == NULL) {
         return;
     }
@@ -68,7 +68,7 @@ static void offer_arguments(struct completion *completion, const char *line, boo
 
 void top_complete(struct top_edit *edit)
 {
-    if (edit->cursor != edit->length) {
+    if (edit->cursor != edit->length) { /* It completes only at the end of the line. */
         return;
     }
     const char *space = strrchr(edit->text, ' ');

@@ -32,15 +32,15 @@ struct remote {
     raft_id id;
     int fd; /* of the present request; -1 = none */
     enum fetch what;
-    char *answer;
-    size_t length;
-    size_t size;
+    char *answer;  /* as far as it has arrived */
+    size_t length; /* of the answer */
+    size_t size;   /* of its buffer */
     uint64_t requested_ms[FETCH_COUNT];
     uint64_t requested_seq[FETCH_COUNT]; /* last event of the cluster at that time */
     struct top_log log;                  /* newest answer */
     uint32_t held_count;
-    uint32_t held_more; /* this and the next: as in struct top_details */
-    uint64_t held_others;
+    uint32_t held_more;   /* messages that do not fit into `held` */
+    uint64_t held_others; /* writes, and requests of clients */
     struct top_held held[TOP_HELD_MAX];
 };
 
@@ -83,6 +83,7 @@ static void close_request(struct remote *remote)
 
 /* -- requests -----------------------------------------------------------------------------------*/
 
+/* Fills in the terms of a node's log, and requests them if they are unknown or were edited. */
 static void read_log(struct top_fetcher *fetcher, struct remote *remote,
                      const struct top_needs *needs, const struct raft_view_node *node,
                      struct top_model *model)
@@ -171,7 +172,7 @@ static void store_log(struct remote *remote, const struct raft_json *answer)
 /* Returns the type of message with this name, or 0. */
 static uint32_t find_type(const char *name)
 {
-    for (uint32_t type = 1; type < 32; type++) {
+    for (uint32_t type = 1; type < 32; type++) { /* All types fit into a mask of 32 bits. */
         if (strcmp(raft_break_type_name(type), name) == 0) {
             return type;
         }
@@ -318,9 +319,9 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     details->held_others = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_asked = node->frozen && raft_view_is_up(node);
-        details->held_others += is_asked ? fetcher->remotes[node->slot].held_others : 0;
-        details->held_more += is_asked ? fetcher->remotes[node->slot].held_more : 0;
+        bool shows_held = node->frozen && raft_view_is_up(node);
+        details->held_others += shows_held ? fetcher->remotes[node->slot].held_others : 0;
+        details->held_more += shows_held ? fetcher->remotes[node->slot].held_more : 0;
     }
     for (;;) {
         const struct top_held *first = NULL;

@@ -19,7 +19,7 @@ enum {
     DETAILS_MS = 500 /* longest wait for the details of a frame */
 };
 
-static int read_number(const char *name, int fallback)
+static int read_env_number(const char *name, int fallback)
 {
     const char *text = getenv(name);
     uint64_t value = 0;
@@ -43,24 +43,24 @@ static void read_details(const struct top_source *source, struct top_model *mode
     struct top_outcome outcome;
     uint64_t end = raft_clock_ms() + DETAILS_MS;
     size_t count = 0;
-    read_source(source, model, width, height); /* Learns the nodes. */
+    read_source(source, model, width, height); /* The details that are needed depend on this. */
     do {
         read_source(source, model, width, height);
         count = source->fds ? source->fds(source->context, fds) : 0;
         (void)poll(fds, count, count > 0 ? DETAILS_MS : 0);
-        (void)source->work(source->context, &outcome); /* No command runs. */
+        (void)source->work(source->context, &outcome); /* Receives the details. */
     } while (count > 0 && raft_clock_ms() < end);
 }
 
 int top_plain_run(const struct top_source *source, struct top_model *model, struct top_frame *frame,
                   uint32_t frames, uint64_t interval_ms)
 {
-    int width = read_number("COLUMNS", DEFAULT_WIDTH);
-    int height = read_number("LINES", DEFAULT_HEIGHT);
+    int width = read_env_number("COLUMNS", DEFAULT_WIDTH);
+    int height = read_env_number("LINES", DEFAULT_HEIGHT);
     for (uint32_t i = 0; i < frames; i++) {
         struct pollfd reader = output_reader();
         if (i > 0 && poll(&reader, 1, raft_clock_left_ms(raft_clock_ms() + interval_ms)) > 0) {
-            return EXIT_DONE;
+            return EXIT_DONE; /* The output was closed during the pause. */
         }
         read_details(source, model, width, height);
         top_view_draw(model, frame, width, height);
