@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Calls the optional functions of an app, and checks that an app is complete. */
+/* Calls the optional functions of an app, helps it to write a snapshot, and checks it. */
 #include "app/app.h"
 
 #include "base/bytes.h"
@@ -64,6 +64,7 @@ enum raft_error raft_app_check(const struct raft_app *app, char *message, size_t
     uint32_t version = app->ops != NULL ? app->ops->version : RAFT_APP_VERSION;
     bool is_on_disk = version == VERSION_APPLIED && app->ops != NULL && app->ops->applied != NULL;
     bool is_known = version >= VERSION_MIN && version <= RAFT_APP_VERSION;
+    /* raft_port_check() demands this version. So it refuses one that is not known. */
     const struct raft_port port = {"app", is_known ? version : RAFT_APP_VERSION,
                                    is_on_disk ? OPS_COUNT : OPS_COUNT - DISK_OPS, ops};
     return raft_port_check(&port, app->ops, message, message_bytes);

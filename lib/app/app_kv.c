@@ -21,7 +21,7 @@ _Static_assert(1 + RAFT_KV_VALUE_BYTES_MAX <= RAFT_APP_RESULT_BYTES_MAX, "a resu
 
 static const struct raft_span nothing;
 
-static size_t answer(uint8_t *result, enum raft_kv_status status, struct raft_span value)
+static size_t write_result(uint8_t *result, enum raft_kv_status status, struct raft_span value)
 {
     result[0] = (uint8_t)status;
     return (size_t)(raft_bytes_put_span(result + 1, value) - result);
@@ -31,7 +31,7 @@ static size_t run_get(const struct raft_kv_map *map, struct raft_span key, uint8
 {
     struct raft_span value = {0};
     bool exists = raft_kv_map_get(map, key, &value);
-    return answer(result, exists ? RAFT_KV_OK : RAFT_KV_NOT_FOUND, value);
+    return write_result(result, exists ? RAFT_KV_OK : RAFT_KV_NOT_FOUND, value);
 }
 
 static size_t run_cas(struct raft_kv_map *map, const struct raft_kv_command *command,
@@ -39,42 +39,42 @@ static size_t run_cas(struct raft_kv_map *map, const struct raft_kv_command *com
 {
     struct raft_span value = {0};
     if (!raft_kv_map_get(map, command->key, &value)) {
-        return answer(result, RAFT_KV_NOT_FOUND, nothing);
+        return write_result(result, RAFT_KV_NOT_FOUND, nothing);
     }
     if (value.bytes != command->expected.bytes ||
         (value.bytes > 0 && memcmp(value.data, command->expected.data, value.bytes) != 0)) {
-        return answer(result, RAFT_KV_MISMATCH, value);
+        return write_result(result, RAFT_KV_MISMATCH, value);
     }
     raft_kv_map_put(map, command->key, command->value);
-    return answer(result, RAFT_KV_OK, nothing);
+    return write_result(result, RAFT_KV_OK, nothing);
 }
 
 static size_t apply(void *map, struct raft_span command, uint8_t *result)
 {
     struct raft_kv_command decoded;
     if (!raft_kv_decode(command, &decoded)) {
-        return answer(result, RAFT_KV_BAD, nothing);
+        return write_result(result, RAFT_KV_BAD, nothing);
     }
     switch (decoded.op) {
     case RAFT_KV_PUT:
         raft_kv_map_put(map, decoded.key, decoded.value);
-        return answer(result, RAFT_KV_OK, nothing);
+        return write_result(result, RAFT_KV_OK, nothing);
     case RAFT_KV_GET:
         return run_get(map, decoded.key, result);
     case RAFT_KV_DEL:
-        return answer(result, raft_kv_map_remove(map, decoded.key) ? RAFT_KV_OK : RAFT_KV_NOT_FOUND,
-                      nothing);
+        return write_result(
+            result, raft_kv_map_remove(map, decoded.key) ? RAFT_KV_OK : RAFT_KV_NOT_FOUND, nothing);
     case RAFT_KV_CAS:
         return run_cas(map, &decoded, result);
     }
-    return answer(result, RAFT_KV_BAD, nothing);
+    return write_result(result, RAFT_KV_BAD, nothing);
 }
 
 static size_t query(const void *map, struct raft_span command, uint8_t *result)
 {
     struct raft_kv_command decoded;
     if (!raft_kv_decode(command, &decoded) || decoded.op != RAFT_KV_GET) {
-        return answer(result, RAFT_KV_BAD, nothing);
+        return write_result(result, RAFT_KV_BAD, nothing);
     }
     return run_get(map, decoded.key, result);
 }
@@ -95,7 +95,7 @@ static uint64_t freeze(void *state)
 }
 
 struct pair_writer {
-    struct raft_kv_visitor visitor; /* first */
+    struct raft_kv_visitor visitor; /* first, for the cast in write_pair() */
     struct raft_app_sink *sink;
     size_t bytes;
 };
@@ -112,6 +112,7 @@ static void write_pair(struct raft_kv_visitor *visitor, struct raft_span key,
     writer->bytes += sizeof lengths + key.bytes + value.bytes;
 }
 
+/* Writes the next buckets of the frozen map. Returns true if more are left. */
 static bool write_pairs(void *state, size_t bytes_max, struct raft_app_sink *sink)
 {
     struct raft_kv_map *map = state;
@@ -123,7 +124,7 @@ static bool write_pairs(void *state, size_t bytes_max, struct raft_app_sink *sin
     return map->is_frozen;
 }
 
-static void begin(void *map, uint64_t pairs, size_t bytes)
+static void begin_restore(void *map, uint64_t pairs, size_t bytes)
 {
     size_t pairs_max = bytes / (LENGTHS_BYTES + 1); /* `pairs` is untrusted; only so many fit. */
     raft_kv_map_init(map);
@@ -143,8 +144,8 @@ static void read_pair(void *map, struct raft_reader *reader)
     }
 }
 
-/* A repeated key leads to fewer pairs. */
-static bool is_whole(const void *map, uint64_t pairs)
+/* False if the snapshot has repeated a key, because the map then has fewer pairs. */
+static bool has_all_pairs(const void *map, uint64_t pairs)
 {
     return ((const struct raft_kv_map *)map)->count == pairs;
 }
@@ -157,12 +158,12 @@ static bool shrink(void *map, size_t bytes)
 struct raft_app *raft_app_kv_create(void)
 {
     static const struct raft_builtin_kind kind = {.state_bytes = sizeof(struct raft_kv_map),
-                                                  .begin = begin,
+                                                  .begin = begin_restore,
                                                   .apply = apply,
                                                   .query = query,
                                                   .digest = digest,
                                                   .freeze = freeze,
-                                                  .is_whole = is_whole,
+                                                  .is_whole = has_all_pairs,
                                                   .write = write_pairs,
                                                   .read = read_pair,
                                                   .shrink = shrink};

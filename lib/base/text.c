@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Escapes unprintable bytes, decodes UTF-8, parses numbers and measures edit distance. */
+/* Escapes unprintable bytes, converts UTF-8, parses numbers, measures edit distance, and formats,
+ * cuts and wraps text for fixed buffers. */
 #include "base/text.h"
 
 #include <errno.h>
@@ -24,15 +25,15 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
     ASSERT(room >= sizeof dots);
     for (size_t i = 0; i < bytes.bytes;) {
         char escape[8];
-        size_t taken = measure_printable(from + i, bytes.bytes - i);
-        size_t length = taken != 0 ? taken : escape_byte(from[i], escape);
+        size_t printable_bytes = measure_printable(from + i, bytes.bytes - i);
+        size_t length = printable_bytes != 0 ? printable_bytes : escape_byte(from[i], escape);
         if (used + length >= room) {
             memcpy(text + cut, dots, sizeof dots);
             return;
         }
-        memcpy(text + used, taken != 0 ? (const char *)from + i : escape, length);
+        memcpy(text + used, printable_bytes != 0 ? (const char *)from + i : escape, length);
         used += length;
-        i += taken != 0 ? taken : 1;
+        i += printable_bytes != 0 ? printable_bytes : 1;
         cut = used + sizeof dots <= room ? used : cut;
     }
     text[used] = '\0';
@@ -67,15 +68,15 @@ void raft_text_print_bytes(FILE *file, struct raft_span text)
     while (left > 0) {
         char escape[8];
         bool is_kept = from[0] == '\\' || from[0] == '\t';
-        size_t taken = is_kept ? 1 : measure_printable(from, left);
-        if (taken != 0) {
-            (void)fwrite(from, 1, taken, file); /* The caller checks the stream. */
+        size_t printable_bytes = is_kept ? 1 : measure_printable(from, left);
+        if (printable_bytes != 0) {
+            (void)fwrite(from, 1, printable_bytes, file); /* The caller checks the stream. */
         } else {
             (void)fwrite(escape, 1, escape_byte(from[0], escape), file);
-            taken = 1;
+            printable_bytes = 1;
         }
-        from += taken;
-        left -= taken;
+        from += printable_bytes;
+        left -= printable_bytes;
     }
 }
 
@@ -98,8 +99,8 @@ size_t raft_text_mistakes(const char *a, const char *b)
             size_t best = d[i - 1][j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
             best = d[i - 1][j] + 1 < best ? d[i - 1][j] + 1 : best;
             best = d[i][j - 1] + 1 < best ? d[i][j - 1] + 1 : best;
-            if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
-                d[i - 2][j - 2] + 1 < best) {
+            bool is_swap = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+            if (is_swap && d[i - 2][j - 2] + 1 < best) {
                 best = d[i - 2][j - 2] + 1;
             }
             d[i][j] = best;

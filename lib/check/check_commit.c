@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Commitment: committed entries are the same on all nodes and are never removed. A leader commits
- * by counting only entries of its own term (Raft paper 5.4.2). They are on the disks of a quorum,
- * and every quorum of every configuration that may be in force contains one of these nodes.
+ * Checks commits. Committed entries are the same on all nodes and are never removed. They are on
+ * the disks of a quorum (the "holders"), and every quorum of every configuration that may be in
+ * force contains a holder. A "chain" is the audit's copy of a log.
  */
 #include "check/check.h"
+
+#define NEWEST UINT64_MAX /* as an index for raft_audit_config() */
 
 /* Raft paper 5.4.2: a leader commits only an entry of its own term. */
 static void judge_own_term(struct raft_audit *audit, const struct raft_audit_node *node,
@@ -22,7 +24,7 @@ static void judge_own_term(struct raft_audit *audit, const struct raft_audit_nod
 static bool is_commit_quorum(const struct raft_audit *audit, const struct raft_audit_node *node,
                              raft_index commit, uint64_t holders)
 {
-    const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
+    const struct raft_check_config *config = raft_audit_config(audit, &node->chain, NEWEST);
     if (raft_check_config_is_quorum(config, holders)) {
         return true;
     }
@@ -39,7 +41,7 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
                           raft_index commit)
 {
     uint64_t holders = raft_audit_holders(audit, &node->chain, commit);
-    const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
+    const struct raft_check_config *config = raft_audit_config(audit, &node->chain, NEWEST);
     if (!is_commit_quorum(audit, node, commit, holders)) {
         raft_audit_fail(audit, "n%u commits %llu, which only these have on disk: %s", node->id,
                         (ull)commit, raft_check_names(holders).text);
@@ -76,8 +78,8 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
         raft_audit_fail(audit, "n%u commits another entry %llu", event->id, (ull)compared_up_to);
     }
     judge_own_term(audit, node, commit);
-    /* Only the first commit of an entry is checked. A commit index that the disk had was checked
-     * before, or belongs to a start state. */
+    /* Quorums are checked only when the first node commits an entry. A commit index that is already
+     * on the node's disk was checked earlier, or comes from a start state. */
     if (commit > compared_up_to && commit > node->disk.commit) {
         judge_quorums(audit, node, commit);
     }

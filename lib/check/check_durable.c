@@ -2,8 +2,8 @@
  *
  * Durable promises: a node's term, vote and log are on its disk before it reports them to others. A
  * leader's match index of a peer is never beyond that peer's disk. After a crash the disk still has
- * everything that was promised. With forged messages only terms and votes are checked: the audit
- * does not know the log of a forged snapshot.
+ * everything that was promised. If a test has forged messages, only terms and votes are checked,
+ * because the audit does not know the log behind a forged snapshot. A "chain" is its copy of a log.
  */
 #include "check/check.h"
 
@@ -23,6 +23,7 @@ static void judge_vote(struct raft_audit *audit, const struct raft_check_event *
 static void on_promise(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
+    /* Memory is compared only in the promise's term: a later leader may have changed the log. */
     bool disk_matches_memory = event->term != node->term ||
                                raft_chain_agree(&node->disk.chain, &node->chain, event->index);
     if (node->disk.term < event->term) {
@@ -41,7 +42,8 @@ static void on_promise(struct raft_audit *audit, const struct raft_check_event *
     }
 }
 
-/* Skips a peer in a later term: a later leader may have overwritten what it has acknowledged. */
+/* Checks a leader's match index. Skips a peer that may have lost acknowledged entries ("outdated"),
+ * and one in a later term: a later leader may have overwritten what it has acknowledged. */
 static void on_match(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
@@ -77,6 +79,7 @@ static void on_start(struct raft_audit *audit, const struct raft_check_event *ev
     if (audit->forged) {
         return;
     }
+    /* lost.chain is the log before a damage of the disk. Such a loss is not the node's fault. */
     if (same_term && acked > 0 && !has_promised(node, chain) &&
         !has_promised(node, &node->lost.chain)) {
         raft_audit_fail(audit, "n%u comes back and has forgotten acknowledged entry %llu",
@@ -101,7 +104,7 @@ static void on_durable(struct raft_audit *audit, const struct raft_check_event *
 
 const struct raft_check raft_check_durable = {
     .name = "durable promises",
-    .local = true,
+    .local = true, /* runs also if messages are forged */
     .on =
         {
             [RAFT_ON_VOTE] = judge_vote,

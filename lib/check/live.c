@@ -17,7 +17,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 
-/* How many are remembered: the newest terms, and marks by their index. */
+/* The sizes of the rings: how many of the newest terms and log indexes are remembered. */
 enum { TERMS = 1024, MARKS = 16384 };
 
 typedef unsigned long long ull;
@@ -29,7 +29,7 @@ struct term {
     raft_id votes[RAFT_NODES_MAX]; /* by the voter's index in raft_live.nodes */
 };
 
-/* An entry that a node has. */
+/* A log entry, as node `id` has reported it. */
 struct mark {
     raft_index index;
     raft_term term;
@@ -46,18 +46,18 @@ struct raft_live {
     uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: what it has not shown */
     uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
     bool awaits_promises[RAFT_NODES_MAX]; /* restarted, and its promises are not known yet */
-    bool is_inferred; /* the nodes lack RAFT_CAN_REPORT: adapters infer their state */
-    bool has_node;    /* at least one node has reported its state */
+    bool is_inferred;                     /* the nodes are programs: adapters infer their state */
+    bool has_node;                        /* at least one node has reported its state */
     char unchecked_reasons[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
-    uint64_t held[RAFT_LIVE_COUNT]; /* comparisons of the last chaos */
-    uint64_t lost;                  /* events that were overwritten */
-    bool has_applied;               /* the adapters compare the applied commands */
-    bool is_edited;                 /* a person has changed the state of a node */
-    bool is_remote;                 /* the nodes lack RAFT_CAN_CONTROL: they run elsewhere */
+    uint64_t chaos_judged[RAFT_LIVE_COUNT]; /* comparisons in the last `raftctl chaos` */
+    uint64_t lost;                          /* events that were overwritten */
+    bool has_applied;                       /* the adapters compare the applied commands */
+    bool is_edited;                         /* a person has changed the state of a node */
+    bool is_remote; /* the nodes run elsewhere, and may be restored unseen */
 };
 
 /* The fields that each check needs of every node. */
-static const uint32_t needs[RAFT_LIVE_COUNT] = {
+static const uint32_t needed_fields[RAFT_LIVE_COUNT] = {
     [RAFT_LIVE_ELECTION] = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM,
     [RAFT_LIVE_VOTES] = RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE,
     [RAFT_LIVE_APPEND_ONLY] = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_KNOWN_LOG,
@@ -96,12 +96,12 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
         return;
     }
     struct raft_live_result *result = &live->results[RAFT_LIVE_ELECTION];
-    bool is_second = known->leader != 0 && known->leader != id;
+    bool is_second_leader = known->leader != 0 && known->leader != id;
     result->judged++;
-    if (is_second && !live->is_remote) {
+    if (is_second_leader && !live->is_remote) {
         fail(live, RAFT_LIVE_ELECTION, "n%u and n%u both lead term %llu", known->leader, id,
              (ull)term);
-    } else if (is_second && result->state == RAFT_LIVE_OK) {
+    } else if (is_second_leader && result->state == RAFT_LIVE_OK) {
         result->state = RAFT_LIVE_UNCHECKED;
         (void)snprintf(result->text, sizeof result->text,
                        "n%u and n%u have led term %llu, but the cluster may have been restored or "
@@ -144,7 +144,7 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
 /* Counts a comparison and returns true, unless the check needs one of the unknown fields. */
 static bool count_if_known(struct raft_live *live, enum raft_live_check check, uint32_t unknown)
 {
-    bool is_known = (unknown & needs[check]) == 0;
+    bool is_known = (unknown & needed_fields[check]) == 0;
     live->results[check].judged += is_known ? 1 : 0;
     return is_known;
 }
@@ -154,7 +154,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
                            const struct raft_live_node *node)
 {
     uint32_t unknown = before->unknown | node->unknown;
-    bool has_indexes = count_if_known(live, RAFT_LIVE_MONOTONE, unknown);
+    bool has_term_and_commit = count_if_known(live, RAFT_LIVE_MONOTONE, unknown);
     if (before->incarnation != node->incarnation) {
         return;
     }
@@ -162,7 +162,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
         fail(live, RAFT_LIVE_MONOTONE, "the term of n%u goes back from %llu to %llu", node->id,
              (ull)before->term, (ull)node->term);
     }
-    if (has_indexes && node->commit < before->commit) {
+    if (has_term_and_commit && node->commit < before->commit) {
         fail(live, RAFT_LIVE_MONOTONE, "the commit index of n%u goes back from %llu to %llu",
              node->id, (ull)before->commit, (ull)node->commit);
     }
@@ -211,8 +211,8 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     if (!is_first_report && before->incarnation != node->incarnation) {
         /* A field that was known before a restart does not make a check "not checked" after it. */
         live->fields_before_restart[place] = ~live->missing_fields[place];
-        live->awaits_promises[place] = (node->unknown & needs[RAFT_LIVE_PROMISES]) != 0;
-    } else if (live->awaits_promises[place]) { /* Its adapter has compared them. */
+        live->awaits_promises[place] = (node->unknown & needed_fields[RAFT_LIVE_PROMISES]) != 0;
+    } else if (live->awaits_promises[place]) { /* Counts the adapter's check of its promises. */
         live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
     }
     if (is_first_report || shows_a_field) {
@@ -223,8 +223,8 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         judge_promises(live, before, node);
     }
     (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
-    if (node->role == RAFT_ROLE_LEADER && (node->unknown & needs[RAFT_LIVE_ELECTION]) == 0 &&
-        !live->is_remote) {
+    if (node->role == RAFT_ROLE_LEADER &&
+        (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && !live->is_remote) {
         raft_live_leader(live, node->id, node->term);
     }
     *before = *node;
@@ -341,7 +341,7 @@ void raft_live_program(struct raft_live *live, bool has_applied)
 
 void raft_live_held(struct raft_live *live, enum raft_live_check check, uint64_t judged)
 {
-    live->held[check] = judged;
+    live->chaos_judged[check] = judged;
 }
 
 void raft_live_stopped(struct raft_live *live, raft_id id)
@@ -374,12 +374,12 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
         (void)snprintf(result->text, sizeof result->text, "%s", live->unchecked_reasons[check]);
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
-        uint32_t lacked = live->missing_fields[i] & needs[check];
-        lacked &= live->has_applied ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
-        if (lacked != 0) {
+        uint32_t missing = live->missing_fields[i] & needed_fields[check];
+        missing &= live->has_applied ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
+        if (missing != 0) {
             result->state = RAFT_LIVE_UNCHECKED;
             (void)snprintf(result->text, sizeof result->text, "the %s of n%u is not known",
-                           names[__builtin_ctz(lacked)], live->nodes[i].id);
+                           names[__builtin_ctz(missing)], live->nodes[i].id);
         }
     }
     if (result->state == RAFT_LIVE_OK && result->judged == 0 &&
@@ -425,7 +425,7 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
     }
     explain_unchecked(live, check, result);
     explain_ok(live, check, result);
-    if (result->state == RAFT_LIVE_UNCHECKED && live->held[check] > 0 &&
+    if (result->state == RAFT_LIVE_UNCHECKED && live->chaos_judged[check] > 0 &&
         live->unchecked_reasons[check][0] == 0) {
         const struct raft_live_result present = *result;
         (void)snprintf(result->text, sizeof result->text,

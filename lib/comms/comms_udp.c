@@ -82,7 +82,7 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
                         const struct raft_address *address, struct raft_node_address *target)
 {
     *target = (struct raft_node_address){.id = packet->to};
-    if (packet->to != 0) {
+    if (packet->to != 0) { /* a node; 0 is the client at `address` */
         const struct raft_node_address *peer = raft_peers_route(&self->net.peers, packet->to);
         if (peer != NULL) {
             *target = *peer;
@@ -162,6 +162,7 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
     return is_queued;
 }
 
+/* True if the path has lately lost large datagrams. Asking mtu_loss changes its state. */
 static bool needs_fragments(struct udp_comms *self, const struct raft_packet *packet)
 {
     return raft_bulk_is_narrow(self->bulk, packet->to) ||
@@ -176,8 +177,9 @@ static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
     bool passes_any_path = bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES ||
                            raft_endpoint_is_loopback(&target->address);
-    bool is_small = bytes > 0 && (passes_any_path || !needs_fragments(self, packet));
-    return is_small ? raft_peers_finish(&self->net.peers, target, false, self->outgoing, bytes) : 0;
+    bool goes_whole = bytes > 0 && (passes_any_path || !needs_fragments(self, packet));
+    return goes_whole ? raft_peers_finish(&self->net.peers, target, false, self->outgoing, bytes)
+                      : 0;
 }
 
 static void send_packet(struct raft_comms *comms, const struct raft_packet *packet,
@@ -190,7 +192,8 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         return;
     }
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
-    bool must_wait = waiting.term != 0 && raft_bulk_is_append(packet);
+    bool has_queued_append = waiting.term != 0;
+    bool must_wait = has_queued_append && raft_bulk_is_append(packet);
     size_t bytes = must_wait ? 0 : encode_outgoing(self, packet, &target);
     if (bytes > 0) {
         send_outgoing(self, bytes, &target);
@@ -210,8 +213,8 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
 }
 
 /* Sends a packet with flipped bits. A packet that needs fragments is dropped instead. */
-static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet,
-                         uint64_t random_bits)
+static void send_damaged_packet(struct raft_comms *comms, const struct raft_packet *packet,
+                                uint64_t random_bits)
 {
     struct udp_comms *self = cast_comms(comms);
     struct raft_node_address target;
@@ -272,7 +275,7 @@ static const struct raft_comms_ops udp_ops = {
     .version = RAFT_COMMS_VERSION,
     .start = start_comms,
     .send = send_packet,
-    .spoil = spoil_packet,
+    .spoil = send_damaged_packet,
     .introduce = raft_network_introduce,
     .forget = forget_node,
     .counters = copy_counters,
@@ -285,7 +288,8 @@ static const struct raft_comms_ops udp_ops = {
     .change_keys = change_keys,
 };
 
-/* Returns true if a fragment completes a packet; *body is then the body of the whole packet. */
+/* A report tells which of our fragments have arrived. Returns true if a fragment completes a
+ * packet; *body is then the body of the whole packet. */
 static bool receive_fragment_or_report(struct udp_comms *self,
                                        const struct raft_datagram_header *header,
                                        const union raft_socket_address *source,
@@ -423,7 +427,7 @@ static enum raft_error open_socket(struct raft_network *network,
         .context = self, .seed = (uint32_t)options->incarnation, .send = send_part};
     self->bulk = raft_bulk_create(&bulk);
     self->fd = -1;
-    if (options->socket == 0) {
+    if (options->socket == 0) { /* No socket was inherited. */
         return raft_comms_socket_bind(&address, &self->fd, message, message_bytes);
     }
     enum raft_error error =

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Parses, compares and prints network addresses. */
+/* Parses, compares and prints endpoints. "parse" makes a socket address of an endpoint, and "write"
+ * does the reverse. "read" makes an endpoint of a text, and "text" does the reverse. */
 #include "comms/endpoint.h"
 
 #include <arpa/inet.h>
@@ -129,7 +130,8 @@ enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *
     if (raft_endpoint_read(text, endpoint) == RAFT_OK) {
         return RAFT_OK;
     }
-    if (colon == NULL || text[0] == '[' || memchr(text, ':', (size_t)(colon - text)) != NULL) {
+    bool looks_like_v6 = text[0] == '[' || strchr(text, ':') != colon;
+    if (colon == NULL || looks_like_v6) {
         return RAFT_INVALID;
     }
     if ((size_t)(colon - text) >= sizeof parsed.host) {

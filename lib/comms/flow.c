@@ -8,7 +8,7 @@
 
 enum {
     WINDOW_FIRST = 32 * 1024,
-    PIECES = 16,              /* in a window, if they have no other limit */
+    PIECES_PER_WINDOW = 16,   /* unless the size of a piece is at a limit */
     SAMPLE_PIECES = 32,       /* a sample ends after this many pieces, */
     SAMPLE_ROUNDS = 4,        /* or after this many round trips */
     SAMPLE_US_MIN = 5 * 1000, /* scheduling delays would distort a shorter sample */
@@ -41,7 +41,7 @@ static uint32_t clamp(uint32_t value, uint32_t min, uint32_t max)
 
 static uint32_t choose_piece(const struct raft_flow_size *size)
 {
-    uint32_t piece = clamp(size->window / PIECES, RAFT_FLOW_PIECE_MIN, size->piece_max);
+    uint32_t piece = clamp(size->window / PIECES_PER_WINDOW, RAFT_FLOW_PIECE_MIN, size->piece_max);
     return piece - piece % RAFT_FLOW_PIECE_MIN;
 }
 
@@ -77,24 +77,24 @@ static bool begin_trial(struct raft_flow *flow)
 }
 
 /* Begins the next trial that changes anything, if there is one. */
-static void try_next(struct raft_flow *flow)
+static void begin_next_trial(struct raft_flow *flow)
 {
     for (int i = 0; i < RAFT_FLOW_TRIALS && !begin_trial(flow); i++) {
         flow->trial = (enum raft_flow_trial)((flow->trial + 1) % RAFT_FLOW_TRIALS);
     }
 }
 
-/* Ends a trial. After a successful one, the next trial is of the same kind. */
+/* Keeps or undoes the sizes of a trial. After a success, the next trial is of the same kind. */
 static void end_trial(struct raft_flow *flow, uint64_t rate)
 {
-    uint64_t wanted = flow->rate * trials[flow->trial].rate;
+    uint64_t wanted = flow->rate * trials[flow->trial].rate; /* 100 times the needed rate */
     bool must_gain = trials[flow->trial].rate > 100;
     flow->is_trying = false;
     if (100 * rate > wanted || (100 * rate == wanted && !must_gain)) {
         flow->proven = flow->size;
         flow->rate = rate;
         flow->failures = 0;
-        try_next(flow);
+        begin_next_trial(flow);
         return;
     }
     flow->size = flow->proven;
@@ -120,7 +120,7 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
     if (flow->rest > 0) {
         flow->rest--;
     } else {
-        try_next(flow);
+        begin_next_trial(flow);
     }
 }
 
@@ -128,7 +128,7 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
  * round trip ends with the first answer to a request that was sent after the round trip began. */
 void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft_time now)
 {
-    if (sent < flow->changed) {
+    if (sent < flow->changed) { /* It was requested before this sample. */
         return;
     }
     if (flow->begin == 0) {

@@ -44,7 +44,7 @@ static uint64_t hash_packet(const struct raft_packet *packet)
 }
 
 /* Returns whether the hash is in the node's history. If not, adds it. */
-static bool is_repeated(struct raft_mtu_loss_node *node, uint64_t hash)
+static bool check_and_remember(struct raft_mtu_loss_node *node, uint64_t hash)
 {
     for (uint32_t i = 0; i < RAFT_MTU_LOSS_HISTORY; i++) {
         if (node->hashes[i] == hash) {
@@ -55,15 +55,17 @@ static bool is_repeated(struct raft_mtu_loss_node *node, uint64_t hash)
     return false;
 }
 
+/* Returns whether to send the packet in fragments. node->length is the length of the last series,
+ * and node->whole counts the packets sent in one piece since it ended. */
 bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet *packet)
 {
     uint64_t hash = hash_packet(packet);
-    if (hash == 0) { /* Chunks adapt their own size (flow.h). The rare other kinds are split. */
+    if (hash == 0) { /* Snapshot chunks adapt their size (flow.h). Other kinds get fragments. */
         return packet->kind != RAFT_PACKET_CHUNK;
     }
     struct raft_mtu_loss_node *node = find_node(mtu_loss, packet->to);
     node->used = ++mtu_loss->packets;
-    if (is_repeated(node, hash)) {
+    if (check_and_remember(node, hash)) {
         if (node->length == 0) {
             node->length = RAFT_MTU_LOSS_FRAGMENTED;
         } else if (node->whole > 0 && node->length < RAFT_MTU_LOSS_FRAGMENTED_MAX) {
@@ -73,7 +75,7 @@ bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet
         node->whole = 0;
         return true;
     }
-    node->fragmented_left -= node->fragmented_left > 0;
+    node->fragmented_left -= node->fragmented_left > 0 ? 1 : 0;
     if (node->fragmented_left == 0 && node->length > 0 && ++node->whole > RAFT_MTU_LOSS_HISTORY) {
         node->length = 0; /* Whole packets pass again. */
     }

@@ -133,6 +133,7 @@ const union raft_socket_address *raft_peers_source(const struct raft_peers *peer
     return is_needed ? own : NULL;
 }
 
+/* Sets the home of a node. What is known of its process stays if the address is the same. */
 enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft_endpoint *endpoint)
 {
     const struct raft_node_address *self = raft_peers_find(peers, peers->self);
@@ -176,7 +177,7 @@ void raft_peers_forget(struct raft_peers *peers, raft_id id)
     }
 }
 
-/* Answers a client's hello with the endpoints of all nodes. */
+/* Adds the endpoints of all nodes to the reply to a client's hello (seq 0, no result). */
 static void add_address_list(struct raft_peers *peers, struct raft_packet *packet)
 {
     if (packet->kind == RAFT_PACKET_REPLY && packet->reply.seq == 0 &&
@@ -236,7 +237,7 @@ size_t raft_peers_greet(struct raft_peers *peers, const struct raft_node_address
                                                   .to = to->id,
                                                   .incarnation = peers->incarnation,
                                                   .fragments = 1};
-    const struct raft_seal_party party = {.node = to->id, .key = (uint8_t)(key + 1)};
+    const struct raft_seal_party party = {.node = to->id, .key = (uint8_t)(key + 1)}; /* from 1 */
     if (peers->seal == NULL || to->id == peers->self || key >= raft_seal_keys(peers->seal)) {
         return 0;
     }
@@ -376,7 +377,7 @@ enum raft_drop raft_peers_verify(struct raft_peers *peers, struct raft_span data
 
 /* Moves a sender to the front of the list. A new one takes a free slot, or replaces the last
  * sender. Returns the id that was replaced; 0 = none. */
-static raft_id note_sender(struct raft_peers *peers, const struct raft_node_address *sender)
+static raft_id remember_sender(struct raft_peers *peers, const struct raft_node_address *sender)
 {
     const struct raft_node_address *known = raft_peers_find_sender(peers, sender->id);
     size_t at = known != NULL ? (size_t)(known - peers->senders) : 0;
@@ -405,9 +406,9 @@ raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_h
         home->incarnation = header->incarnation;
         home->until_ms = raft_clock_ms() + RAFT_PEERS_HOME_MS;
     }
-    /* The source of a connection does not tell at which port a node listens. */
+    /* With TCP (any_port) the source port is not the node's own, so its address stays. */
     if (node == NULL || peers->any_port) {
-        return note_sender(peers, &(struct raft_node_address){.id = from, .address = *source});
+        return remember_sender(peers, &(struct raft_node_address){.id = from, .address = *source});
     }
     peers->nodes[node - peers->nodes].address = *source;
     return 0;

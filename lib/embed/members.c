@@ -36,7 +36,7 @@ void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status
                                          .term = record.term,
                                          .committed = record.commit,
                                          .applied = record.applied};
-    memset(status, 0, status->size);
+    memset(status, 0, status->size); /* The program's struct may be of another version. */
     memcpy(status, &known, KNOWN_BYTES(&known));
 }
 
@@ -95,11 +95,11 @@ struct change {
     pthread_cond_t stepped;
     bool has_stepped;
     struct raft_member_place member; /* without a port: remove it */
-    uint64_t began;                  /* raft_clock_ms() */
+    uint64_t began_ms;               /* raft_clock_ms() */
     struct raft_server *server;
     uint32_t election_ms;
-    bool has_heard;           /* heard is valid */
-    raft_time heard;          /* the last reply of another member with the same address */
+    bool has_heard;           /* `heard` is set */
+    raft_time heard;          /* when another member with the same address last replied */
     bool is_appended;         /* the change is in the log */
     raft_index index;         /* of its entry; 0 = an earlier call appended it */
     raft_term term;           /* in which it was appended */
@@ -183,7 +183,7 @@ static bool is_address_free(struct change *change, const struct raft_node *node,
         }
     }
     change->error = is_alive ? RAFTCTL_INVALID : RAFTCTL_BUSY;
-    change->needs_step = !is_alive && raft_clock_ms() - change->began < change->election_ms;
+    change->needs_step = !is_alive && raft_clock_ms() - change->began_ms < change->election_ms;
     return !is_alive && !change->needs_step;
 }
 
@@ -198,8 +198,9 @@ static void request_change(struct change *change, struct raft_node *node,
     const struct raft_change_request request = {
         .target = &target,
         .places = adds ? &places : NULL,
-        .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began) + 1};
+        .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began_ms) + 1};
     uint32_t flags = raft_config_flags(&target, member->id);
+    /* A new member joins as a learner. A present one keeps its flags. */
     flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
     if (status->role != RAFT_ROLE_LEADER) { /* Its list of members may be old. */
         change->error = RAFTCTL_NO_LEADER;
@@ -211,7 +212,7 @@ static void request_change(struct change *change, struct raft_node *node,
         const struct raft_change_request same = {.target = &target};
         change->needs_step = raft_node_request_change(node, &same, NULL) == RAFT_REFUSAL_NOT_READY;
         change->is_appended = !change->needs_step;
-        change->error = RAFTCTL_BUSY;
+        change->error = RAFTCTL_BUSY; /* in case the time runs out */
         return;
     }
     if (adds && !is_address_free(change, node, status)) {
@@ -291,7 +292,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     struct raft_server *server = node->server;
     struct change change = {.lock = PTHREAD_MUTEX_INITIALIZER,
                             .member = *member,
-                            .began = raft_clock_ms(),
+                            .began_ms = raft_clock_ms(),
                             .server = server,
                             .election_ms = node->config.election_ms};
     if (change.election_ms == 0) {
@@ -300,13 +301,13 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     uint64_t limit_ms = (uint64_t)ELECTIONS * node->config.election_ms;
     limit_ms = limit_ms > WAIT_MS_MIN ? limit_ms : WAIT_MS_MIN;
     if (pthread_equal(node->thread, pthread_self()) != 0) {
-        return RAFTCTL_INVALID;
+        return RAFTCTL_INVALID; /* The node's own thread would wait for itself. */
     }
     raft_clock_condition(&change.stepped);
     raft_server_acquire(server);
     do {
         await_step(server, &change);
-    } while (change.needs_step && raft_clock_ms() - change.began < limit_ms);
+    } while (change.needs_step && raft_clock_ms() - change.began_ms < limit_ms);
     raft_server_release(server);
     int failed = pthread_cond_destroy(&change.stepped);
     ASSERT(failed == 0);

@@ -10,8 +10,8 @@
 #include "etcd/etcd.h"
 
 enum { TYPE = 1, TO, FROM, TERM, LOG_TERM, INDEX, ENTRIES, COMMIT, REJECT = 10, HINT, CONTEXT };
-enum { ENTRY_TERM = 2, ENTRY_INDEX, ENTRY_DATA, FIELDS = 16 };
-enum { HEARTBEAT = 8, HEARTBEAT_REPLY, PRE_VOTE = 17, PRE_VOTE_REPLY, TYPES };
+enum { ENTRY_TERM = 2, ENTRY_INDEX, ENTRY_DATA, FIELDS = 16 }; /* An entry has TYPE too. */
+enum { HEARTBEAT = 8, HEARTBEAT_REPLY, PRE_VOTE = 17, PRE_VOTE_REPLY, TYPES }; /* of messages */
 
 /* The types that etcd sends. Those with a name have no equivalent in raft/types.h. */
 static const struct {
@@ -31,6 +31,7 @@ static const struct {
                   [PRE_VOTE].type = RAFT_MESSAGE_VOTE,
                   [PRE_VOTE_REPLY].type = RAFT_MESSAGE_VOTE_REPLY};
 
+/* Reads 7 bits from each byte, the lowest first. A byte below 128 is the last one. */
 static uint64_t read_varint(struct raft_reader *reader)
 {
     uint64_t value = 0;
@@ -42,16 +43,16 @@ static uint64_t read_varint(struct raft_reader *reader)
     return value;
 }
 
-/* Stores a number, or the length of a string, by the number of its field. Returns the string if
- * its field is `wanted`; else data is NULL. A key is 8 times that number, plus 0 for a number or 2
- * for a string. Raft's messages have no other wire types. */
+/* Reads field N, and stores its number or the length of its string in fields[N]. Returns the string
+ * if N is `wanted`; else data is NULL. The field's key is 8 * N, plus 0 for a number or 2 for a
+ * string. Raft's messages have no other wire types. */
 static struct raft_span read_field(struct raft_reader *reader, uint64_t *fields, uint64_t wanted)
 {
     uint64_t key = read_varint(reader);
     uint64_t value = read_varint(reader);
     uint64_t number = key / 8;
     bool is_string = key % 8 == 2;
-    fields[number < FIELDS ? number : 0] = value; /* No field has the number 0. */
+    fields[number < FIELDS ? number : 0] = value; /* fields[0] is never read. */
     raft_reader_require(reader, key % 8 == 0 || is_string);
     const uint8_t *data = is_string ? raft_reader_take(reader, value) : NULL;
     return (struct raft_span){number == wanted ? data : NULL, (size_t)value};
@@ -107,7 +108,7 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
     uint64_t fields[FIELDS] = {0};
     size_t room = 0;
     uint32_t count = 0;
-    *message = (struct raft_etcd_message){.common = {.id = -1, .reply_to = -1}};
+    *message = (struct raft_etcd_message){.common = {.id = -1, .reply_to = -1}}; /* -1 = none */
     while (reader.left > 0 && !reader.bad) {
         struct raft_span entry = read_field(&reader, fields, ENTRIES);
         if (entry.data != NULL) { /* etcd writes type, term and index: at least 6 bytes. */

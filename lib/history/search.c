@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The search of Wing and Gong with the cache of Lowe. Calls and answers are in a list by time.
- * Each call before the first answer may take place next. The search tries it, removes its call and
- * answer from the list, and begins again at the front. If it meets an answer whose operation has
- * not taken place, the newest try was wrong: it puts that one back and tries the next call. It
- * never tries a pair (operations done, state) again. The set of operations is stored as the
- * exclusive or of one random number for each.
+ * Searches for an order that makes a history linearizable: the algorithm of Wing and Gong, with the
+ * cache of Lowe. Calls and answers are in a list by time. Each call before the first answer may
+ * take place next. The search tries it, removes its call and answer from the list, and begins again
+ * at the front. If it meets an answer whose operation has not taken place, the newest try was
+ * wrong: it puts that one back and tries the next call. It never tries a pair (operations done,
+ * state) again. The set of operations is stored as the exclusive or of one random number for each.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +16,13 @@
 
 static const size_t stack_bytes_max = (size_t)256 * 1024 * 1024;
 
+#define NO_ANSWER UINT32_MAX
+
 /* A call or an answer in the list. Links are places in the array; 0 is the head. */
 struct node {
     uint64_t at; /* its time */
     uint32_t operation;
-    uint32_t answer; /* link to a call's answer, or UINT32_MAX if it got none; 0 in an answer */
+    uint32_t answer; /* link to a call's answer, or NO_ANSWER; 0 if this is an answer */
     uint32_t before;
     uint32_t after;
 };
@@ -40,7 +42,7 @@ struct cache {
 struct order_search {
     const struct raft_history_part *part;
     struct node *nodes;
-    uint32_t open; /* answers that are left in the list; at 0 an order is found */
+    uint32_t answers_left; /* in the list; at 0 an order is found */
     size_t state_bytes;
     uint8_t *states; /* by depth: before each try; the present one last */
     uint32_t *tries; /* call nodes, by depth */
@@ -68,7 +70,7 @@ enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part 
         return RAFT_HISTORY_UNDECIDED;
     }
     uint32_t at = search.nodes[0].after;
-    while (search.open > 0) {
+    while (search.answers_left > 0) {
         if (search.cache.count > states_max) {
             verdict = RAFT_HISTORY_UNDECIDED;
             break;
@@ -123,16 +125,16 @@ static void link_nodes(struct order_search *search)
     uint32_t count = 1;
     for (uint32_t i = 0; i < part->count; i++) {
         const struct raft_history_operation *operation = &part->operations[i];
-        bool known = operation->done != RAFT_HISTORY_NEVER;
-        if (!known && !part->model->matters(operation, part->operations, part->count)) {
+        bool is_answered = operation->done != RAFT_HISTORY_NEVER;
+        if (!is_answered && !part->model->matters(operation, part->operations, part->count)) {
             continue;
         }
         search->nodes[count++] =
-            (struct node){.at = operation->call, .operation = i, .answer = UINT32_MAX};
-        if (known) {
+            (struct node){.at = operation->call, .operation = i, .answer = NO_ANSWER};
+        if (is_answered) {
             search->nodes[count++] = (struct node){.at = operation->done, .operation = i};
         }
-        search->open += known;
+        search->answers_left += is_answered;
     }
     qsort(search->nodes + 1, count - 1, sizeof *search->nodes, compare_nodes);
     for (uint32_t i = 1; i < count; i++) {
@@ -164,7 +166,7 @@ static int compare_nodes(const void *a, const void *b)
     return x->operation < y->operation ? -1 : x->operation > y->operation;
 }
 
-/* Returns false if it cannot take place next, or if the result was tried before. */
+/* Lets a call take place next. Returns false if the model refuses, or if this was tried. */
 static bool try_call(struct order_search *search, uint32_t at)
 {
     uint32_t number = search->nodes[at].operation;
@@ -190,22 +192,22 @@ static void remove_call(struct order_search *search, uint32_t at)
     search->set ^= raft_hash_word(RAFT_HASH_SEED, nodes[at].operation);
     nodes[nodes[at].before].after = nodes[at].after;
     nodes[nodes[at].after].before = nodes[at].before;
-    if (answer == UINT32_MAX) {
+    if (answer == NO_ANSWER) {
         return;
     }
     nodes[nodes[answer].before].after = nodes[answer].after;
     nodes[nodes[answer].after].before = nodes[answer].before;
-    search->open--;
+    search->answers_left--;
 }
 
 static void put_back(struct order_search *search, uint32_t at)
 {
     struct node *nodes = search->nodes;
     uint32_t answer = nodes[at].answer;
-    if (answer != UINT32_MAX) {
+    if (answer != NO_ANSWER) {
         nodes[nodes[answer].before].after = answer;
         nodes[nodes[answer].after].before = answer;
-        search->open++;
+        search->answers_left++;
     }
     nodes[nodes[at].before].after = at;
     nodes[nodes[at].after].before = at;

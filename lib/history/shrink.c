@@ -12,38 +12,40 @@
 
 enum { STATES_MAX = 50000 };
 
-static uint64_t find_cut(const struct raft_history_part *part);
+static uint64_t find_first_illegal_time(const struct raft_history_part *part);
 static int compare_moments(const void *a, const void *b);
-static void cut_off(struct raft_history_part *to, const struct raft_history_part *from,
-                    uint64_t end);
+static void copy_until(struct raft_history_part *to, const struct raft_history_part *from,
+                       uint64_t end);
 static bool is_illegal(const struct raft_history_part *part);
 static void forget_range(struct raft_history_part *part, uint32_t first, uint32_t end);
 
 void raft_history_shrink(const struct raft_history_part *part, struct raft_history_report *report)
 {
-    struct raft_history_part small = raft_history_part_create(part->model, part->count);
-    cut_off(&small, part, find_cut(part));
-    for (uint32_t step = small.count; step > 0; step /= 2) {
-        for (uint32_t first = 0; first < small.count; first += step) {
-            forget_range(&small, first, first + step < small.count ? first + step : small.count);
+    struct raft_history_part reduced = raft_history_part_create(part->model, part->count);
+    copy_until(&reduced, part, find_first_illegal_time(part));
+    /* Tries to forget large ranges first, then ranges of half the size, down to single ones. */
+    for (uint32_t step = reduced.count; step > 0; step /= 2) {
+        for (uint32_t first = 0; first < reduced.count; first += step) {
+            forget_range(&reduced, first,
+                         first + step < reduced.count ? first + step : reduced.count);
         }
     }
     report->conflict_count = 0;
-    for (uint32_t i = 0; i < small.count; i++) {
-        if (small.operations[i].done == RAFT_HISTORY_NEVER) {
+    for (uint32_t i = 0; i < reduced.count; i++) {
+        if (reduced.operations[i].done == RAFT_HISTORY_NEVER) {
             continue;
         }
         if (report->conflict_count < RAFT_HISTORY_CONFLICT_MAX) {
-            report->conflict[report->conflict_count] = small.numbers[i];
+            report->conflict[report->conflict_count] = reduced.numbers[i];
         }
         report->conflict_count++;
     }
-    raft_history_part_finish(&small);
+    raft_history_part_finish(&reduced);
 }
 
 /* Returns the time of the first answer that makes the part illegal. A binary search works, because
  * an illegal beginning stays illegal when it gets longer. */
-static uint64_t find_cut(const struct raft_history_part *part)
+static uint64_t find_first_illegal_time(const struct raft_history_part *part)
 {
     uint64_t *moments = raft_calloc(part->count + 1, sizeof *moments);
     struct raft_history_part cut = raft_history_part_create(part->model, part->count);
@@ -58,7 +60,7 @@ static uint64_t find_cut(const struct raft_history_part *part)
     uint32_t high = count > 0 ? count - 1 : 0;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        cut_off(&cut, part, moments[middle]);
+        copy_until(&cut, part, moments[middle]);
         if (is_illegal(&cut)) {
             high = middle;
         } else {
@@ -78,8 +80,9 @@ static int compare_moments(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-static void cut_off(struct raft_history_part *to, const struct raft_history_part *from,
-                    uint64_t end)
+/* Copies the operations called by time `end`. Later answers become unknown (RAFT_HISTORY_NEVER). */
+static void copy_until(struct raft_history_part *to, const struct raft_history_part *from,
+                       uint64_t end)
 {
     to->count = 0;
     for (uint32_t i = 0; i < from->count; i++) {

@@ -19,21 +19,23 @@ bool raft_history_witness(const struct raft_history_part *part)
 {
     const struct raft_history_operation **sorted = raft_calloc(part->count + 1, sizeof(void *));
     uint32_t count = 0;
-    bool all_have_order = true;
+    bool answered_have_order = true;
     for (uint32_t i = 0; i < part->count; i++) {
-        if (part->operations[i].order != 0) {
+        if (part->operations[i].order != 0) { /* 0 = unknown */
             sorted[count++] = &part->operations[i];
         } else {
-            all_have_order = all_have_order && part->operations[i].done == RAFT_HISTORY_NEVER;
+            answered_have_order =
+                answered_have_order && part->operations[i].done == RAFT_HISTORY_NEVER;
         }
     }
     qsort(sorted, count, sizeof *sorted, compare_orders);
-    bool is_ok =
-        all_have_order && respects_time(sorted, count) && has_same_results(part, sorted, count);
+    bool is_ok = answered_have_order && respects_time(sorted, count) &&
+                 has_same_results(part, sorted, count);
     free(sorted);
     return is_ok;
 }
 
+/* At the same order, the write comes first, then the reads by the time of their calls. */
 static int compare_orders(const void *a, const void *b)
 {
     const struct raft_history_operation *x = *(const struct raft_history_operation *const *)a;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Detects a copied store by the inodes of data.mdb and of an empty file, which a copy cannot keep.
  * The empty file has two names, used in turn. It is replaced in three steps: renew() makes the next
- * one, a transaction stores its record, and stored() removes the old one. See origin.h. */
+ * one, a transaction stores its record, and stored() removes the old one. See origin.h.
+ * `last_write` is a file that names the newest write. is_marked: the store's journal was in use. */
 #include "log/origin.h"
 
 #include <fcntl.h>
@@ -10,7 +11,7 @@
 
 #include "base/hash.h"
 
-enum { NO_FILES = 2 }; /* The hash of real files is odd, so a store with this is always a copy. */
+enum { NO_FILES = 2 }; /* In place of a hash. Real ones are odd, so the store counts as a copy. */
 enum { WANTED_FIELDS = STATX_BASIC_STATS | STATX_BTIME };
 
 static const char *const empty_names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
@@ -44,8 +45,9 @@ static struct raft_record_origin make_record(const struct raft_origin *origin, u
     return found;
 }
 
-/* Returns whether a backup from the last run was written into the present files. That changes their
- * ctimes. But chown and chmod change them too, and Kubernetes runs both at each start. */
+/* Returns whether a backup from the last run was written into the present files, which changes
+ * their ctimes. A ctime counts only if owner and mode are unchanged: chown and chmod change it too,
+ * and Kubernetes runs both at each start. */
 static bool is_restored_in_place(const struct raft_record_origin *stored,
                                  const struct raft_record_origin *found,
                                  const struct raft_last_write_found *last_write, bool is_marked)
@@ -117,5 +119,5 @@ void raft_origin_stored(struct raft_origin *origin)
 uint64_t raft_folder_of_copy(uint64_t folder, uint64_t random)
 {
     uint64_t change = random & (UINT32_MAX - 1); /* The lowest bit stays, so the id is never 0. */
-    return folder ^ (change != 0 ? change : 2);
+    return folder ^ (change != 0 ? change : 2);  /* It must differ from `folder`. */
 }

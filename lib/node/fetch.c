@@ -5,7 +5,7 @@
  * node->fetch and node->install.
  *
  * The functions run in this order: offered, receive_chunk, run (verifies, stores and loads the
- * image), deliver (to the core), accept, install, restored, persisted.
+ * image), give_to_core, accept, install, restored, persisted.
  *
  * The leader repeats its offer with each heartbeat. A fetch can continue from another leader,
  * because equal states have equal images.
@@ -20,8 +20,8 @@ static bool is_ready(const struct raft_node_fetch *fetch);
 static bool must_keep_fetching(const struct raft_native *node, const struct raft_effect *effect);
 static void drop_fetch(struct raft_native *node);
 static void verify_image(struct raft_native *node);
-static void deliver(struct raft_native *node);
-static void note_restored(struct raft_native *node);
+static void give_to_core(struct raft_native *node);
+static void advance_to_snapshot(struct raft_native *node);
 static void restore_durable_app(struct raft_native *node);
 
 /* Reports each snapshot only once, because the leader repeats its offer. */
@@ -43,7 +43,7 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
         return;
     }
     if (fetch->whole && !is_ready(fetch)) {
-        fetch->refused = false;
+        fetch->refused = false; /* If the writer had no room, it tries again. */
         raft_node_fetch_run(node);
         return;
     }
@@ -55,7 +55,7 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
         raft_node_chunks_begin(node, offer);
     }
     if (fetch->whole) {
-        deliver(node);
+        give_to_core(node);
     } else {
         raft_node_chunks_request_from(node, effect->fetch.from);
     }
@@ -93,10 +93,11 @@ void raft_node_fetch_run(struct raft_native *node)
     bool is_writer_free = !fetch->storing && !node->taking.collecting && !node->taking.storing;
     if (!fetch->stored && !fetch->refused && is_writer_free) {
         fetch->storing = true;
+        /* The 0 says: only store the image, and leave the log as it is. */
         node->ports.writer->ops->store(node->ports.writer, &fetch->snapshot, fetch->buffer.data, 0);
     }
     if (is_ready(fetch)) {
-        deliver(node);
+        give_to_core(node);
     }
 }
 
@@ -109,7 +110,7 @@ void raft_node_fetch_stored(struct raft_native *node, enum raft_error error)
     fetch->is_full = error == RAFT_FULL;
     raft_node_fetch_drop_obsolete(node);
     if (is_ready(fetch)) {
-        deliver(node);
+        give_to_core(node);
     }
 }
 
@@ -138,7 +139,7 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
         return false;
     }
     if (!node->is_app_durable) {
-        node->is_ahead = true;
+        node->is_ahead = true; /* The app has the snapshot's state, but `applied` is still old. */
         raft_node_load_end(node, &fetch->load);
     }
     raft_node_snapshot_stop(node);
@@ -173,7 +174,7 @@ void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect
     node->commit = effect->restore.index;
     node->apply_token = 0; /* Entries that are being read are older. */
     if (!node->install.is_awaited) {
-        note_restored(node);
+        advance_to_snapshot(node);
     }
     raft_node_answer_unknown(node, 0);
     raft_node_apply(node);
@@ -194,13 +195,13 @@ void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq)
 }
 
 /* Moves the applied index to the snapshot, whose state the app has now. */
-static void note_restored(struct raft_native *node)
+static void advance_to_snapshot(struct raft_native *node)
 {
     node->applied = node->install.snapshot.index;
     node->applied_term = node->install.snapshot.term;
     node->taking.bytes = 0;
     node->is_ahead = node->applied < node->app_index;
-    node->divergence.node = 0;
+    node->divergence.node = 0; /* A state that differed from the others' is gone. */
     raft_node_compare_update_core(node);
 }
 
@@ -214,7 +215,7 @@ static void restore_durable_app(struct raft_native *node)
     }
     raft_node_load_end(node, &install->load);
     install->is_awaited = false;
-    note_restored(node);
+    advance_to_snapshot(node);
     raft_node_durable_app_stored(node);
 }
 
@@ -259,7 +260,7 @@ static void verify_image(struct raft_native *node)
 }
 
 /* Gives the snapshot to the core. If it cannot accept it now, the next offer delivers it again. */
-static void deliver(struct raft_native *node)
+static void give_to_core(struct raft_native *node)
 {
     struct raft_event event = {
         .type = RAFT_EVENT_SNAPSHOT_RECEIVED,

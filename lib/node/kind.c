@@ -9,7 +9,8 @@
 
 #include "node/native.h"
 
-/* Calls a function of the node's kind. If the kind lacks it, the result is `missing`. */
+/* Calls a function of the kind of `node`, a variable of the caller. If the kind lacks it, evaluates
+ * `missing` instead. */
 #define CALL_OR(function, missing, ...)                                                            \
     (node->kind->function != NULL ? node->kind->function(__VA_ARGS__) : (missing))
 #define CALL(function, ...) CALL_OR(function, (void)0, __VA_ARGS__)
@@ -337,6 +338,8 @@ void raft_node_explain(const struct raft_node *node, struct raft_packet *packet)
 {
     CALL(explain, node, packet);
 }
+
+/* -- results of the writer --------------------------------------------------------------------- */
 
 void raft_node_persisted(struct raft_node *node, uint64_t seq)
 {

@@ -3,7 +3,8 @@
  * Remembers the last command of each client, so that a repeated one is not applied twice.
  *
  * Sessions lie in an array of slots, found by a hash of the client and linked from the least to the
- * most recently used. The "watermark" is the log index of the last session that was evicted.
+ * most recently used. The "watermark" is the log index of the last command of the session that was
+ * evicted last. sessions.h has the rules.
  */
 #include "node/sessions.h"
 
@@ -25,8 +26,8 @@ static uint32_t add_session(struct raft_sessions *sessions, const uint8_t client
 static void evict_oldest(struct raft_sessions *sessions);
 static void unlink_from_lru(struct raft_sessions *sessions, uint32_t slot);
 static void link_newest(struct raft_sessions *sessions, uint32_t slot);
-static void keep_result(struct raft_session *session, struct raft_span result);
-static struct raft_span span_of(const struct raft_session *session);
+static void store_result(struct raft_session *session, struct raft_span result);
+static struct raft_span result_of(const struct raft_session *session);
 static uint64_t hash_session(const struct raft_session *session);
 
 void raft_session_name_put(const struct raft_session_name *name,
@@ -82,7 +83,7 @@ enum raft_session_verdict raft_sessions_judge(const struct raft_sessions *sessio
                                               const struct raft_session_name *name,
                                               struct raft_session_answer *answer)
 {
-    if (name->seq == 0) {
+    if (name->seq == 0) { /* A node's own command has no session. */
         return RAFT_SESSION_RUN;
     }
     uint32_t slot = find_session(sessions, name->client);
@@ -96,7 +97,7 @@ enum raft_session_verdict raft_sessions_judge(const struct raft_sessions *sessio
     *answer = (struct raft_session_answer){
         .index = session->index,
         .term = session->term,
-        .result = span_of(session),
+        .result = result_of(session),
     };
     return RAFT_SESSION_REPEAT;
 }
@@ -133,7 +134,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     session->seq = name->seq;
     session->index = answer->index;
     session->term = answer->term;
-    keep_result(session, answer->result);
+    store_result(session, answer->result);
     session->hash = hash_session(session);
     sessions->sum += session->hash;
     sessions->bytes += session->bytes;
@@ -179,6 +180,7 @@ static uint32_t find_session(const struct raft_sessions *sessions, const uint8_t
     return slot;
 }
 
+/* Returns a slot for the client: a freed one, or else the first that was never used. */
 static uint32_t add_session(struct raft_sessions *sessions, const uint8_t client[16])
 {
     if (sessions->count == sessions->count_max) {
@@ -245,7 +247,7 @@ static void link_newest(struct raft_sessions *sessions, uint32_t slot)
 }
 
 /* Copies the result. Reuses the old block if it fits, is small, and no snapshot refers to it. */
-static void keep_result(struct raft_session *session, struct raft_span result)
+static void store_result(struct raft_session *session, struct raft_span result)
 {
     struct raft_session_result *kept = session->result;
     ASSERT(result.bytes <= RAFT_APP_RESULT_BYTES_MAX);
@@ -271,7 +273,7 @@ void raft_sessions_release(struct raft_session_result *result)
     }
 }
 
-static struct raft_span span_of(const struct raft_session *session)
+static struct raft_span result_of(const struct raft_session *session)
 {
     return (struct raft_span){session->result != NULL ? session->result->bytes : NULL,
                               session->bytes};
@@ -283,5 +285,5 @@ static uint64_t hash_session(const struct raft_session *session)
     hash = raft_hash_word(hash, session->seq);
     hash = raft_hash_word(hash, session->index);
     hash = raft_hash_word(hash, session->term);
-    return raft_hash_words(hash, span_of(session).data, session->bytes);
+    return raft_hash_words(hash, result_of(session).data, session->bytes);
 }

@@ -14,16 +14,16 @@
 #include "node/internal.h"
 
 enum {
-    BYTES_EVERY = 16 * 1024 * 1024,   /* bytes of applied entries after which a snapshot is due */
-    SMALL_BYTES = 1024 * 1024,        /* of an image whose size does not matter */
-    LOG_BYTES_MAX = 64 * 1024 * 1024, /* see find_bytes_max() */
-    ENTRY_BYTES = 64,                 /* overhead of an entry */
-    TRAILING_BYTES = 4 * 1024 * 1024, /* limit of the entries that stay before a snapshot, */
-    TRAILING_SHARE = 8,               /* unless 1/8 of the new entries is more */
-    SILENT_TIMEOUTS = 10,             /* election timeouts; then a peer is not waited for */
-    START_SLICES = 16,                /* slices that are loaded before the node starts */
-    IDLE_MAX = 256 * 1024 * 1024,     /* is_endless(): limit of bytes without progress */
-    IDLE_CALL = 256                   /* is_endless(): a call without progress counts as so many */
+    BYTES_EVERY = 16 * 1024 * 1024,     /* bytes of applied entries after which a snapshot is due */
+    SMALL_IMAGE_BYTES = 1024 * 1024,    /* see find_bytes_min() */
+    LOG_BYTES_MAX = 64 * 1024 * 1024,   /* see find_bytes_max() */
+    ENTRY_BYTES = 64,                   /* overhead of an entry */
+    TRAILING_BYTES = 4 * 1024 * 1024,   /* limit of the entries that stay before a snapshot, */
+    TRAILING_SHARE = 8,                 /* unless 1/8 of the new entries is more */
+    SILENT_TIMEOUTS = 10,               /* election timeouts; then a peer is not waited for */
+    START_SLICES = 16,                  /* slices that are loaded before the node starts */
+    IDLE_BYTES_MAX = 256 * 1024 * 1024, /* is_endless(): limit of bytes without progress */
+    IDLE_CALL_BYTES = 256 /* is_endless(): a call without progress counts as so many */
 };
 
 static raft_index find_newest(const struct raft_native *node);
@@ -31,7 +31,7 @@ static bool is_due(const struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
 static uint64_t find_bytes_min(const struct raft_native *node);
 static uint64_t find_bytes_max(const struct raft_native *node);
-static uint64_t choose_keep(const struct raft_native *node);
+static uint64_t count_entries_to_keep(const struct raft_native *node);
 static bool begin_snapshot(struct raft_native *node, uint64_t keep);
 static void collect_slice(struct raft_native *node);
 static bool collect_piece(struct raft_native *node, size_t bytes_max);
@@ -51,7 +51,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
         if (node->applied == *index) {
             return RAFT_EXISTS;
         }
-        if (!begin_snapshot(node, keep == RAFT_NODE_KEEP ? choose_keep(node) : keep)) {
+        if (!begin_snapshot(node, keep == RAFT_NODE_KEEP ? count_entries_to_keep(node) : keep)) {
             return RAFT_BUSY;
         }
     }
@@ -62,7 +62,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
 void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
-        (void)begin_snapshot(node, choose_keep(node)); /* The next entry retries. */
+        (void)begin_snapshot(node, count_entries_to_keep(node)); /* The next entry retries. */
     }
 }
 
@@ -176,7 +176,7 @@ void raft_node_snapshot_stop(struct raft_native *node)
 /* Discarded buffers form a list: the first bytes of each hold the struct of the next one. */
 void raft_node_image_discard(struct raft_native *node, struct raft_image_buffer *buffer)
 {
-    if (raft_image_buffer_shrink(buffer)) {
+    if (raft_image_buffer_shrink(buffer)) { /* It frees a part; true = more is left. */
         memcpy(buffer->data, &node->discarded, sizeof node->discarded);
         node->discarded = *buffer;
         *buffer = (struct raft_image_buffer){0};
@@ -221,7 +221,8 @@ static bool is_due(const struct raft_native *node)
     if (node->taking.bytes < bytes_min || (entries < every && node->taking.bytes < BYTES_EVERY)) {
         return false;
     }
-    bool must_wait = node->apply_token != 0 || is_stored_in_use(node);
+    bool is_catching_up = node->apply_token != 0; /* It reads entries from disk to apply them. */
+    bool must_wait = is_catching_up || is_stored_in_use(node);
     return !must_wait || node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
 }
 
@@ -235,12 +236,12 @@ static bool is_stored_in_use(const struct raft_native *node)
 }
 
 /* Returns how many bytes of entries must be applied before the next snapshot: 50 to 100 % of the
- * size of the last one minus SMALL_BYTES. So the work for an entry does not depend on the size
- * of the state, and the nodes rarely take their snapshots at the same time. */
+ * size of the last one minus SMALL_IMAGE_BYTES. So the work for an entry does not depend on the
+ * size of the state, and the nodes rarely take their snapshots at the same time. */
 static uint64_t find_bytes_min(const struct raft_native *node)
 {
     const struct raft_snapshot *last = &node->stored;
-    uint64_t bytes = last->bytes > SMALL_BYTES ? last->bytes - SMALL_BYTES : 0;
+    uint64_t bytes = last->bytes > SMALL_IMAGE_BYTES ? last->bytes - SMALL_IMAGE_BYTES : 0;
     uint64_t jitter =
         raft_hash_word(raft_hash_word(RAFT_HASH_SEED, node->options.core.id), last->index);
     return bytes / 2 + bytes / 2 * (jitter >> 56) / 256; /* 8 bits of jitter: 0 to 255 */
@@ -256,7 +257,7 @@ static uint64_t find_bytes_max(const struct raft_native *node)
 
 /* Returns how many entries stay in the log before a snapshot: more if it replaces many, because a
  * peer takes longer to fetch it. Their bytes are limited too, estimated by the average entry. */
-static uint64_t choose_keep(const struct raft_native *node)
+static uint64_t count_entries_to_keep(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     uint64_t entries = node->applied - find_newest(node);
@@ -273,7 +274,8 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
 {
     struct raft_node_taking *taking = &node->taking;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
-    /* Not yet possible if the configuration at this entry is unknown. */
+    /* Not possible while the writer stores a fetched image, the app's state is newer than
+     * `applied`, or the configuration at this entry is unknown. */
     if (node->fetch.storing || node->is_ahead ||
         !raft_config_at(node->core, node->applied, &head.config) || head.config.config.count == 0) {
         return false;
@@ -314,7 +316,8 @@ static void collect_slice(struct raft_native *node)
                                    taking->first);
 }
 
-/* Returns whether the snapshot needs another piece of the app, or was abandoned. */
+/* Adds the app's next piece. Returns false if the image is complete; true if it needs more, or if
+ * the snapshot was abandoned. */
 static bool collect_piece(struct raft_native *node, size_t bytes_max)
 {
     struct raft_node_taking *taking = &node->taking;
@@ -345,8 +348,8 @@ static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t 
         bytes > 0 && (bytes != taking->piece ||
                       memcmp(buffer->data + begin, buffer->data + begin - bytes, bytes) != 0);
     taking->piece = bytes > 0 ? bytes : taking->piece;
-    taking->idle = is_new || taking->cursor != cursor ? 0 : taking->idle + bytes + IDLE_CALL;
-    return taking->idle > IDLE_MAX;
+    taking->idle = is_new || taking->cursor != cursor ? 0 : taking->idle + bytes + IDLE_CALL_BYTES;
+    return taking->idle > IDLE_BYTES_MAX;
 }
 
 /* Keeps some entries before the snapshot, for peers that are only a little behind. */

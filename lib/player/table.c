@@ -36,11 +36,11 @@ void raft_player_table_begin(struct raft_player *player)
     raft_shm_close(&player->shm);
     memset(player->nodes, 0, sizeof player->nodes);
     memset(player->faults, 0, sizeof player->faults);
-    player->shm = raft_shm_private(1);
+    player->shm = raft_shm_private(1); /* the cluster's id, as in write_cluster() */
     player->slots = 0;
     player->life++;
     char state;
-    (void)raft_process_read_state(getpid(), &state, &player->start_ticks); /* It runs. */
+    (void)raft_process_read_state(getpid(), &state, &player->start_ticks); /* our own pid */
 }
 
 void raft_player_table_step(struct raft_player *player, const char *command)
@@ -69,7 +69,7 @@ void raft_player_table_step(struct raft_player *player, const char *command)
     }
 }
 
-/* A comment may need several events. */
+/* Writes a command or a comment of the story as events, one for each line of the dashboard. */
 static void write_command(struct raft_player *player, const char *text)
 {
     text += text[0] == '#' ? 1 + strspn(text + 1, " ") : 0;
@@ -172,7 +172,7 @@ static void write_process_changes(struct raft_player *player)
             shown->id = process->id;
             observe(shown, process);
             report_role(shown, process);
-            shown->started = sim->elapsed * 1000 + 1;
+            shown->started = sim->elapsed * 1000 + 1; /* in ns; + 1, because 0 means never */
         } else if (!is_up && shown->is_up) {
             shown->ended = sim->elapsed * 1000 + 1;
         }
@@ -217,7 +217,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
                                                      .node = shown->id,
                                                      .a = leader,
                                                      .c = term,
-                                                     .d = term == 0});
+                                                     .d = term == 0}); /* term unknown */
 }
 
 /* Adds timer information to a trace event (shm/timers.h). A timeout before the node's timer was due
@@ -230,6 +230,7 @@ static void add_times(const struct raft_player_node *shown, struct raft_shm_even
         shown->timer > raft_sim_process_time(&sim->processes[shown->id - 1])) {
         event->data.change = RAFT_SHM_CHANGE_CAMPAIGN;
     } else if (event->a == RAFT_TRACE_TIMEOUT) {
+        /* raft_shm_add_next_timer() reads the other nodes' timers from the table. */
         for (uint32_t i = 0; i < sim->options.nodes; i++) {
             write_service(player, &sim->processes[i]);
             if (sim->processes[i].node != NULL) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores and compares the names of program_fields. A list is text, such as "epoch,status:ok".
+ * Stores and compares the names that a user gives in program_fields, a setting of the cluster file.
+ * Each field has one list, a text such as "epoch,status:ok".
  */
 #include "program/names.h"
 
@@ -38,10 +39,11 @@ bool raft_program_names_next(const char **list, char simple[RAFT_PROGRAM_TYPE_BY
 {
     const char *item = *list;
     size_t bytes = strcspn(item, ",");
-    size_t name = strcspn(item, ":,");
-    size_t start = name < bytes ? name + 1 : bytes;
-    raft_program_simplify(item, name, simple);
-    (void)snprintf(value, RAFT_PROGRAM_LIST_BYTES, "%.*s", (int)(bytes - start), item + start);
+    size_t name_bytes = strcspn(item, ":,");
+    size_t value_at = name_bytes < bytes ? name_bytes + 1 : bytes;
+    raft_program_simplify(item, name_bytes, simple);
+    (void)snprintf(value, RAFT_PROGRAM_LIST_BYTES, "%.*s", (int)(bytes - value_at),
+                   item + value_at);
     *list += bytes + (item[bytes] == ',' ? 1 : 0);
     return *item != '\0';
 }
@@ -66,7 +68,7 @@ bool raft_program_names_has(const struct raft_program_names *names, enum raft_pr
 static enum raft_program_field find_nearest(const char *key, size_t *mistakes)
 {
     enum raft_program_field nearest = RAFT_PROGRAM_TERM;
-    *mistakes = (size_t)-1;
+    *mistakes = SIZE_MAX;
     for (int i = 0; i < RAFT_PROGRAM_FIELD_COUNT; i++) {
         size_t count = raft_text_mistakes(key, raft_program_field_name((enum raft_program_field)i));
         nearest = count < *mistakes ? (enum raft_program_field)i : nearest;
@@ -75,7 +77,7 @@ static enum raft_program_field find_nearest(const char *key, size_t *mistakes)
     return nearest;
 }
 
-/* Returns another type of request that has one of these names, or the field itself. */
+/* Returns another type of request that has a name of `list`. No conflict: returns `field`. */
 static enum raft_program_field find_conflicting_type(const struct raft_program_names *names,
                                                      enum raft_program_field field,
                                                      const char *list)
@@ -101,7 +103,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
 {
     char key[RAFT_PROGRAM_TYPE_BYTES];
     size_t mistakes;
-    const char *given = word + strcspn(word, "=");
+    const char *given = word + strcspn(word, "="); /* "=NAME,NAME", or "" */
     (void)snprintf(key, sizeof key, "%.*s", (int)(given - word), word);
     enum raft_program_field field = find_nearest(key, &mistakes);
     char *list = names->list[field];
@@ -120,7 +122,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
     } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM ||
                 field == RAFT_PROGRAM_IGNORE) &&
                strchr(given, ',') == NULL && raft_program_names_has(names, field, given)) {
-        return true; /* Many nodes learn it at the same time. */
+        return true; /* It is listed already: several nodes may learn the same name. */
     } else if (strlen(list) + strlen(given) >= RAFT_PROGRAM_LIST_BYTES) {
         (void)snprintf(why, why_bytes, "the names of %s have more than %d bytes", key,
                        RAFT_PROGRAM_LIST_BYTES - 2);

@@ -53,27 +53,27 @@ static void set_advice(struct raft_reason *reason, const char *more)
     (void)snprintf(reason->more, sizeof reason->more, "%s", more);
 }
 
-/* Names a voter that is up but has no vote, if the quorum is missing. */
+/* If the quorum is missing, names a voter that may not vote: its data is lost or is a copy. */
 static bool explain_lost_data(const struct raft_view *view, struct raft_reason *reason)
 {
-    raft_id voteless = 0;
-    uint32_t able = 0;
+    raft_id voteless_id = 0;
+    uint32_t working_voters = 0;
     bool can_return = false;
     bool has_silent = false;
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
-            voteless = voteless == 0 && raft_view_lacks_vote(node) ? node->id : voteless;
-            able += raft_view_is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
+            voteless_id = voteless_id == 0 && raft_view_lacks_vote(node) ? node->id : voteless_id;
+            working_voters += raft_view_is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
             has_silent |= node->is_silent;
             can_return |=
                 !raft_view_is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
-    if (voteless == 0) {
+    if (voteless_id == 0) {
         return false;
     }
-    bool is_copy = raft_view_find(view, voteless)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
+    bool is_copy = raft_view_find(view, voteless_id)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
     if (is_copy) {
         set_advice(reason, "Start all nodes, or see COPIES in raftctl-hosts(7).");
     } else if (can_return) {
@@ -84,8 +84,8 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     }
     return set_reason(
         reason, RAFT_REASON_DOWN,
-        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.", voteless,
-        has_silent ? "at most " : "", able, view->quorum);
+        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.",
+        voteless_id, has_silent ? "at most " : "", working_voters, view->quorum);
 }
 
 /* Says that too few nodes are up, and quotes why one voter did not start or has ended. */
@@ -145,7 +145,8 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
     return false;
 }
 
-/* Names up to three nodes that share the worst cause, and quotes the cause of the first one. */
+/* Names up to three nodes that share the worst cause, and quotes the cause of the first one. The
+ * kinds of causes are ordered worst first (shm/cause.h). */
 static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_kind kind,
                                  struct raft_reason *reason)
 {
@@ -164,6 +165,7 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+        /* For SILENT and the kinds after it, the texts must be equal too. */
         bool is_same = node->cause.kind == worst->cause.kind &&
                        (node->cause.kind < RAFT_SHM_CAUSE_SILENT ||
                         strcmp(node->cause.text, worst->cause.text) == 0);
@@ -178,12 +180,13 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
 
 static bool explain_unable_majority(const struct raft_view *view, struct raft_reason *reason)
 {
-    uint32_t able = 0;
+    uint32_t working_voters = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        able += raft_view_is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
+        working_voters +=
+            raft_view_is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
     }
-    return able < view->quorum && describe_worst_cause(view, RAFT_REASON_NODES, reason);
+    return working_voters < view->quorum && describe_worst_cause(view, RAFT_REASON_NODES, reason);
 }
 
 /* For servers whose members have changed, or may have changed unseen. */
@@ -280,6 +283,7 @@ static bool describe_missing_majority(const struct raft_view *view, const char *
                       raft_view_premise(view));
 }
 
+/* Applies if no possible leader reaches a majority, because of cut links or stopped nodes. */
 static bool explain_cut(const struct raft_view *view, struct raft_reason *reason)
 {
     uint32_t running = 0;

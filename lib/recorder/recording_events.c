@@ -3,9 +3,11 @@
  * Turns the events of the status table into the facts and changes of a recording (see
  * recording_internal.h). This file handles roles and processes; it passes the other events to
  * recording_cluster.c and recording_traces.c. shm/event.h explains the fields a to d of an event.
+ * The "scene" is the present state of all nodes. A "step" is a group of facts that readers see
+ * together.
  *
- * If a node's votes are seen, its traces explain most changes of role, and take_role() adds the
- * rest. Otherwise take_role_without_reason() makes a step of each change.
+ * If a node's votes are seen, its traces explain most changes of role, and record_role() adds the
+ * rest. Otherwise record_bare_role() makes a step of each change.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -17,11 +19,11 @@
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 
-static void take_state(struct raft_recording *recording, const struct raft_shm_event *event);
-static void take_process(struct raft_recording *recording, const struct raft_shm_event *event);
+static void record_state(struct raft_recording *recording, const struct raft_shm_event *event);
+static void record_process(struct raft_recording *recording, const struct raft_shm_event *event);
 
 /* Stores a line that a simulated program has printed. */
-static void take_print(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_print(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     struct raft_recording_change *print =
         &recording->prints[recording->prints_count++ % RAFT_RECORDING_PRINTS];
@@ -32,8 +34,8 @@ static void take_print(struct raft_recording *recording, const struct raft_shm_e
         .time = recording->now, .node = event->node, .text = raft_strdup(text)};
 }
 
-/* Records a `poke`. The event of an older node has no numbers. */
-static void take_edit(struct raft_recording *recording, const struct raft_shm_event *event)
+/* Records a `poke`: b is the new vote and c the term. Older versions send neither (a = 0). */
+static void record_edit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     raft_facts_add(recording, &(struct raft_fact){.kind = RAFT_FACT_EDIT, .node = node->id});
@@ -54,7 +56,7 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     }
     raft_recording_cluster_event(recording, event);
     if (event->type == RAFT_SHM_EVENT_PROGRAM && recording->is_simulated) {
-        take_print(recording, event);
+        record_print(recording, event);
         return;
     }
     if (event->node == 0 || raft_recording_info(recording, event->node) == NULL) {
@@ -67,16 +69,16 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     case RAFT_SHM_EVENT_ROLE:
     case RAFT_SHM_EVENT_SUBSTATE:
     case RAFT_SHM_EVENT_LEADER:
-        take_state(recording, event);
+        record_state(recording, event);
         break;
     case RAFT_SHM_EVENT_PROCESS:
-        take_process(recording, event);
+        record_process(recording, event);
         break;
     case RAFT_SHM_EVENT_TRACE:
         raft_recording_trace(recording, event);
         break;
     case RAFT_SHM_EVENT_EDIT:
-        take_edit(recording, event);
+        record_edit(recording, event);
         break;
     default:
         break;
@@ -130,7 +132,7 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
 
 static bool is_running(const struct raft_scene_node *node)
 {
-    return node->role >= RAFT_SCENE_FOLLOWER; /* not down or paused */
+    return node->role >= RAFT_SCENE_FOLLOWER; /* Down and paused come before the roles. */
 }
 
 static enum raft_scene_role role_of(uint64_t role)
@@ -140,7 +142,7 @@ static enum raft_scene_role role_of(uint64_t role)
                                          : RAFT_SCENE_FOLLOWER;
 }
 
-static void take_role(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -172,8 +174,7 @@ static void take_role(struct raft_recording *recording, const struct raft_shm_ev
 }
 
 /* Records the role of a node whose votes are not seen, or a role that becomes unknown or known. */
-static void take_role_without_reason(struct raft_recording *recording,
-                                     const struct raft_shm_event *event)
+static void record_bare_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -216,7 +217,7 @@ static void take_role_without_reason(struct raft_recording *recording,
 
 /* Handles the events ROLE, LEADER and SUBSTATE. A substate is used only while no event has shown
  * the role, because earlier events may be overwritten. */
-static void take_state(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_state(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -229,13 +230,13 @@ static void take_state(struct raft_recording *recording, const struct raft_shm_e
     }
     bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
     if (!shows_votes || (is_leader_event && event->b != 0)) {
-        take_role_without_reason(recording, event);
+        record_bare_role(recording, event);
         return;
     }
     info->has_role |= !is_leader_event || leader != 0;
     raft_recording_unknown(recording, node->id, node->unknown);
     if (!is_leader_event) {
-        take_role(recording, event);
+        record_role(recording, event);
         return;
     }
     raft_recording_set_term(recording, event->node, term);
@@ -252,13 +253,14 @@ static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact
     int64_t code = (int64_t)event->c;
     fact->process = signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
     fact->process = raft_shm_is_found_dead(event) ? RAFT_FACT_FOUND_DOWN : fact->process;
-    if (signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0) {
+    bool is_error = signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0;
+    if (is_error) {
         raft_shm_event_text(event, fact->text, sizeof fact->text);
     }
 }
 
 /* Records a start, a pause or the end of a process, if it changes the node's role in the scene. */
-static void take_process(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -285,7 +287,7 @@ static void take_process(struct raft_recording *recording, const struct raft_shm
         raft_recording_unknown(recording, node->id, node->unknown);
         fact.kind = is_first ? RAFT_FACT_START : fact.kind;
         fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
-        /* A simulated restart has no event for the end of the former process. */
+        /* In a simulation, c = 1 marks a restart without an event for the former process's end. */
         fact.process = recording->is_simulated && event->c != 0 ? RAFT_FACT_REBOOTS : fact.process;
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
         info->paused = role != RAFT_SCENE_PAUSED ? role : info->paused;
@@ -309,7 +311,7 @@ void raft_recording_vanished(struct raft_recording *recording, const struct raft
         const struct raft_shm_event found_dead = {.type = RAFT_SHM_EVENT_PROCESS,
                                                   .node = view->nodes[i].id,
                                                   .a = RAFT_SHM_PROCESS_DOWN,
-                                                  .c = UINT64_MAX};
+                                                  .c = UINT64_MAX}; /* no exit code */
         const struct raft_scene_node *node = raft_scene_find(&recording->present, found_dead.node);
         if (node != NULL && node->role != RAFT_SCENE_DOWN &&
             raft_timeline_has_vanished(view, &view->nodes[i])) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reports the calls whose traffic the faults miss: Unix sockets, multicast, broadcast, and other
- * protocols than TCP and UDP.
+ * Reports a server's socket calls whose traffic bypasses the relay, so that faults cannot affect
+ * it: Unix sockets, multicast, broadcast, and other protocols than TCP and UDP. A node "claims"
+ * each name that it binds, so that the other nodes can tell whose socket they use.
  */
 #include <errno.h>
 #include <limits.h>
@@ -17,8 +18,8 @@
 enum { PROTOCOL_MPTCP = 262 };
 
 /* Finds the status of a path as the program sees it. */
-static bool find_file(const struct raft_relay_call *call, struct raft_span path,
-                      struct stat *status)
+static bool stat_as_program(const struct raft_relay_call *call, struct raft_span path,
+                            struct stat *status)
 {
     char name[PATH_MAX];
     const char *text = path.data;
@@ -35,16 +36,17 @@ static struct raft_span get_path(const struct raft_relay_call *call)
 
 /* Turns the name of a Unix socket into a port for claims: a hash of its file name and the inode of
  * its folder. So it does not matter how the path is written. */
-static struct raft_shm_port hash_path(const struct raft_relay_call *call)
+static struct raft_shm_port port_of_path(const struct raft_relay_call *call)
 {
     struct raft_span path = get_path(call);
     struct stat status = {.st_ino = 0};
     const char *name = path.data;
-    if (name[0] != '\0') { /* not an abstract one */
+    if (name[0] != '\0') { /* An abstract name begins with a zero byte. */
         size_t length = strnlen(name, path.bytes);
         const char *slash = memrchr(name, '/', length);
         size_t before = slash != NULL ? (size_t)(slash - name) + 1 : 0;
-        find_file(call, (struct raft_span){name, before}, &status); /* Else the call fails too. */
+        /* If the folder is not found, the program's own call fails too. */
+        stat_as_program(call, (struct raft_span){name, before}, &status);
         path = (struct raft_span){name + before, length - before};
     }
     uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, status.st_dev), status.st_ino);
@@ -67,8 +69,8 @@ int64_t raft_relay_bind_unix(struct raft_relay_call *call)
         name->bytes = sizeof name->path;
         getsockname(call->fd, &name->any, &name->bytes);
     }
-    if (is_abstract || !find_file(call, get_path(call), &(struct stat){.st_ino = 0})) {
-        const struct raft_shm_port port = hash_path(call);
+    if (is_abstract || !stat_as_program(call, get_path(call), &(struct stat){.st_ino = 0})) {
+        const struct raft_shm_port port = port_of_path(call);
         raft_relay_claim(call->relay, &port, false);
     }
     return is_abstract ? 0 : RAFT_SOCKETS_PASS;
@@ -78,9 +80,10 @@ void raft_relay_check_unix(const struct raft_relay_call *call)
 {
     char text[RAFT_RELAY_PREVIEW_BYTES];
     struct raft_span path = get_path(call);
-    const struct raft_shm_port port = hash_path(call);
+    const struct raft_shm_port port = port_of_path(call);
     const struct raft_relay_target target = raft_relay_find_owner(call->relay, &port);
     if (raft_relay_is_peer(call->relay, &target)) {
+        /* The first byte always counts: it is zero in an abstract name. */
         path.bytes = 1 + strnlen(call->name.path.sun_path + 1, path.bytes - 1);
         raft_text_escape(path, text, sizeof text);
         raft_relay_report(call->relay, RAFT_RELAY_UNIX,
@@ -116,6 +119,7 @@ bool raft_relay_check_group(const struct raft_relay_call *call)
     return has_group;
 }
 
+/* Returns true for a TCP or UDP socket. Reports any other that can reach a node. */
 bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int protocol)
 {
     if (family < 0 || family == AF_UNIX || family == AF_NETLINK || family == AF_ALG) {

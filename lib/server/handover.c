@@ -9,7 +9,7 @@
 
 enum { NS_PER_MS = 1000000 };
 
-/* Whether a node runs and is not about to end. Without a supervisor this is unknown: true. */
+/* Whether a node runs and is not about to end. Without a supervisor, assumes that it does. */
 static bool is_staying(const struct raft_server *server, raft_id id)
 {
     struct raft_shm_service service;
@@ -23,7 +23,7 @@ static bool is_staying(const struct raft_server *server, raft_id id)
 
 /* Returns the voter with the newest log among those that keep running; 0 = none. Prefers voters
  * that were heard recently and have disk space. Skips those whose app state differs. */
-static raft_id choose_next(const struct raft_server *server)
+static raft_id choose_successor(const struct raft_server *server)
 {
     struct raft_node_status status;
     raft_id best = 0;
@@ -45,17 +45,18 @@ static raft_id choose_next(const struct raft_server *server)
 
 static void hand_over(struct raft_server *server)
 {
-    raft_id to = raft_gate_is_closed(server->gate) ? 0 : choose_next(server);
+    raft_id to = raft_gate_is_closed(server->gate) ? 0 : choose_successor(server);
     if (to != 0 && raft_node_transfer(server->node, to, NULL) == RAFT_REFUSAL_NONE) {
         server->handover.to = to;
         server->handover.deadline = raft_clock_ns() + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
     }
 }
 
+/* Returns true if the server must run on for a while, false if it must stop now. */
 bool raft_handover_on_signal(struct raft_server *server)
 {
     if (server->handover.to != 0) {
-        return false;
+        return false; /* A second signal stops the server at once. */
     }
     raft_server_turn_begin(server); /* may find that the node is frozen */
     /* Another kind of node may need time to end, and then repeats the signal (node/kind.h). */
@@ -78,19 +79,20 @@ void raft_handover_on_quit(struct raft_server *server)
     }
 }
 
-uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep)
+/* Stops the server when the handover is over. Returns sleep_ns, shortened to its deadline. */
+uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
 {
     struct raft_node_status status;
     if (server->handover.to == 0 || server->stopping) {
-        return sleep;
+        return sleep_ns;
     }
     raft_node_status(server->node, &status);
     uint64_t now = raft_clock_ns();
     bool is_over = status.core.transferee == 0 && status.core.leader != 0;
     if (is_over || now >= server->handover.deadline || !is_staying(server, server->handover.to)) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
-        return sleep;
+        return sleep_ns;
     }
     uint64_t left = server->handover.deadline - now;
-    return sleep < left ? sleep : left;
+    return sleep_ns < left ? sleep_ns : left;
 }

@@ -93,7 +93,8 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
     raft_server_turn_end(server);
 }
 
-/* A probe bypasses the gate, so that a health check does not hit a breakpoint for requests. */
+/* A probe is the test read of a health check. It bypasses the gate (gate/gate.h), so that it hits
+ * no breakpoint. A frozen node passes without the test. */
 void raft_http_probe(struct raft_http_call *call,
                      void (*probed)(struct raft_http_call *call, bool can_read))
 {
@@ -185,7 +186,7 @@ static void add_path(struct raft_http_text *to, const struct raft_http_call *cal
 
 /* Redirects an update to the leader. Returns false if it was redirected before, or if the leader's
  * address is not known. */
-static bool redirect(struct raft_http_call *call)
+static bool try_redirect(struct raft_http_call *call)
 {
     const char *query = call->target + strcspn(call->target, "?#");
     size_t query_bytes = strcspn(query, "#");
@@ -225,12 +226,13 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
     ASSERT(status != RAFT_REPLY_OK && (size_t)status < sizeof table / sizeof table[0]);
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
     if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
-        /* The queue's contract (raftctl-rest(7)) demands 400 from a follower, and 503 from a leader
-         * without a majority. With check-quorum the latter steps down and knows no leader. */
+        /* This is the style of the queue's routes. Their contract (raftctl-rest(7)) demands 400
+         * from a follower, and 503 from a leader without a majority. With check-quorum the latter
+         * steps down and knows no leader. */
         bool has_check_quorum = call->http->server->options.node.core.check_quorum;
         is_follower |= status == RAFT_REPLY_NO_LEADER && !has_check_quorum;
         raft_http_refuse(call, is_follower ? 400 : table[status].code, table[status].reason);
-    } else if (!is_follower || !redirect(call)) {
+    } else if (!is_follower || !try_redirect(call)) {
         raft_http_refuse(call, table[status].code, table[status].reason);
     }
 }
@@ -262,6 +264,7 @@ static void begin_waiting(struct raft_http_call *call)
     }
 }
 
+/* Calls `again` after `ms`. The list of waiting calls stays sorted by deadline. */
 void raft_http_pause(struct raft_http_call *call, uint32_t ms,
                      void (*again)(struct raft_http_call *call, bool can_read))
 {
@@ -284,7 +287,7 @@ void raft_http_pause(struct raft_http_call *call, uint32_t ms,
 void raft_http_end_waiting(struct raft_http_call *call)
 {
     struct raft_http *http = call->http;
-    if (call->deadline == 0) {
+    if (call->deadline == 0) { /* It does not wait. */
         return;
     }
     bool was_first = TAILQ_FIRST(&http->waiting) == call;

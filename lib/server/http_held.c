@@ -26,6 +26,7 @@ static bool has_room(const struct raft_http *http, size_t bytes)
     return http->held_count < HELD_MAX && http->held_bytes + bytes <= HELD_BYTES_MAX;
 }
 
+/* Keeps a copy of a command that waits at the gate, or refuses it if too many wait. */
 void raft_http_hold(struct raft_http_call *call)
 {
     struct raft_http *http = call->http;
@@ -111,9 +112,9 @@ struct raft_gate_input raft_http_input(void)
 
 /* -- what waits ---------------------------------------------------------------------------------*/
 
-/* Returns whether the client has closed its socket. A client that has shut down only its sending
- * side still waits. raft_account_find() tells the two apart for a client on this machine: it fails
- * if the socket is closed. */
+/* Returns whether the client has closed its socket. raft_account_find() finds the socket of a
+ * client on this machine while it is open, even if its sending side is shut down. has_user says
+ * that it was found before. For other clients, poll() must also show the end. */
 static bool has_left(const struct raft_http_call *call)
 {
     const struct raft_http_connection *connection = call->connection;
@@ -123,13 +124,14 @@ static bool has_left(const struct raft_http_call *call)
            !raft_account_find(call->http->diag, connection->fd, &ignored);
 }
 
+/* Drops the held commands whose clients have disconnected. */
 void raft_http_prune(struct raft_http *http)
 {
     struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
     while (call != NULL) {
         struct raft_http_call *after = TAILQ_NEXT(call, link);
         if (call->is_held && has_left(call)) {
-            raft_http_connection_close(call->connection); /* and the call */
+            raft_http_connection_close(call->connection); /* This ends the call too. */
         }
         call = after;
     }

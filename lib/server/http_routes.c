@@ -55,9 +55,10 @@ static const char *skip_prefix(const char *path, const char *prefix)
     return path;
 }
 
-/* A route whose path ends with a slash also matches all paths below it. */
-static bool is_match(const struct raft_http_route *route, const struct raft_http_call *call,
-                     const char *path)
+/* A route whose path ends with a slash also matches all paths below it. A route of an app matches
+ * only if the node runs that app. */
+static bool matches_path(const struct raft_http_route *route, const struct raft_http_call *call,
+                         const char *path)
 {
     const char *app = call->http->options.app;
     const char *rest = skip_prefix(path, route->path);
@@ -79,7 +80,7 @@ static void refuse_method(struct raft_http_call *call, unsigned allowed)
     raft_http_refuse(call, 405, "this path does not know the method");
 }
 
-/* Decodes the part of the path below the route's. */
+/* Stores the decoded part of the path after the route's own, such as a key, in call->rest. */
 static void decode_rest(struct raft_http_call *call, const char *path)
 {
     const char *at = skip_prefix(path, call->route->path);
@@ -134,7 +135,7 @@ static void route_call(struct raft_http_call *call)
     for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
         const struct raft_http_route *route = route_tables[i];
         for (; route->path != NULL && (allowed & method) == 0; route++) {
-            if (is_match(route, call, path)) {
+            if (matches_path(route, call, path)) {
                 call->route = route;
                 allowed |= route->method;
             }
@@ -144,7 +145,8 @@ static void route_call(struct raft_http_call *call)
         decode_rest(call, path);
     }
     free(path);
-    if (!raft_http_guard(call)) { /* after the search, so that the error has the route's style */
+    /* Checks access only now, so that a refusal has the error format of the route. */
+    if (!raft_http_guard(call)) {
         return;
     }
     if ((allowed & method) != 0) {
@@ -195,7 +197,7 @@ void raft_http_call_end(struct raft_http_call *call)
     raft_http_unhold(call);
     call->connection->call = NULL;
     call->connection = NULL;
-    if (!call->is_pending) {
+    if (!call->is_pending) { /* Otherwise the node's callback frees it. */
         raft_http_call_free(call);
     }
 }

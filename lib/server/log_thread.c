@@ -20,8 +20,8 @@
  * log's thread. Their number grows with each slow write, up to BACKOFF_MAX. */
 enum { BATCH_MAX = 256, FULL_RETRY_MS = 100, SLOW_NS = 2000000, BACKOFF_MAX = 32 };
 
-/* Between two checks of the data folder. */
-enum { FOLDER_MS = 1000 };
+enum { FOLDER_MS = 1000 };    /* between two checks of the data folder */
+enum { PREPARE_VERSION = 3 }; /* the first version of raft_log_ops with prepare() */
 
 struct raft_server_log_thread {
     struct raft_operation_writer port; /* first, for the cast in request() */
@@ -36,7 +36,7 @@ struct raft_server_log_thread {
     uint64_t preparing;              /* of these, snapshots whose images are being stored */
     bool is_loop_writing;            /* the thread must wait meanwhile */
     bool waits_for_space;            /* the disk is full, and it tries again */
-    bool is_slow;                    /* its last write took more than SLOW_NS */
+    bool is_slow;                    /* the thread's last write took more than SLOW_NS */
     struct raft_operations images;   /* snapshots whose images the worker stores, one by one */
     struct raft_worker *worker;      /* so that no write waits for an image */
     raft_index installed;            /* index of the newest snapshot from a leader */
@@ -106,8 +106,8 @@ void raft_server_log_read(struct raft_server_log_thread *thread, uint64_t token,
 /* -- on the thread ------------------------------------------------------------------------------*/
 
 /* Hands an outcome to the loop. It ends `count` of the requested operations. */
-static void finish(struct raft_server_log_thread *thread, struct raft_operation *operation,
-                   uint32_t count)
+static void report_outcome(struct raft_server_log_thread *thread, struct raft_operation *operation,
+                           uint32_t count)
 {
     raft_lock(&thread->mutex);
     thread->open -= count;
@@ -136,7 +136,7 @@ static void report_failure(struct raft_server_log_thread *thread, enum raft_erro
 {
     struct raft_operation *failed = raft_operation_make(RAFT_OPERATION_FAILED, 0);
     failed->error = error;
-    finish(thread, failed, 0);
+    report_outcome(thread, failed, 0);
 }
 
 /* Checks the data folder if that is due. The mutex is held, but not during the check. */
@@ -158,7 +158,7 @@ static void watch_folder(struct raft_server_log_thread *thread)
 
 /* Waits for work, and takes all persists at the head of the queue, or one other operation. Returns
  * how many; 0: stop. */
-static uint32_t take_batch(struct raft_server_log_thread *thread, struct raft_operation **batch)
+static uint32_t await_batch(struct raft_server_log_thread *thread, struct raft_operation **batch)
 {
     uint32_t count = 0;
     raft_lock(&thread->mutex);
@@ -213,12 +213,12 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     thread->is_slow = took_ns > SLOW_NS;
     raft_unlock(&thread->mutex);
     if (error == RAFT_FULL) {
-        finish(thread, raft_operation_make(RAFT_OPERATION_SPACE_GONE, 0), 0);
+        report_outcome(thread, raft_operation_make(RAFT_OPERATION_SPACE_GONE, 0), 0);
         while (error == RAFT_FULL && wait_for_space(thread)) {
             error = write_log(thread, writes, count, &took_ns);
         }
         if (error == RAFT_OK) {
-            finish(thread, raft_operation_make(RAFT_OPERATION_SPACE_BACK, 0), 0);
+            report_outcome(thread, raft_operation_make(RAFT_OPERATION_SPACE_BACK, 0), 0);
         }
     }
     if (error != RAFT_OK && error != RAFT_FULL) {
@@ -250,11 +250,11 @@ static void prepare_images(void *context)
 }
 
 /* Gives the image to the worker. Returns false if the snapshot can be stored now. */
-static bool prepare_snapshot(struct raft_server_log_thread *thread,
-                             struct raft_operation *operation)
+static bool pass_image_to_worker(struct raft_server_log_thread *thread,
+                                 struct raft_operation *operation)
 {
     const struct raft_log_ops *ops = thread->log->ops;
-    if (operation->is_prepared || ops->version < 3 || ops->prepare == NULL) {
+    if (operation->is_prepared || ops->version < PREPARE_VERSION || ops->prepare == NULL) {
         return false;
     }
     raft_lock(&thread->mutex);
@@ -269,11 +269,11 @@ static bool prepare_snapshot(struct raft_server_log_thread *thread,
 }
 
 /* Stores a snapshot and compacts the log. Returns false if the thread must stop. A full disk is no
- * failure: the snapshot is dropped, and the log keeps its entries. */
+ * failure, nor is a newer snapshot from a leader (RAFT_EXISTS): this one is then dropped. */
 static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_operation *operation)
 {
     enum raft_error *error = &operation->error;
-    if (operation->first > 0 && *error == RAFT_OK) {
+    if (operation->first > 0 && *error == RAFT_OK) { /* first 0: only the image was to be stored */
         *error = operation->snapshot.index <= thread->installed
                      ? RAFT_EXISTS
                      : raft_log_compact(thread->log, &operation->snapshot, operation->image,
@@ -292,7 +292,7 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
                       uint32_t count)
 {
     bool is_store = batch[0]->kind == RAFT_OPERATION_STORE;
-    if (is_store && prepare_snapshot(thread, batch[0])) {
+    if (is_store && pass_image_to_worker(thread, batch[0])) {
         return true;
     }
     bool is_ok = true;
@@ -307,7 +307,7 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
         raft_operation_free(batch[i]);
     }
     if (is_ok) {
-        finish(thread, batch[count - 1], count);
+        report_outcome(thread, batch[count - 1], count);
     } else {
         raft_operation_free(batch[count - 1]);
     }
@@ -319,14 +319,14 @@ static void *run_thread(void *context)
     struct raft_operation *batch[BATCH_MAX];
     uint32_t count = 0;
     do {
-        count = take_batch(context, batch);
+        count = await_batch(context, batch);
     } while (count > 0 && run_batch(context, batch, count));
     return NULL;
 }
 
 /* -- on the loop's thread: its own writes, start and end, outcomes ------------------------------*/
 
-static void end_thread(struct raft_server_log_thread *thread)
+static void ask_thread_to_end(struct raft_server_log_thread *thread)
 {
     raft_lock(&thread->mutex);
     thread->is_stopping = true;
@@ -356,7 +356,7 @@ static bool acquire_log(struct raft_server_log_thread *thread)
 
 /* After the first slow write the loop skips none, because the next one is likely to be quick. Each
  * further slow write doubles the number that it skips; each quick one lowers it. */
-static void note_write_time(struct raft_server_log_thread *thread, uint64_t took_ns)
+static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_ns)
 {
     if (took_ns <= SLOW_NS) {
         thread->backoff -= thread->backoff > 0 ? 1 : 0;
@@ -391,9 +391,9 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
     }
     uint64_t took_ns;
     enum raft_error error = write_log(thread, writes, count, &took_ns);
-    note_write_time(thread, took_ns);
+    update_backoff(thread, took_ns);
     if (error != RAFT_OK && error != RAFT_FULL) {
-        end_thread(thread); /* Nothing may be written after a failed write. */
+        ask_thread_to_end(thread); /* Nothing may be written after a failed write. */
         report_failure(thread, error);
     }
     release_log(thread);
@@ -450,7 +450,7 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
     if (ended == NULL) {
         return;
     }
-    end_thread(ended);
+    ask_thread_to_end(ended);
     int failed = ended->is_running ? pthread_join(ended->thread, NULL) : 0;
     raft_worker_free(&ended->worker);
     failed |= pthread_cond_destroy(&ended->has_work);

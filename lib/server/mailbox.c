@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Queues the requests of other threads, and runs them on the event loop. */
+/* Queues the requests of other threads, and runs them on the event loop. Also keeps the leader and
+ * the nodes' addresses, which replies and raft_server_wait_leader() report. */
 #include "server/mailbox.h"
 
 #include <errno.h>
@@ -93,7 +94,7 @@ void raft_mailbox_introduce(struct raft_server_mailbox *mailbox,
     raft_unlock(&mailbox->lock);
 }
 
-static void note_leader(void *context, raft_id leader, raft_term term)
+static void on_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_mailbox *mailbox = context;
     (void)term;
@@ -113,7 +114,7 @@ struct raft_server_mailbox *raft_mailbox_create(struct raft_server *server)
     int failed = pthread_mutex_init(&mailbox->lock, NULL);
     ASSERT(failed == 0 && mailbox->fd >= 0);
     raft_clock_condition(&mailbox->leader_changed);
-    mailbox->observer = (struct raft_node_observer){.context = mailbox, .leader = note_leader};
+    mailbox->observer = (struct raft_node_observer){.context = mailbox, .leader = on_leader};
     raft_node_observe(server->node, &mailbox->observer);
     server->users =
         (struct raft_server_users){PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, 0};
@@ -126,7 +127,7 @@ int raft_mailbox_fd(const struct raft_server_mailbox *mailbox)
 }
 
 /* Returns whether this is the loop's thread, which would wait for itself. Under the lock. */
-static bool is_loop(const struct raft_server_mailbox *mailbox)
+static bool runs_on_loop(const struct raft_server_mailbox *mailbox)
 {
     return mailbox->has_loop && pthread_equal(mailbox->loop_thread, pthread_self()) != 0;
 }
@@ -144,7 +145,7 @@ bool raft_mailbox_claim_loop(struct raft_server_mailbox *mailbox)
 bool raft_mailbox_is_loop_thread(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
-    bool is_own = is_loop(mailbox);
+    bool is_own = runs_on_loop(mailbox);
     raft_unlock(&mailbox->lock);
     return is_own;
 }
@@ -236,7 +237,7 @@ static bool follows_refusal(const struct message *message)
     return message->is_refused || (message->kind == SUBMIT && message->number <= refused_up_to);
 }
 
-/* With node NULL the server is being freed, and the node is gone. */
+/* Runs a message. With node NULL the server is ending: a command is then refused as busy. */
 static void handle_message(struct message *message, struct raft_node *node)
 {
     struct raft_server *server = message->mailbox->server;
@@ -267,7 +268,7 @@ static void handle_message(struct message *message, struct raft_node *node)
     free(message);
 }
 
-static struct message *take_message(struct raft_server_mailbox *mailbox)
+static struct message *pop_message(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
     struct message *message = mailbox->first;
@@ -314,7 +315,7 @@ bool raft_mailbox_deliver(struct raft_server_mailbox *mailbox)
         .deliver = deliver, .drop = drop, .describe = describe};
     struct message *message = NULL;
     uint32_t count = 0;
-    while (count < MESSAGES_PER_DELIVERY && (message = take_message(mailbox)) != NULL) {
+    while (count < MESSAGES_PER_DELIVERY && (message = pop_message(mailbox)) != NULL) {
         count++;
         message->input = (struct raft_gate_input){
             .ops = &ops, .kind = RAFT_GATE_REQUEST, .has_point = message->kind != TASK};
@@ -332,7 +333,7 @@ void raft_mailbox_begin_polling(struct raft_server_mailbox *mailbox)
     uint64_t ignored;
     raft_lock(&mailbox->lock);
     if (mailbox->is_signalled) {
-        (void)!read(mailbox->fd, &ignored, sizeof ignored); /* The queue has the messages. */
+        (void)!read(mailbox->fd, &ignored, sizeof ignored); /* only resets the eventfd */
     }
     mailbox->is_signalled = false;
     mailbox->is_polling = true;
@@ -352,10 +353,10 @@ void raft_mailbox_end_polling(struct raft_server_mailbox *mailbox)
 void raft_mailbox_drop(struct raft_server *server)
 {
     struct message *left;
-    while ((left = take_message(server->mailbox)) != NULL) {
+    while ((left = pop_message(server->mailbox)) != NULL) {
         handle_message(left, NULL);
     }
-    if (server->node != NULL && server->exit_code != 0) { /* It failed; free may come much later. */
+    if (server->node != NULL && server->exit_code != 0) { /* It failed: answers all now. */
         raft_node_abandon(server->node);
     }
 }
@@ -414,7 +415,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     if (!is_closed) {
         message->number = ++mailbox->newest_number;
         message->is_refused = fields->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
-                              !is_loop(mailbox); /* A callback has seen the refusal. */
+                              !runs_on_loop(mailbox); /* Its callbacks know of the refusal. */
         *mailbox->last = message;
         mailbox->last = &message->next;
         mailbox->is_closed = fields->kind == QUIT;
@@ -471,7 +472,7 @@ enum raft_error raft_server_wait_leader(struct raft_server *server, uint32_t tim
     int failed = 0;
     raft_server_acquire(server);
     raft_lock(&mailbox->lock);
-    bool waits_for_itself = is_loop(mailbox);
+    bool waits_for_itself = runs_on_loop(mailbox);
     while (failed == 0 && mailbox->leader == 0 && !mailbox->is_closed && !waits_for_itself) {
         failed = pthread_cond_timedwait(&mailbox->leader_changed, &mailbox->lock, &until);
     }

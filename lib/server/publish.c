@@ -65,7 +65,7 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
 {
     struct raft_shm_event own_event = *event;
     own_event.node = publisher->record.id;
-    if (publisher->record.unknown == 0) { /* Peers may get new entries before this turn ends. */
+    if (publisher->record.unknown == 0) { /* Our own Raft: its log may have grown in this turn. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
         copy_log_range(&publisher->record, &status);
@@ -81,8 +81,8 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
 static void publish_with_term(struct raft_server_publisher *publisher, struct raft_shm_event *event)
 {
     struct raft_shm_node *record = &publisher->record;
-    bool is_zero_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
-    record->unknown |= event->c == 0 && is_zero_unknown ? RAFT_KNOWN_TERM : 0;
+    bool zero_means_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
+    record->unknown |= event->c == 0 && zero_means_unknown ? RAFT_KNOWN_TERM : 0;
     record->term = event->c;
     event->d = event->c == 0 && (record->unknown & RAFT_KNOWN_TERM) != 0;
     (void)raft_server_publish_event(publisher, event);
@@ -100,7 +100,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 }
 
 /* Returns whether an event of this substate may be written now (see ROUTINE_BURST). */
-static bool take_quota(struct raft_server_publisher *publisher, enum raft_substate substate)
+static bool try_use_quota(struct raft_server_publisher *publisher, enum raft_substate substate)
 {
     static const bool is_routine[RAFT_SUBSTATE_COUNT] = {
         [RAFT_SUBSTATE_SYNCED] = true,       [RAFT_SUBSTATE_PREPARED] = true,
@@ -121,7 +121,7 @@ static void note_substate(void *context, enum raft_substate substate)
                                    .c = publisher->record.term,
                                    .d = *skipped};
     publisher->record.substate = substate;
-    if (!take_quota(publisher, substate)) {
+    if (!try_use_quota(publisher, substate)) {
         (*skipped)++;
         publisher->is_dirty = true;
         return;
@@ -154,7 +154,7 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     struct raft_server_publisher *publisher = context;
     struct raft_shm_node *record = &publisher->record;
     bool is_behind_promise = term == record->promised_term && acked < record->promised_index;
-    /* Only messages show the log of a program, and the next one may come late. */
+    /* A program's log is known only from messages. Refreshes the record now if it lags behind. */
     publisher->is_dirty |= record->unknown != 0 && acked > record->last;
     record->promised_term = term;
     record->promised_vote = vote;
@@ -186,8 +186,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     }
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .a = code, .b = peer, .c = a, .d = b};
-    if (code == RAFT_TRACE_TIMEOUT &&
-        publisher->record.election_deadline <= raft_shm_now(publisher->shm)) { /* not `campaign` */
+    bool has_timer_fired = code == RAFT_TRACE_TIMEOUT &&
+                           publisher->record.election_deadline <= raft_shm_now(publisher->shm);
+    if (has_timer_fired) { /* A timeout may also come from `raftctl campaign`. */
         raft_shm_add_next_timer(publisher->shm, publisher->slot, &event);
     } else if (code == RAFT_TRACE_VOTE_REFUSED && a == RAFT_VOTE_REASON_LEADER) {
         raft_node_status(publisher->node, &status);
@@ -261,7 +262,7 @@ static void copy_peers(struct raft_shm_node *record, const struct raft_node_stat
     }
 }
 
-/* Returns whether an injected fault flips bits of this sender, perhaps those of the version. */
+/* Returns whether a fault corrupts this sender's datagrams. Their version may then be false. */
 static bool has_corrupting_link(const struct raft_server_publisher *publisher, raft_id sender,
                                 raft_time now)
 {
@@ -347,7 +348,7 @@ static void update_waiting(struct raft_server_publisher *publisher, const struct
 {
     uint64_t *waiting = &publisher->record.waiting;
     bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
-    bool has_no_time = *waiting == 0 || *waiting > now;
+    bool has_no_time = *waiting == 0 || *waiting > now; /* RAFT_SHM_WAITS_ values are huge */
     if (!has_uncommitted) {
         *waiting = find_folder_wait(publisher->node, core->leader);
     } else if (has_no_time || publisher->waiting_commit != core->commit) {

@@ -9,9 +9,10 @@
 #include "sim/pause.h"
 
 static uint64_t count_hit(void *context, uint32_t place);
-static bool show_packet(void *context, const struct raft_hit *hit, struct raft_packet *packet);
+static bool call_user_with_packet(void *context, const struct raft_hit *hit,
+                                  struct raft_packet *packet);
 static void handle_hit(void *context, const struct raft_hit *hit);
-static uint64_t number_arrival(void *context);
+static uint64_t next_arrival_number(void *context);
 static bool call_user(struct raft_sim *sim, const struct raft_hit *hit,
                       struct raft_message *message);
 static uint32_t find_place(const struct raft_sim *sim, uint64_t number);
@@ -25,8 +26,8 @@ struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process)
         .context = process,
         .count = count_hit,
         .hit = handle_hit,
-        .look = show_packet,
-        .clock = number_arrival,
+        .look = call_user_with_packet,
+        .clock = next_arrival_number,
     };
     return raft_gate_create(&options);
 }
@@ -71,13 +72,15 @@ const struct raft_hit *raft_sim_hit(const struct raft_sim *sim)
     return sim->has_hit ? &sim->hit : NULL;
 }
 
+/* Returns the number of earlier hits of the breakpoint at this index. */
 static uint64_t count_hit(void *context, uint32_t place)
 {
     const struct raft_sim_process *process = context;
     return process->sim->looks[place].hits++;
 }
 
-static bool show_packet(void *context, const struct raft_hit *hit, struct raft_packet *packet)
+static bool call_user_with_packet(void *context, const struct raft_hit *hit,
+                                  struct raft_packet *packet)
 {
     const struct raft_sim_process *process = context;
     bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
@@ -85,12 +88,12 @@ static bool show_packet(void *context, const struct raft_hit *hit, struct raft_p
 }
 
 /* Traces a hit, and freezes or kills if the breakpoint says so. Calls the user's function, unless
- * the hit is about a message: then show_packet() has called it already. */
+ * the hit is about a message: then call_user_with_packet() has called it already. */
 static void handle_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_sim_process *process = context;
     struct raft_sim *sim = process->sim;
-    if (hit->moment.type == 0) {
+    if (hit->moment.type == 0) { /* no message */
         (void)call_user(sim, hit, NULL);
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "b%llu %s: %s", (unsigned long long)hit->id,
@@ -106,7 +109,7 @@ static void handle_hit(void *context, const struct raft_hit *hit)
 }
 
 /* Numbers the held inputs of all nodes in the order of arrival. */
-static uint64_t number_arrival(void *context)
+static uint64_t next_arrival_number(void *context)
 {
     const struct raft_sim_process *process = context;
     return ++process->sim->arrivals;

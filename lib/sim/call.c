@@ -13,22 +13,23 @@ enum { ELECTION_TIMEOUTS_MAX = 100, ENTRY_BYTES = 64 * 1024 };
 /* A submitted command. It is kept while an answer can come, even if the caller has timed out. */
 struct raft_sim_call {
     struct raft_sim_process *process;
-    uint64_t life; /* of the process */
+    uint64_t life; /* process->lives at the submit; a restart changes that */
     bool answered;
     struct raft_sim_answer answer; /* owns the result */
     struct raft_sim_call *next;
 };
 
-static void note_answer(void *context, enum raft_reply_status status, raft_index index,
-                        struct raft_span result);
+static void store_answer(void *context, enum raft_reply_status status, raft_index index,
+                         struct raft_span result);
 static bool is_open(const struct raft_sim_call *call);
-static void free_ended_calls(struct raft_sim *sim, bool open_too);
+static void free_calls(struct raft_sim *sim, bool open_too);
 
+/* Submits a command to a node (0 = the leader), and runs the world until it is answered. */
 struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct raft_span command)
 {
     raft_time until = sim->now + ELECTION_TIMEOUTS_MAX * sim->options.election_timeout;
-    free_ended_calls(sim, false);
-    sim->must_stop = false;
+    free_calls(sim, false);
+    sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     while (id == 0 && raft_sim_leader(sim) == 0 && raft_sim_step(sim, until)) {
     }
     id = id != 0 ? id : raft_sim_leader(sim);
@@ -42,7 +43,7 @@ struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct ra
     call->answer.status = RAFT_REPLY_UNKNOWN;
     call->next = sim->calls;
     sim->calls = call;
-    raft_node_submit(node, command, note_answer, call);
+    raft_node_submit(node, command, store_answer, call);
     while (is_open(call) && raft_sim_step(sim, until)) {
     }
     return call->answer;
@@ -69,17 +70,17 @@ const struct raft_entry *raft_sim_entry(struct raft_sim *sim, raft_id id, raft_i
 void raft_sim_calls_finish(struct raft_sim *sim)
 {
     free(sim->found_data);
-    free_ended_calls(sim, true);
+    free_calls(sim, true);
 }
 
-static void note_answer(void *context, enum raft_reply_status status, raft_index index,
-                        struct raft_span result)
+static void store_answer(void *context, enum raft_reply_status status, raft_index index,
+                         struct raft_span result)
 {
     struct raft_sim_call *call = context;
     if (call->process->dead) {
         return;
     }
-    void *copy = raft_malloc(result.bytes + 1);
+    void *copy = raft_malloc(result.bytes + 1); /* never 0 bytes */
     raft_bytes_put_span(copy, result);
     call->answered = true;
     call->answer = (struct raft_sim_answer){status, index, {copy, result.bytes}};
@@ -91,7 +92,7 @@ static bool is_open(const struct raft_sim_call *call)
     return !call->answered && call->process->node != NULL && call->process->lives == call->life;
 }
 
-static void free_ended_calls(struct raft_sim *sim, bool open_too)
+static void free_calls(struct raft_sim *sim, bool open_too)
 {
     struct raft_sim_call **link = &sim->calls;
     while (*link != NULL) {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * The clocks of nodes: each may run at a rate of its own, jump, and stop while its node is frozen.
+ * A clock showed `local` at the world's time `world`. This file also pauses and resumes a process.
  */
 #include "base/assert.h"
 #include "sim/internal.h"
 
+/* Returns the world's time at which the clock shows `local`, at least `now`; UINT64_MAX = never. */
 raft_time raft_sim_clock_when(const struct raft_sim_clock *clock, raft_time local, raft_time now)
 {
     if (clock->stopped || local == UINT64_MAX) {
@@ -36,7 +38,8 @@ raft_time raft_sim_process_time(void *context)
     return clock->local + passed * clock->rate_permille / 1000;
 }
 
-/* After a jump back, the host's clock stands still until it has caught up. */
+/* Sets the rate of a clock, and moves it by `jump` microseconds. After a jump back, the time that
+ * the node uses stands still until the clock has caught up. */
 void raft_sim_clock(struct raft_sim *sim, raft_id id, uint32_t rate_permille, int64_t jump)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
@@ -60,7 +63,7 @@ void raft_sim_pause(struct raft_sim *sim, raft_id id, bool frozen)
     process->is_due_valid = false;
     raft_sim_hash_add(sim, id);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "%s", frozen ? "is frozen" : "is paused");
-    process->suspended = frozen;
+    process->suspended = frozen; /* Its clock stops too. */
     raft_sim_apply_freeze(process);
 }
 

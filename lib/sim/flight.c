@@ -9,8 +9,8 @@
 #include "gate/gate.h"
 #include "sim/internal.h"
 
-static void describe(const struct raft_sim_datagram *datagram, raft_time at,
-                     struct raft_sim_flight *flight);
+static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
+                        struct raft_sim_flight *flight);
 static void describe_event(const struct raft_sim_event *event, char *text, size_t bytes);
 static void describe_arrival(const struct raft_sim_datagram *datagram, char *text, size_t bytes);
 static size_t find_event(const struct raft_sim *sim, uint64_t number);
@@ -21,12 +21,13 @@ uint32_t raft_sim_flights(const struct raft_sim *sim, struct raft_sim_flight *li
     for (size_t i = 0; i < sim->queue.count && count < max; i++) {
         const struct raft_sim_event *event = raft_sim_queue_at(&sim->queue, i);
         if (event->kind == RAFT_SIM_EVENT_DATAGRAM) {
-            describe(event->datagram, event->at, &list[count++]);
+            fill_flight(event->datagram, event->at, &list[count++]);
         }
     }
     return count;
 }
 
+/* Delivers or loses a packet now, or delivers a copy of it. Returns false if it cannot. */
 bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_fate fate)
 {
     size_t place = find_event(sim, number);
@@ -43,7 +44,7 @@ bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_f
     }
     if (fate == RAFT_SIM_LOSE) {
         struct raft_sim_flight lost;
-        describe(event.datagram, 0, &lost);
+        fill_flight(event.datagram, 0, &lost);
         raft_sim_trace(sim, RAFT_SIM_WORLD, lost.from, "lost: %s", lost.text);
         free(event.datagram);
     } else {
@@ -65,8 +66,8 @@ bool raft_sim_flight_delay(struct raft_sim *sim, uint64_t number, raft_time at)
     return place != SIZE_MAX;
 }
 
-static void describe(const struct raft_sim_datagram *datagram, raft_time at,
-                     struct raft_sim_flight *flight)
+static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
+                        struct raft_sim_flight *flight)
 {
     struct raft_packet packet;
     *flight = (struct raft_sim_flight){.number = datagram->number,
@@ -84,7 +85,7 @@ static void describe(const struct raft_sim_datagram *datagram, raft_time at,
     }
 }
 
-/* Returns its index in the event queue; SIZE_MAX = it is not there. */
+/* Returns the index in the event queue of the packet with this number; SIZE_MAX = none. */
 static size_t find_event(const struct raft_sim *sim, uint64_t number)
 {
     for (size_t i = 0; i < sim->queue.count; i++) {
@@ -132,7 +133,7 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
         (void)snprintf(text, bytes, "fault: %s",
                        raft_sim_fault_name((enum raft_sim_fault)event->number));
         break;
-    case RAFT_SIM_EVENT_FAULT_END: /* For LEADERS, this event is the crash itself. */
+    case RAFT_SIM_EVENT_FAULT_END: /* `epoch` holds the kind. For LEADERS this is the crash. */
         (void)snprintf(text, bytes, "n%u: %sfault %s", event->number,
                        event->epoch == RAFT_SIM_FAULT_LEADERS ? "" : "end of ",
                        raft_sim_fault_name((enum raft_sim_fault)event->epoch));

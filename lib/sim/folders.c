@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Simulates data folders with ids (node/folders.h): the founding options of each node, the loss of
- * a disk, and which disks still count as voters. A disk's label has its own id (folder) and that of
- * the cluster's founding; 0 = none. A disk is "registered" if the configuration has its id.
+ * a disk, and which disks still count as voters. The "founding" is the bootstrap of the cluster. A
+ * disk's label has its own id (folder) and that of the founding; 0 = none. A disk is "registered"
+ * if the configuration has its id.
  */
 #include "node/folders.h"
 
@@ -46,8 +47,9 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     }
     /* The id for a disk that has none yet. It differs in each life and is never 0. */
     options->folder = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, process->id), process->lives) | 1;
+    /* After the founding, the node may ask all nodes of its cluster file for the leader. */
     for (raft_id id = 1; id <= process->listed && read_label(process).founding != 0; id++) {
-        (void)raft_config_set(&options->others, id, RAFT_MEMBER_LEARNER); /* They fit. */
+        (void)raft_config_set(&options->others, id, RAFT_MEMBER_LEARNER); /* cannot be full */
     }
     options->fresh = options->fresh && process->lives == 1;
     options->founding = RAFT_FOUNDING_MAJORITY;
@@ -82,7 +84,7 @@ bool raft_sim_is_founded(const struct raft_sim *sim)
 void raft_sim_stop_old_version(struct raft_sim *sim, raft_id id)
 {
     if (raft_sim_is_founded(sim) && read_label(raft_sim_process(sim, id)).folder == 0) {
-        raft_sim_crash(sim, id, UINT32_MAX);
+        raft_sim_crash(sim, id, UINT32_MAX); /* The disk keeps all unfinished writes. */
     }
 }
 
@@ -95,7 +97,7 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
         return false;
     }
     raft_node_status(raft_sim_node(sim, leader), &status);
-    if (status.core.config.count == 1) { /* The upgrade runs with the heartbeats. */
+    if (status.core.config.count == 1) { /* The upgrade needs heartbeats; a lone node sends none. */
         return false;
     }
     for (uint32_t i = 0; i < status.core.config.count; i++) {

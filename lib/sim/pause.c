@@ -38,7 +38,7 @@ raft_id raft_sim_elect(struct raft_sim *sim)
 {
     raft_time until = sim->now + ELECTION_TIMEOUTS_MAX * sim->options.election_timeout;
     raft_id leader = raft_sim_leader(sim);
-    sim->must_stop = false;
+    sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     while (leader == 0 || !do_all_follow(sim, leader)) {
         if (!raft_sim_step(sim, until)) {
             return 0;
@@ -80,7 +80,7 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
     } else if (id != RAFT_SIM_ALL && raft_sim_process(sim, id)->is_frozen) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is thawed");
     }
-    sim->is_frozen = sim->is_frozen && id != RAFT_SIM_ALL;
+    sim->is_frozen = sim->is_frozen && id != RAFT_SIM_ALL; /* Only ALL thaws the cluster. */
     sim->must_stop = false;
     sim->has_hit = sim->has_hit && sim->is_frozen;
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
@@ -108,7 +108,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     }
     bool is_harmless = !edit->has_vote && edit->truncate == 0 && edit->append_count == 0 &&
                        (edit->term == 0 || edit->term > process->facts->term);
-    uint32_t without = sim->audit->without;
+    uint32_t disabled_before = sim->audit->without; /* mask of checkers that do not run */
     if (!is_harmless) {
         sim->audit->without = RAFT_SIM_UNCHECKED;
     }
@@ -116,7 +116,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     raft_sim_hash_add(sim, id);
     const char *refusal = raft_node_edit(node, edit);
     if (refusal != NULL) {
-        sim->audit->without = without;
+        sim->audit->without = disabled_before;
     }
     sim->has_forgotten |= !is_harmless && refusal == NULL;
     return refusal;
@@ -224,7 +224,7 @@ static bool set_paused(struct raft_sim *sim, raft_id id, const char *name, bool 
 {
     struct raft_node *node = raft_sim_node(sim, id);
     struct raft_timers timers;
-    uint32_t named = 0;
+    uint32_t named = 0; /* one bit for each timer */
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
         bool is_named = name == NULL || strcmp(name, raft_timer_name((enum raft_timer)i)) == 0;
         named |= (uint32_t)is_named << i;

@@ -13,7 +13,7 @@
 
 enum { STEPS_MAX = 20 * 1000 * 1000 };
 
-static bool play_line(struct raft_story *story, const char **text);
+static bool play_next_line(struct raft_story *story, const char **text);
 static void reset_options(struct raft_story *story);
 static void write_line(void *context, const char *text);
 
@@ -51,7 +51,7 @@ bool raft_story_play_lines(struct raft_story *story, const char *text)
     bool good = true;
     while (good && *text != '\0') {
         story->line++;
-        good = play_line(story, &text);
+        good = play_next_line(story, &text);
     }
     if (good && story->commands == 0) {
         good = raft_story_fail(story, "there is no command in it");
@@ -83,7 +83,7 @@ void raft_story_warn(struct raft_story *story, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(story->warning, sizeof story->warning, format, arguments);
     va_end(arguments);
-    /* A script of `raftctl run` would read the warning as output. */
+    /* Silent without a copy or a player, and in `raftctl run`, which would read it as output. */
     if ((story->out != NULL || story->command != NULL) && getenv("RAFTCTL_IN_RUN") == NULL) {
         (void)fprintf(stderr, "warning: line %u: %s\n", story->line, story->warning);
     }
@@ -98,6 +98,7 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     if (story->guest != NULL) {
         raft_sim_host(story->sim, story->guest);
     }
+    /* Each node gets another election timeout, so that n1 times out first, then n2, and so on. */
     raft_time step = story->options.election_timeout / story->options.nodes;
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         raft_sim_timeout(story->sim, id, story->options.election_timeout + (id - 1) * step);
@@ -185,7 +186,7 @@ static void reset_options(struct raft_story *story)
 
 /* Plays the next line, or a whole loop, and moves *text behind it. Skips the lines of an old trace,
  * which begin with [. */
-static bool play_line(struct raft_story *story, const char **text)
+static bool play_next_line(struct raft_story *story, const char **text)
 {
     const char *line = *text;
     size_t bytes = strcspn(line, "\n");
@@ -200,6 +201,7 @@ static bool play_line(struct raft_story *story, const char **text)
     return raft_story_play_line(story, line, bytes);
 }
 
+/* Writes a line to story->out, the copy of the story. On a terminal it is escaped. */
 void raft_story_copy(const struct raft_story *story, const char *line, size_t bytes)
 {
     if (story->out == stdout && isatty(STDOUT_FILENO)) {
@@ -224,10 +226,10 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
         return false;
     }
     if (story->sim != NULL) {
-        story->sim->must_stop = false;
+        story->sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     }
     for (uint32_t i = 0; story->sim != NULL && i < story->options.nodes; i++) {
-        story->sim->processes[i].seen = 0;
+        story->sim->processes[i].seen = 0; /* the substates since the last command */
     }
     story->commands += story->words_count > 0 ? 1 : 0;
     if (story->words_count > 0 && !raft_story_execute(story)) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story that stop the cluster, look at it step by step and change it. Their words
- * are those of `raftctl freeze`, `thaw`, `step`, `break` and `poke`.
+ * The story commands step, break, poke, decay and timer. Each returns false on an error.
+ * raft_story_fail() records the error and returns false, hence `succeeded || raft_story_fail(..)`.
  */
 #include <string.h>
 
@@ -79,7 +79,7 @@ static bool add_break(struct raft_story *story)
 static bool remove_break(struct raft_story *story)
 {
     const char *word = story->words[2];
-    uint64_t number = 0;
+    uint64_t number = 0; /* 0 = all */
     if (strcmp(word, "all") != 0 &&
         (word[0] != 'b' || !raft_story_number(story, word + 1, &number) || number == 0)) {
         return raft_story_fail(story, "not a breakpoint: %s", word);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The main loop: waits for descriptors and deadlines, and calls the other files of this folder. */
+/* The supervisor's start, main loop and end. The loop waits for descriptors and deadlines. A
+ * "successor" replaces a supervisor that has died, and "adopts" the nodes that still run. */
 #include "supervisor/supervisor.h"
 
 #include <errno.h>
@@ -72,11 +73,11 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                         ? "supervisor started: cluster created"
                                         : "supervisor started: cluster resumed");
     }
-    /* The faults of the cluster file begin with each run. A successor of running nodes has them. */
+    /* Each run begins with the faults of the cluster file. A successor inherits them. */
     if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {
         raft_fault_begin(&supervisor);
     }
-    bool freezes = options->frozen && !raft_shm_is_frozen(supervisor.shm);
+    bool is_newly_frozen = options->frozen && !raft_shm_is_frozen(supervisor.shm);
     if (options->frozen) {
         (void)raft_shm_freeze(supervisor.shm); /* It may be frozen already. */
     } else if (!has_processes(&supervisor)) {
@@ -85,7 +86,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
         raft_child_start(&supervisor, &supervisor.children[i]);
     }
-    if (freezes) { /* The event follows the starts, so that its readers know the nodes. */
+    if (is_newly_frozen) { /* The event follows the starts, so that its readers know the nodes. */
         const struct raft_shm_event event = {
             .type = RAFT_SHM_EVENT_FREEZE, .a = 1, .data.change = RAFT_SHM_CHANGE_FROZEN};
         raft_shm_event_write(supervisor.shm, RAFT_SHM_RING_SUPERVISOR, &event);
@@ -102,7 +103,7 @@ static bool is_any_frozen(const struct raft_shm *shm)
     return raft_shm_is_frozen(shm) || raft_shm_frozen_slots(shm) != 0;
 }
 
-/* All processes of a frozen cluster were killed: thaws it, since `up` waits for a leader. */
+/* Thaws a frozen cluster that has no process left. Otherwise `up` would wait in vain. */
 static void end_freeze(struct raft_supervisor *supervisor)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE};
@@ -113,7 +114,7 @@ static void end_freeze(struct raft_supervisor *supervisor)
     }
 }
 
-/* Answers `down`: no process and no run file is left. */
+/* Answers the clients that wait in `down`. Call it when no process and no run file is left. */
 static void answer_down(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
@@ -232,7 +233,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
     }
 }
 
-static void keep_earlier(uint64_t *earliest, uint64_t deadline)
+/* A deadline of 0 means none. */
+static void lower_to_deadline(uint64_t *earliest, uint64_t deadline)
 {
     if (deadline != 0 && deadline < *earliest) {
         *earliest = deadline;
@@ -245,18 +247,18 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
     uint64_t now = raft_clock_ms();
     uint64_t earliest = polls_adopted ? now + ADOPTED_MS : UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
-        keep_earlier(&earliest, supervisor->children[i].deadline);
+        lower_to_deadline(&earliest, supervisor->children[i].deadline);
     }
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
-        keep_earlier(&earliest, raft_request_next(&supervisor->requests[i], now));
+        lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now));
     }
-    keep_earlier(&earliest, raft_members_next(supervisor, now));
-    keep_earlier(&earliest,
-                 is_any_frozen(supervisor->shm) && !supervisor->spec.edited ? now + EDITS_MS : 0);
+    lower_to_deadline(&earliest, raft_members_next(supervisor, now));
+    lower_to_deadline(
+        &earliest, is_any_frozen(supervisor->shm) && !supervisor->spec.edited ? now + EDITS_MS : 0);
     raft_time expiry = raft_fault_next_expiry(supervisor);
     if (expiry != 0) {
         uint64_t wait_ns = raft_shm_real_until(supervisor->shm, expiry);
-        keep_earlier(&earliest, wait_ns == UINT64_MAX ? 0 : now + wait_ns / 1000000 + 1);
+        lower_to_deadline(&earliest, wait_ns == UINT64_MAX ? 0 : now + wait_ns / 1000000 + 1);
     }
     if (earliest == UINT64_MAX) {
         return -1;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Each read passes the records, marks and events of the nodes to the checks (check/live.h). A
- * verdict is the first failure of a check; it is stored as a note in the status table.
+ * mark describes a log entry or a vote (shm/marks.h). A verdict is the first failure of a check; it
+ * is stored as a "note", a text in the status table.
  */
 #include "view/checks.h"
 
@@ -13,8 +14,8 @@
 #include "shm/marks.h"
 #include "shm/notes.h"
 
-static void take_event(struct raft_live *live, const struct raft_shm_event *event);
-static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
+static void check_event(struct raft_live *live, const struct raft_shm_event *event);
+static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
 static bool is_edited(const struct raft_shm *shm);
 
 void raft_view_checks_init(struct raft_view_checks *checks)
@@ -56,6 +57,8 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     }
 }
 
+/* Loads the check's stored verdict; one that an adapter has proved comes first. If there is none
+ * and `text` is not NULL, stores `text` as the verdict. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)
@@ -74,7 +77,7 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
         raft_json_add_count(verdict, "end_us", rule != NULL ? rule->end_us : 0);
         add_messages(raft_json_add_array(verdict, "messages"), shm, &result);
         char *note = raft_json_text(verdict);
-        (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, check, note); /* It is printed too. */
+        (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, check, note); /* best effort */
         free(note);
     }
     if (verdict != NULL) {
@@ -88,7 +91,7 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
 
 /* Reads the notes of the adapters, which say under the name of a check why it cannot be made. Then
  * loads or stores the verdict of each check. */
-static void take_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
+static void sync_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
         [RAFT_LIVE_ELECTION].causes = "a node votes twice; a candidate counts votes of an older "
@@ -114,7 +117,7 @@ static void take_notes(struct raft_view_checks *checks, const struct raft_shm *s
         raft_live_result(checks->live, check, &result);
         raft_view_checks_accuse(checks, shm, check,
                                 result.state == RAFT_LIVE_BROKEN ? result.text : NULL,
-                                notes[0] != NULL ? &rules[check] : NULL);
+                                notes[0] != NULL ? &rules[check] : NULL); /* only for programs */
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_json_free(&notes[slot]);
@@ -170,7 +173,7 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
 
 /* Reports two nodes that lead the same term, from their records. The checks forget all leaders at
  * the event ANEW, and a node that goes on leading writes no new event. */
-static void take_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
+static void check_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
     raft_term terms[RAFT_NODES_MAX];
@@ -186,8 +189,8 @@ static void take_leaders_of_one_term(struct raft_live *live, const struct raft_s
 }
 
 /* The event ANEW says that terms may repeat from there on. It may be among the lost events. */
-static void take_events(struct raft_view_checks *checks, const struct raft_shm *shm,
-                        uint64_t last_seq)
+static void check_events(struct raft_view_checks *checks, const struct raft_shm *shm,
+                         uint64_t last_seq)
 {
     struct raft_shm_event event;
     uint64_t lost = checks->cursor.lost;
@@ -196,7 +199,7 @@ static void take_events(struct raft_view_checks *checks, const struct raft_shm *
         if (event.data.change == RAFT_SHM_CHANGE_ANEW || may_lack_anew) {
             raft_live_anew(checks->live);
         }
-        take_event(checks->live, &event);
+        check_event(checks->live, &event);
         lost = checks->cursor.lost;
     }
 }
@@ -214,15 +217,15 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         raft_live_remote(checks->live);
     }
     if (!checks->is_reading) {
-        take_notes(checks, shm); /* They tell whether the nodes are programs. */
+        sync_notes(checks, shm); /* They tell whether the nodes are programs. */
         load_passed_counts(checks->live, shm);
     }
     for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
-        take_node(checks->live, shm, i % RAFT_NODES_MAX);
+        check_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
-    take_events(checks, shm, last_seq);
+    check_events(checks, shm, last_seq);
     if (is_remote(shm)) {
-        take_leaders_of_one_term(checks->live, shm);
+        check_leaders_of_one_term(checks->live, shm);
     }
     if (checks->is_reading && checks->cursor.lost > lost) {
         raft_live_gap(checks->live, checks->cursor.lost - lost);
@@ -231,7 +234,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     if (is_edited(shm)) { /* This comes last: a node is marked before it is changed. */
         raft_live_edited(checks->live);
     }
-    take_notes(checks, shm);
+    sync_notes(checks, shm);
 }
 
 static bool is_edited(const struct raft_shm *shm)
@@ -245,7 +248,7 @@ static bool is_edited(const struct raft_shm *shm)
     return is_found;
 }
 
-static void take_event(struct raft_live *live, const struct raft_shm_event *event)
+static void check_event(struct raft_live *live, const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER) {
         raft_live_leader(live, event->node, event->c);
@@ -257,8 +260,8 @@ static void take_event(struct raft_live *live, const struct raft_shm_event *even
     }
 }
 
-static void take_marks(struct raft_live *live, const struct raft_shm *shm, uint32_t slot,
-                       const struct raft_shm_node *node)
+static void check_marks(struct raft_live *live, const struct raft_shm *shm, uint32_t slot,
+                        const struct raft_shm_node *node)
 {
     struct raft_shm_mark marks[RAFT_SHM_MARKS];
     struct raft_shm_node after;
@@ -286,7 +289,7 @@ static void take_marks(struct raft_live *live, const struct raft_shm *shm, uint3
     }
 }
 
-static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot)
+static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot)
 {
     struct raft_shm_node node;
     struct raft_shm_service service;
@@ -304,7 +307,7 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
     if (!is_current || node.written == 0) {
         return;
     }
-    /* A loose term (shm/cause.h) may not be the one that the node leads: ignores the role. */
+    /* A probe's "loose" term may be older than the role. The node then counts as no leader. */
     node.role = (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_ROLE_FOLLOWER : node.role;
     const struct raft_live_node seen = {.id = node.id,
                                         .incarnation = node.incarnation,
@@ -322,5 +325,5 @@ static void take_node(struct raft_live *live, const struct raft_shm *shm, uint32
                                         .is_repairing = node.substate == RAFT_SUBSTATE_REPAIRING ||
                                                         node.disk_full != 0};
     raft_live_node(live, &seen);
-    take_marks(live, shm, slot, &node);
+    check_marks(live, shm, slot, &node);
 }

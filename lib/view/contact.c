@@ -3,7 +3,8 @@
  * Decides which voters are in contact with a node that claims to lead. Our own nodes record when
  * they heard the leader. For a server that is only probed, contact is inferred from role, term and
  * faults. A "watched" server runs elsewhere (no RAFT_CAN_CONTROL), and may belong to another
- * cluster, so a higher term proves less there.
+ * cluster, so a higher term proves less there. A probed server is also called "polled". This file
+ * also decides whether a quorum is up, and reads the cause of a server's trouble from its probes.
  */
 #include "view/contact.h"
 
@@ -21,7 +22,7 @@ static bool is_watched(const struct raft_view *view)
     return !raft_view_can(view, RAFT_CAN_CONTROL);
 }
 
-/* Is the term known, and not possibly an earlier one? */
+/* Is the term known, and not "loose": possibly older than the role? */
 static bool has_sure_term(const struct raft_view_node *node)
 {
     return raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
@@ -44,18 +45,18 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
     uint32_t voters = raft_config_count(config, half);
     uint32_t up = 0;
     uint32_t copies = 0;
-    uint32_t running = 0;
+    uint32_t members_up = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t flags = raft_config_flags(config, node->id);
         bool is_up = node->is_silent ? counts_silent : raft_view_is_up(node);
-        running += is_up && flags != 0;
+        members_up += is_up && flags != 0;
         if (is_up && (flags & half) != 0) {
             up += !raft_view_lacks_vote(node);
             copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
         }
     }
-    return voters == 0 || up + (running == config->count ? copies : 0) > voters / 2;
+    return voters == 0 || up + (members_up == config->count ? copies : 0) > voters / 2;
 }
 
 static bool has_majorities_up(const struct raft_view *view, const struct raft_config *config,
@@ -87,17 +88,18 @@ bool raft_view_is_contested(const struct raft_view *view)
 {
     uint32_t leaders = 0;
     bool terms_decide = !is_watched(view);
-    bool is_split = false;
+    bool has_doubtful_leader = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
         leaders += leads;
         terms_decide &= !leads || has_sure_term(node);
-        is_split |=
+        has_doubtful_leader |=
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
     return view->leader == 0 && view->has_quorum &&
-           ((leaders > 1 && !terms_decide) || is_split || raft_view_has_outside_voters(view));
+           ((leaders > 1 && !terms_decide) || has_doubtful_leader ||
+            raft_view_has_outside_voters(view));
 }
 
 /* Could the voter follow another node that claims to lead? A local rival is excluded by a lower
@@ -124,7 +126,7 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
 {
-    /* A lower term may be an old reading. But for a watched server it may be another cluster's. */
+    /* A voter's lower term is accepted as an old reading, except from a watched server. */
     bool has_terms = has_sure_term(voter) && has_sure_term(leader);
     bool has_foreign_term = has_terms && (is_watched(view) ? voter->node.term != leader->node.term
                                                            : voter->node.term > leader->node.term);

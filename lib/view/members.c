@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Chooses the node whose configuration the view uses. A probed server may show no voters, or voters
- * that are no nodes: these are "doubts", which are bits of its mask `unknown`.
- * raft_view_knows(node, BIT) is true if the bit is clear.
+ * Chooses the node whose configuration the view uses, and decides whether the voters are known. A
+ * third-party server is "polled" by probes. It may show no voters, or voters that are not our
+ * nodes. These "doubts" are bits of its mask `unknown`. raft_view_knows(node, BIT) is true if the
+ * bit is clear.
  */
 #include "view/members.h"
 
@@ -43,11 +44,11 @@ static bool is_ahead_of(const struct raft_view_node *node, const struct raft_vie
 
 /* Returns the node whose configuration counts: the leader, unless a node is ahead of it; else the
  * node with the newest valid one; NULL if no node has a valid one. */
-static const struct raft_view_node *find_source(const struct raft_view *view)
+static const struct raft_view_node *find_config_node(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);
     if (source != NULL && raft_view_has_other_founding(source)) {
-        return NULL; /* Each founding has its own. */
+        return NULL; /* The nodes belong to two clusters, each with its own members. */
     }
     if (source != NULL && !raft_config_is_valid(&source->node.config)) {
         source = NULL;
@@ -66,7 +67,7 @@ static const struct raft_view_node *find_source(const struct raft_view *view)
 
 void raft_view_find_members(struct raft_view *view)
 {
-    const struct raft_view_node *source = find_source(view);
+    const struct raft_view_node *source = find_config_node(view);
     if (source != NULL) {
         view->config = source->node.config;
         view->config_index = source->node.config_index;
@@ -96,6 +97,7 @@ bool raft_view_lists_other_voters(const struct raft_view *view, const struct raf
            !raft_config_equals(&node->node.config, &view->config);
 }
 
+/* Without a leader: does a server that has no doubts list other voters than the view? */
 bool raft_view_has_different_voters(const struct raft_view *view)
 {
     bool is_found = false;

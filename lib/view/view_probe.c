@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The view of a cluster whose status table another version wrote. Its file, /proc and the answers
- * of its nodes are read instead.
+ * Builds the view of a cluster whose status table cannot be read, because another version wrote it.
+ * The sources are cluster.json, /proc and the nodes' answers to `inspect`.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,8 +19,8 @@ enum {
     NOW_US = 1000 * 1000 /* the moment of the view: only differences to it count */
 };
 
-static void take_spec(const struct raft_paths *paths, struct raft_view *view);
-static void take_process(struct raft_view *view, const struct raft_cluster_process *process);
+static void read_cluster_file(const struct raft_paths *paths, struct raft_view *view);
+static void add_process(struct raft_view *view, const struct raft_cluster_process *process);
 static void ask_node(struct raft_view_node *node);
 
 void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
@@ -35,9 +35,9 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
     raft_faults_init(&view->faults);
     raft_breaks_init(&view->breaks);
     snprintf(view->name, sizeof view->name, "%s", paths->name);
-    take_spec(paths, view);
+    read_cluster_file(paths, view);
     for (uint32_t i = 0; i < count; i++) {
-        take_process(view, &list[i]);
+        add_process(view, &list[i]);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_is_up(&view->nodes[i])) {
@@ -46,12 +46,12 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
     }
     raft_view_judge(view);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        view->nodes[i].heartbeat_age_ms = -1;
+        view->nodes[i].heartbeat_age_ms = -1; /* unknown */
     }
 }
 
-/* Reads the nodes from cluster.json. If it cannot be read, take_process() finds those that run. */
-static void take_spec(const struct raft_paths *paths, struct raft_view *view)
+/* Reads the nodes from cluster.json. If it cannot be read, add_process() finds those that run. */
+static void read_cluster_file(const struct raft_paths *paths, struct raft_view *view)
 {
     char path[PATH_MAX];
     char message[256];
@@ -98,7 +98,7 @@ static struct raft_view_node *find_or_add_node(struct raft_view *view, raft_id i
     return node;
 }
 
-static void take_process(struct raft_view *view, const struct raft_cluster_process *process)
+static void add_process(struct raft_view *view, const struct raft_cluster_process *process)
 {
     if (process->id == 0) { /* the supervisor */
         view->supervised = true;
@@ -108,7 +108,7 @@ static void take_process(struct raft_view *view, const struct raft_cluster_proce
     }
     struct raft_view_node *node = find_or_add_node(view, process->id);
     if (node != NULL) {
-        bool is_stopped = process->state == 'T' || process->state == 't';
+        bool is_stopped = process->state == 'T' || process->state == 't'; /* proc(5) */
         node->process = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
         node->service.pid = process->pid;
         node->service.start_ticks = process->start_ticks;
@@ -121,7 +121,7 @@ static uint64_t read_count(const struct raft_json *answer, const char *key)
     return count > 0 ? (uint64_t)count : 0;
 }
 
-/* Another version may have other roles and substates. */
+/* Reads role and substate. One that this version does not know stays unknown. */
 static void read_state(const struct raft_json *answer, struct raft_shm_node *record)
 {
     for (enum raft_role role = 0; role <= RAFT_ROLE_LEADER; role++) {
@@ -152,7 +152,7 @@ static void read_config(const struct raft_json *answer, struct raft_shm_node *re
     const struct raft_json *members = raft_json_get(config, "members");
     /* The answer does not tell which voters of a joint configuration are new: all count in both
      * halves. */
-    uint32_t both = raft_json_bool(config, "joint", false) ? RAFT_MEMBER_OLD_VOTER : 0;
+    uint32_t old_voter_flag = raft_json_bool(config, "joint", false) ? RAFT_MEMBER_OLD_VOTER : 0;
     record->config_index = read_count(config, "index");
     record->config_committed = raft_json_bool(config, "committed", false);
     for (size_t i = 0; i < raft_json_count(members); i++) {
@@ -160,7 +160,8 @@ static void read_config(const struct raft_json *answer, struct raft_shm_node *re
         const char *as = raft_json_string(member, "as", "");
         for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
             if (strcmp(as, kinds[k].name) == 0) {
-                uint32_t flags = kinds[k].flags | (kinds[k].flags == RAFT_MEMBER_VOTER ? both : 0);
+                uint32_t flags =
+                    kinds[k].flags | (kinds[k].flags == RAFT_MEMBER_VOTER ? old_voter_flag : 0);
                 (void)raft_config_set(&record->config,
                                       raft_text_node(raft_json_string(member, "id", "")), flags);
             }
