@@ -15,11 +15,11 @@
 
 static bool is_asking;
 static bool has_outside_voters;
-static struct raft_config listed; /* etcd's last list; take_index() publishes it */
+static struct raft_config listed; /* etcd's last list; on_status() publishes it */
 
-/* The path of a file that exists while has_outside_voters is true. A restarted etcd lists no
- * members until it has a quorum. */
-static char marker[PATH_MAX + 32];
+/* The path of a file that exists while has_outside_voters is true. It keeps this fact over a
+ * restart, after which etcd lists no members until it has a quorum. */
+static char marker_path[PATH_MAX + 32];
 
 static void ask(const char *path, void (*done)(void *context, struct raft_probe_answer *answer))
 {
@@ -66,8 +66,9 @@ static bool is_node(const struct raft_json *member, const struct raft_spec_node 
     return is_found;
 }
 
-/* etcd does not tell the index of a change. Its commit index is enough to find the newer list. */
-static void take_index(void *context, struct raft_probe_answer *answer)
+/* Publishes the list with etcd's commit index, because etcd does not tell the index of a change.
+ * That is enough to see which of two lists is newer. */
+static void on_status(void *context, struct raft_probe_answer *answer)
 {
     struct raft_json *json = read_answer(answer);
     raft_index index = strtoull(raft_json_string(json, "raftIndex", "0"), NULL, 10);
@@ -85,13 +86,14 @@ static void set_outside_voters(bool exist)
     }
     has_outside_voters = exist;
     if (exist) { /* After an error, the next list corrects it. */
-        (void)raft_file_replace(marker, (struct raft_span){"", 0}, 0);
+        (void)raft_file_replace(marker_path, (struct raft_span){"", 0}, 0);
     } else {
-        (void)unlink(marker);
+        (void)unlink(marker_path);
     }
 }
 
-static void take_list(void *context, struct raft_probe_answer *answer)
+/* Maps etcd's members to our nodes. If they have changed, requests the index to publish them. */
+static void on_member_list(void *context, struct raft_probe_answer *answer)
 {
     const struct raft_spec *spec = &server.parts->spec;
     struct raft_json *json = read_answer(answer);
@@ -117,22 +119,23 @@ static void take_list(void *context, struct raft_probe_answer *answer)
         set_outside_voters(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
     }
     raft_json_free(&json);
-    if (raft_config_flags(&listed, adapter.common.id) != 0 && raft_config_is_valid(&listed) &&
+    bool lists_self = raft_config_flags(&listed, adapter.common.id) != 0;
+    if (lists_self && raft_config_is_valid(&listed) &&
         !raft_config_equals(&listed, &published.core.config)) {
-        ask("/v3/maintenance/status", take_index);
+        ask("/v3/maintenance/status", on_status);
     }
 }
 
 void members_open_etcd(void)
 {
-    (void)snprintf(marker, sizeof marker, "%s/.raftctl-others", adapter.common.folder);
-    has_outside_voters = probes.recipe.is_etcd && access(marker, F_OK) == 0;
+    (void)snprintf(marker_path, sizeof marker_path, "%s/.raftctl-others", adapter.common.folder);
+    has_outside_voters = probes.recipe.is_etcd && access(marker_path, F_OK) == 0;
 }
 
 void members_ask_etcd(void)
 {
     if (!is_asking && probes.recipe.client[0] != 0) {
-        ask("/v3/cluster/member/list", take_list);
+        ask("/v3/cluster/member/list", on_member_list);
     }
 }
 

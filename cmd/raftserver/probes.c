@@ -2,8 +2,8 @@
  *
  * Repeats the probes of the recipe (spec/recipe.h), and publishes what they read. A probe is a
  * request, a command, or a file whose new lines are read. probes_poll() starts those that are due,
- * and take_answer() puts their answers into `reading` (probe/reading.h). tell_observers() reports
- * changes, and probes_write_note() publishes them as JSON in the status table (shm/notes.h).
+ * and on_answer() puts their answers into `reading` (probe/reading.h). tell_observers() reports
+ * changes, and probes_write_note() writes them as a JSON "note" in the status table (shm/notes.h).
  */
 #include "probes.h"
 
@@ -54,7 +54,7 @@ struct probe_run {
 struct probes probes;
 static struct raft_probe_reading *const reading = &probes.reading;
 static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
-static struct raft_node_status told; /* what the observers know */
+static struct raft_node_status told; /* the status that the observers were last told */
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 
@@ -131,6 +131,7 @@ static void tell_observers(void)
             o->commit(o->context, core->commit, now.applied);
         }
     }
+    /* Remembers the last known values, not the unknown ones. */
     now.core.role = is_new_role ? core->role : told.core.role;
     now.core.leader = is_new_leader ? core->leader : told.core.leader;
     now.core.term = is_new_term ? core->term : told.core.term;
@@ -139,7 +140,7 @@ static void tell_observers(void)
 }
 
 /* Adds what was seen of the first probe that has failed or lacks a field for the role. */
-static void note_trouble(struct raft_json *note)
+static void add_trouble(struct raft_json *note)
 {
     static const enum raft_recipe_rule needed[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_SELF,
                                                    RAFT_RECIPE_LEADER};
@@ -206,7 +207,7 @@ void probes_write_note(void)
     raft_json_add_string(note, "other_leader", raft_probe_other_leader(reading));
     raft_json_add_known(note, "read_ms", probes.recipe.probes_count > 0, (int64_t)read_ms);
     watch_leaders(note);
-    note_trouble(note);
+    add_trouble(note);
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
 }
@@ -235,13 +236,13 @@ static void read_notes(void)
 
 /* -- files ------------------------------------------------------------------------------------- */
 
-static void keep_answer(struct probe_run *run, struct raft_span text)
+static void save_answer(struct probe_run *run, struct raft_span text)
 {
     (void)snprintf(run->answer, sizeof run->answer, "%.*s", (int)text.bytes,
                    (const char *)text.data);
 }
 
-static void take_lines(uint32_t index, struct raft_span piece)
+static void read_lines(uint32_t index, struct raft_span piece)
 {
     struct probe_run *run = &runs[index];
     for (const char *at = piece.data; at < (const char *)piece.data + piece.bytes; at++) {
@@ -250,7 +251,7 @@ static void take_lines(uint32_t index, struct raft_span piece)
         } else if (*at == '\n') {
             struct raft_probe_text text = {.bytes = {run->line, run->line_bytes}};
             if (text.bytes.bytes < LINE_BYTES && raft_probe_take(reading, index, &text)) {
-                keep_answer(run, text.bytes);
+                save_answer(run, text.bytes);
                 tell_observers();
             }
             raft_json_free(&text.json);
@@ -263,7 +264,7 @@ void probes_take_output(struct raft_span text)
 {
     for (uint32_t i = 0; i < probes.recipe.probes_count && probes.asker != NULL; i++) {
         if (reads_output(i)) {
-            take_lines(i, text);
+            read_lines(i, text);
         }
     }
 }
@@ -293,22 +294,21 @@ static void follow_file(uint32_t index, bool is_first)
     raft_file_close(&fd);
     run->offset += got > 0 ? got : 0;
     run->due_ms = raft_clock_ms() + (got == READ_BYTES ? 0 : QUICK_MS);
-    take_lines(index, (struct raft_span){text, got > 0 ? (size_t)got : 0});
+    read_lines(index, (struct raft_span){text, got > 0 ? (size_t)got : 0});
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
 /* Sets run->cause: why an answer is useless, or the trouble that a raftnode reports. */
-static void take_cause(struct probe_run *run, const struct raft_probe_answer *answer,
-                       const char *why_wrong)
+static void update_cause(struct probe_run *run, const struct raft_probe_answer *answer,
+                         const char *why_wrong)
 {
     bool is_from_raftnode = probes.recipe.has_rest && answer->failure == NULL;
     const struct raft_json *json = is_from_raftnode ? answer->text.json : NULL;
-    const char *text = answer->text.status == 401 || answer->text.status == 403
-                           ? "it denies its probe (HTTP 401 or 403): is http_token right?"
-                       : why_wrong != NULL
-                           ? why_wrong
-                           : raft_json_string(json, "cause", members_cause(json != NULL));
+    bool is_denied = answer->text.status == 401 || answer->text.status == 403;
+    const char *text =
+        is_denied ? "it denies its probe (HTTP 401 or 403): is http_token right?" : why_wrong;
+    text = text != NULL ? text : raft_json_string(json, "cause", members_cause(json != NULL));
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     (void)snprintf(probes.founding, sizeof probes.founding, "%s",
@@ -327,8 +327,8 @@ static void take_cause(struct probe_run *run, const struct raft_probe_answer *an
     }
 }
 
-/* An "early" answer came before its server was confirmed. Its probe waits for the answer to a new
- * request of the cluster probe, which is made due at once. An open request does not count. */
+/* An answer is "early" if the cluster probe has not yet confirmed that it is the right server. Its
+ * probe then waits for a new request of the cluster probe; an open one does not count. */
 static void wait_for_confirmation(uint32_t answered, bool is_early)
 {
     uint32_t cluster_probe = identity_find_probe();
@@ -344,7 +344,7 @@ static void wait_for_confirmation(uint32_t answered, bool is_early)
     }
 }
 
-static void take_answer(void *context, struct raft_probe_answer *answer)
+static void on_answer(void *context, struct raft_probe_answer *answer)
 {
     struct probe_run *run = context;
     uint32_t index = (uint32_t)(run - runs);
@@ -355,7 +355,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     const char *why_wrong = identity_check(index, answer);
     bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* see wait_for_confirmation() */
     if (why_wrong != NULL) {
-        keep_answer(run, answer->text.bytes);
+        save_answer(run, answer->text.bytes);
     }
     answer->failure = why_wrong != NULL && !is_early ? why_wrong : answer->failure;
     reading->sources[index].is_error = !answer->is_success;
@@ -366,7 +366,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
     } else if (!is_early && raft_probe_take(reading, index, &answer->text)) {
         run->read_ms = run->began_ms;
-        keep_answer(run, answer->text.bytes);
+        save_answer(run, answer->text.bytes);
         /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
         pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
         run->slow_ms = answer->is_success ? MIN(slow_pause, PROBE_MS) : run->slow_ms;
@@ -377,7 +377,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
     if (!is_early) {
-        take_cause(run, answer, why_wrong);
+        update_cause(run, answer, why_wrong);
     }
     noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
     run->is_asking = false;
@@ -401,7 +401,7 @@ void probes_poll(void)
         } else if (now >= run->due_ms) {
             const struct raft_probe_request request = {.until = reading->sources[i].rules.until,
                                                        .timeout_ms = run->limit_ms,
-                                                       .done = take_answer,
+                                                       .done = on_answer,
                                                        .context = run};
             run->is_asking = clients_ask(step, (struct raft_recipe_words){0}, request, why);
             run->began_ms = now;

@@ -2,6 +2,7 @@
  *
  * Calls with a path, and the dates of files. The program sees its folder under a fixed name and may
  * write only there: a file elsewhere would outlive the run, and all workers would share it.
+ * `a` is the array of a call's arguments. NOT_OURS as a result: the kernel must make the call.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,20 +11,20 @@
 
 /* What an argument of a system call is. READS and the later ones are paths. */
 enum path_use {
-    AT = 1, /* the descriptor of the folder to which the next argument is relative */
-    FLAGS,  /* may have AT_SYMLINK_NOFOLLOW */
-    ITSELF, /* The call has no path, and changes the file of the descriptor. */
+    AT = 1,     /* the descriptor of the folder to which the next argument is relative */
+    FLAGS,      /* may have AT_SYMLINK_NOFOLLOW */
+    CHANGES_FD, /* The call has no path, and changes the file of the descriptor. */
     READS,
-    WRITES, /* changes the file to which a link leads */
-    NAMES,  /* changes a link itself */
-    OPENS   /* The flags follow the path. */
+    WRITES,      /* changes the file to which a link leads */
+    WRITES_NAME, /* makes, changes or removes the name itself, without following a link */
+    OPENS        /* The flags follow the path. */
 };
 
 /* Older headers lack the numbers of these calls. */
 enum { FCHMODAT2 = 452, SETXATTRAT = 463, REMOVEXATTRAT = 466 };
 
-/* For each call, the use of its arguments. The target of a new symbolic link counts as read. A new
- * hard link changes its file, and gives it a name that would look like one of the folder. */
+/* For each call, the use of its arguments. The target of a new symbolic link counts as read. That
+ * of a new hard link counts as written: else a file from outside could get a name in the folder. */
 static const uint8_t uses[][5] = {
     [SYS_open] = {OPENS},
     [SYS_openat] = {AT, OPENS},
@@ -46,38 +47,38 @@ static const uint8_t uses[][5] = {
     [SYS_truncate] = {WRITES},
     [SYS_utime] = {WRITES},
     [SYS_utimes] = {WRITES},
-    [SYS_mkdir] = {NAMES},
-    [SYS_rmdir] = {NAMES},
-    [SYS_mknod] = {NAMES},
-    [SYS_unlink] = {NAMES},
+    [SYS_mkdir] = {WRITES_NAME},
+    [SYS_rmdir] = {WRITES_NAME},
+    [SYS_mknod] = {WRITES_NAME},
+    [SYS_unlink] = {WRITES_NAME},
     [SYS_chmod] = {WRITES},
     [SYS_chown] = {WRITES},
-    [SYS_lchown] = {NAMES},
+    [SYS_lchown] = {WRITES_NAME},
     [SYS_setxattr] = {WRITES},
-    [SYS_lsetxattr] = {NAMES},
+    [SYS_lsetxattr] = {WRITES_NAME},
     [SYS_removexattr] = {WRITES},
-    [SYS_lremovexattr] = {NAMES},
+    [SYS_lremovexattr] = {WRITES_NAME},
     [SYS_utimensat] = {AT, WRITES, 0, FLAGS},
     [SYS_futimesat] = {AT, WRITES},
-    [SYS_mkdirat] = {AT, NAMES},
-    [SYS_mknodat] = {AT, NAMES},
-    [SYS_unlinkat] = {AT, NAMES},
+    [SYS_mkdirat] = {AT, WRITES_NAME},
+    [SYS_mknodat] = {AT, WRITES_NAME},
+    [SYS_unlinkat] = {AT, WRITES_NAME},
     [SYS_fchmodat] = {AT, WRITES},
     [SYS_fchownat] = {AT, WRITES, 0, 0, FLAGS},
     [FCHMODAT2] = {AT, WRITES, 0, FLAGS},
     [SETXATTRAT] = {AT, WRITES, FLAGS},
     [REMOVEXATTRAT] = {AT, WRITES, FLAGS},
-    [SYS_rename] = {NAMES, NAMES},
-    [SYS_renameat] = {AT, NAMES, AT, NAMES},
-    [SYS_renameat2] = {AT, NAMES, AT, NAMES},
-    [SYS_link] = {WRITES, NAMES},
-    [SYS_linkat] = {AT, WRITES, AT, NAMES},
-    [SYS_symlink] = {READS, NAMES},
-    [SYS_symlinkat] = {READS, AT, NAMES},
-    [SYS_fchmod] = {AT, ITSELF},
-    [SYS_fchown] = {AT, ITSELF},
-    [SYS_fsetxattr] = {AT, ITSELF},
-    [SYS_fremovexattr] = {AT, ITSELF},
+    [SYS_rename] = {WRITES_NAME, WRITES_NAME},
+    [SYS_renameat] = {AT, WRITES_NAME, AT, WRITES_NAME},
+    [SYS_renameat2] = {AT, WRITES_NAME, AT, WRITES_NAME},
+    [SYS_link] = {WRITES, WRITES_NAME},
+    [SYS_linkat] = {AT, WRITES, AT, WRITES_NAME},
+    [SYS_symlink] = {READS, WRITES_NAME},
+    [SYS_symlinkat] = {READS, AT, WRITES_NAME},
+    [SYS_fchmod] = {AT, CHANGES_FD},
+    [SYS_fchown] = {AT, CHANGES_FD},
+    [SYS_fsetxattr] = {AT, CHANGES_FD},
+    [SYS_fremovexattr] = {AT, CHANGES_FD},
 };
 
 /* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the
@@ -122,7 +123,8 @@ bool is_large_runtime(void)
 /* With one processor a thread pool may be too small, but some runtimes are much faster. */
 int count_processors(void)
 {
-    return channel->has_no_limits ? 10 : channel->is_go || is_large_runtime() ? 1 : 4;
+    int limited = channel->is_go || is_large_runtime() ? 1 : 4;
+    return channel->has_no_limits ? 10 : limited;
 }
 
 static bool contains_any(const char *path, const char *const *parts)
@@ -133,6 +135,7 @@ static bool contains_any(const char *path, const char *const *parts)
     return *parts != NULL;
 }
 
+/* Returns -ENOENT and notes the denial. An optional path is blamed only if the program names it. */
 long hide_path(const char *path)
 {
     /* Many real machines lack these too, or only the C library reads them. */
@@ -177,7 +180,7 @@ static long copy_to_buffer(const char *text, size_t bytes, const union shim_word
     return (long)bytes;
 }
 
-static long get_folder(const union shim_word *a)
+static long emulate_getcwd(const union shim_word *a)
 {
     char real[PATH_MAX] = "";
     char buffer[PATH_MAX];
@@ -255,14 +258,15 @@ static bool is_outside(const char *real)
 }
 
 /* Handles the path in the argument `a`: hides it, emulates it, or replaces it by the real path.
- * Returns the result of the call, or NOT_OURS if the kernel must make the call. */
+ * Ends the life if it writes outside the folder. Returns the result of the call, or NOT_OURS. */
 static long resolve_path(long number, union shim_word *a, enum path_use use, int at,
                          char buffer[PATH_MAX])
 {
     char *path = a->p;
     char real[PATH_MAX];
-    int flags = use == OPENS ? a[1].i : use == NAMES ? O_NOFOLLOW : 0;
-    bool writes = use == WRITES || use == NAMES || (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
+    int flags = use == OPENS ? a[1].i : use == WRITES_NAME ? O_NOFOLLOW : 0;
+    bool writes =
+        use == WRITES || use == WRITES_NAME || (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
     if (strcmp(path, "/proc/self/exe") == 0) {
         a->p = program_path;
         bool is_read = number == SYS_readlink || number == SYS_readlinkat;
@@ -274,8 +278,8 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
     }
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
         if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
-            return channel->has_no_limits && !writes && i < KERNEL_PATHS ? NOT_OURS
-                                                                         : hide_path(path);
+            bool is_allowed = channel->has_no_limits && !writes && i < KERNEL_PATHS;
+            return is_allowed ? NOT_OURS : hide_path(path);
         }
     }
     if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
@@ -287,7 +291,9 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
         }
     }
     a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
-    if (!writes && (is_life || (*path == '/' && a->p != buffer))) {
+    /* A read matters only in the template, and only if it may be inside the folder. */
+    bool is_absolute_outside = *path == '/' && a->p != buffer;
+    if (!writes && (is_life || is_absolute_outside)) {
         return NOT_OURS;
     }
     /* A write must lead into the folder. A read counts as inside if its path begins there. */
@@ -318,16 +324,17 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
 static long resolve_paths(long number, union shim_word *a, char buffers[2][PATH_MAX])
 {
     long result = NOT_OURS;
-    bool follows = true;
+    bool follows_links = true;
     for (size_t i = 0; i < sizeof *uses; i++) {
-        follows &= uses[number][i] != FLAGS || (a[i].i & AT_SYMLINK_NOFOLLOW) == 0;
+        follows_links &= uses[number][i] != FLAGS || (a[i].i & AT_SYMLINK_NOFOLLOW) == 0;
     }
     for (size_t i = 0, paths = 0; i < sizeof *uses && result == NOT_OURS; i++) {
         enum path_use use = uses[number][i];
         int at = i > 0 && uses[number][i - 1] == AT ? a[i - 1].fd : AT_FDCWD;
         if (use >= READS && a[i].p != NULL && *(char *)a[i].p != 0) {
-            result = resolve_path(number, a + i, follows ? use : NAMES, at, buffers[paths++]);
-        } else if (use == ITSELF || use == WRITES) { /* An empty path means the descriptor. */
+            result = resolve_path(number, a + i, follows_links ? use : WRITES_NAME, at,
+                                  buffers[paths++]);
+        } else if (use == CHANGES_FD || use == WRITES) { /* An empty path means the descriptor. */
             find_real_path(at, buffers[paths]);
             if (is_outside(buffers[paths])) {
                 end_life(RAFT_VIRTUAL_FILES, 0, buffers[paths]);
@@ -354,7 +361,7 @@ long path_call(long number, union shim_word *a)
 {
     char buffers[2][PATH_MAX];
     switch (number) {
-    case SYS_getcwd: return get_folder(a);
+    case SYS_getcwd: return emulate_getcwd(a);
     case SYS_write:
     case SYS_writev:
     case SYS_pwrite64:

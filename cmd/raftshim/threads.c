@@ -2,6 +2,8 @@
  *
  * Threads, futexes and the clock. A thread that waits is inside its handler of SIGSYS, on a signal
  * stack of its own. A switch of threads changes that stack and the register FS.
+ * Only one thread runs at a time. The "horizon" is the time up to which the program may run before
+ * it yields to the driver, the simulator. `a` is the array of a system call's arguments.
  */
 #include <linux/futex.h>
 #include <linux/sched.h>
@@ -35,7 +37,8 @@ static struct shim_thread *choose_thread(long *due)
     uint64_t ready = 0;
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
         if (t->state == READY || (t->state != FREE && t->deadline <= now)) {
-            chosen = ++ready == 1 || next_random(&thread_random) % ready == 0 ? t : chosen;
+            ready++; /* The nth one is chosen with the odds 1/n, so all have the same chance. */
+            chosen = ready == 1 || next_random(&thread_random) % ready == 0 ? t : chosen;
         } else if (t->state != FREE && t->deadline < *due) {
             *due = t->deadline;
         }
@@ -117,7 +120,7 @@ long note_empty_poll(long result)
     long ns = (now - last_line) / SILENCE_PARTS;
     ns = ns < POLL_NS_MIN ? POLL_NS_MIN : ns > POLL_NS_MAX ? POLL_NS_MAX : ns;
     if (++current->empty_polls > EMPTY_POLLS && !block(ON_FILES, now + ns)) {
-        current->empty_polls = EMPTY_POLLS;
+        current->empty_polls = EMPTY_POLLS; /* Nothing came: the next empty poll sleeps too. */
     }
     return result;
 }
@@ -138,7 +141,8 @@ void wake_file_waiters(void)
     }
 }
 
-/* The new thread begins with a copy of our signal frame, so it returns from this call, with 0. */
+/* The new thread begins with a copy of our signal frame, so it returns from this call, with 0.
+ * The arguments of clone() are: flags, stack, parent's tid, child's tid, thread-local storage. */
 static long clone_thread(const union shim_word *a, ucontext_t *context)
 {
     static int count;
@@ -228,7 +232,7 @@ static long exit_thread(int code)
         wake_futex(current->clear_tid, 1, FUTEX_BITSET_MATCH_ANY);
     }
     current->state = FREE;
-    while (last_thread->state == FREE) {
+    while (last_thread->state == FREE) { /* The program ends with its last thread. */
         if (last_thread-- == threads) {
             end_life(RAFT_VIRTUAL_EXITED, code & 255, "");
         }
@@ -243,11 +247,12 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
     case SYS_exit: return exit_thread(a[0].i);
     case SYS_futex: return use_futex(a);
     case SYS_gettid: return current->tid;
-    case SYS_set_tid_address: return current->clear_tid = a[0].p, current->tid;
+    case SYS_set_tid_address: current->clear_tid = a[0].p; return current->tid;
     case SYS_sched_yield: return yield();
+    /* Nothing wakes a thread that SLEEPS, so block() returns false: the result is 0. */
     case SYS_pause:
     case SYS_rt_sigsuspend: return block(SLEEPS, NEVER);
-    case SYS_rt_sigtimedwait: return block(SLEEPS, deadline_of(a[2].p, false, 0)), -EAGAIN;
+    case SYS_rt_sigtimedwait: block(SLEEPS, deadline_of(a[2].p, false, 0)); return -EAGAIN;
     case SYS_nanosleep: return block(SLEEPS, deadline_of(a[0].p, false, 0));
     case SYS_clock_nanosleep:
         return block(SLEEPS, deadline_of(a[2].p, a[1].n & TIMER_ABSTIME, a[0].i));

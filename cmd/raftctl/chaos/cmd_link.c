@@ -58,6 +58,7 @@ static void read_quality(const struct call *call, const char *text, struct raft_
     }
 }
 
+/* Reads the arguments with "=" into the fault. The others name links, and are only counted. */
 static void read_qualities(const struct call *call, struct raft_fault *fault)
 {
     int links = 0;
@@ -71,7 +72,7 @@ static void read_qualities(const struct call *call, struct raft_fault *fault)
     if (links == 0) {
         fatal(call, EXIT_USAGE, "which links? n1:n2, n1-n2, n2, leader:all, or all");
     }
-    if (!raft_link_is_shaped(&fault->link)) {
+    if (!raft_link_is_shaped(&fault->link)) { /* All qualities are 0. */
         fatal(call, EXIT_USAGE,
               "it would change nothing: add a quality, such as loss=20%% or delay=80ms "
               "(heal makes links good again)");
@@ -97,7 +98,7 @@ static int run_link(struct call *call)
     raft_link_text(&fault.link, link, sizeof link);
     append(fault.rule, sizeof fault.rule, " %s", link);
     struct raft_json *request = request_new(call, "link");
-    raft_json_add_bool(request, "add", true);
+    raft_json_add_bool(request, "add", true); /* does not replace other faults */
     fault_send(call, request, &fault);
     return EXIT_DONE;
 }

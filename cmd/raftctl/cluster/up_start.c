@@ -27,7 +27,8 @@ static struct raft_target find_down(const struct raft_view *view)
     return down;
 }
 
-/* Asks the supervisor why these nodes are down. Returns "" if it has no reason or is too old. */
+/* Asks the supervisor why these nodes are down. Returns "" if it has no reason, or is of an
+ * older version that cannot tell. */
 static const char *ask_why(struct call *call, const struct raft_target *down)
 {
     struct raft_json *request = request_new(call, "why");
@@ -125,7 +126,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
     say(call, "program_fields:%s", text);
 }
 
-/* True if there will be no leader without an election. At the first start, a file may name one. */
+/* True if there will be no leader without an election. False at the first start, where the cluster
+ * file may name a leader. */
 static bool needs_election(const struct raft_view *view)
 {
     bool has_run = false;
@@ -135,10 +137,16 @@ static bool needs_election(const struct raft_view *view)
     return has_run && view->leader == 0 && view->voters > 1;
 }
 
+/* A server such as etcd has its own ports and protocol. */
+static bool runs_servers(const struct raft_view *view)
+{
+    return !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+}
+
 /* Says what a node of this kind does before it counts as up. */
 static const char *describe_start(const struct raft_view *view)
 {
-    if (!raft_view_can(view, RAFT_CAN_USE_TRANSPORT)) {
+    if (runs_servers(view)) {
         return "a server must open a port";
     }
     return raft_view_can(view, RAFT_CAN_REPORT) ? "a node must read its log"
@@ -182,8 +190,8 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
         }
     }
     bool probe_names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
-    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 &&
-        !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) && !probe_names_cause) {
+    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && runs_servers(call->view) &&
+        !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
     return code;
@@ -223,7 +231,7 @@ int up_start(struct up *up, uint64_t *seq)
     } else {
         up_start_supervisor(up, options_given(&call->options, "frozen"));
         *seq = call->view->seq;
-        start_seq = start_seq <= *seq ? start_seq : 0; /* a new table counts from the start */
+        start_seq = start_seq <= *seq ? start_seq : 0; /* A new status table counts from 0. */
     }
     if (up->runs) {
         lab_restart_old(call);

@@ -46,7 +46,7 @@ const struct command command_run = {
     .run = run_script,
 };
 
-enum { SHOWN_LINES = 40, SHOWN_BYTES = 1024, FIXED_WORDS = 4 };
+enum { SHOWN_LINES = 40, SHOWN_BYTES = 1024, FIXED_WORDS = 4 /* raftctl -c NAME, NULL */ };
 
 /* One run of a script. */
 struct script_run {
@@ -165,7 +165,7 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
     if (!line->prints_value || run->child.shown == NULL || !isatty(STDOUT_FILENO)) {
         return script_child_run(&run->child, argv, message, message_bytes);
     }
-    /* The child writes to a pipe, so it does not escape the value for the terminal. */
+    /* The child writes to a pipe, so it prints the value raw. This escapes it for the terminal. */
     run->child.shown = NULL;
     int code = script_child_run(&run->child, argv, message, message_bytes);
     run->child.shown = stdout;
@@ -204,15 +204,16 @@ static void play_command(struct script_run *run, const struct script_line *line)
     }
     bool has_exited =
         run->exit >= 0 && run->exit < EXIT_SIGNAL; /* it ran, and no signal ended it */
-    bool is_good = has_exited && (run->exit != EXIT_DONE) == line->shall_fail;
+    bool has_failed = run->exit != EXIT_DONE;
+    bool is_good = has_exited && has_failed == line->shall_fail;
     if (is_good) {
         if (result.has_seq) {
             script_set_number(&run->variables, "seq", result.seq);
         }
-        if (line->name[0] != 0) {
+        if (line->name[0] != 0) { /* let NAME = COMMAND */
             store_output(run, line->name);
         }
-    } else if (run->exit >= 0) {
+    } else if (run->exit >= 0) { /* Else it did not start, and `why` has the reason. */
         snprintf(why, sizeof why, has_exited && line->shall_fail ? "it was to fail" : "it failed");
     }
     finish_line(run, line, is_good ? NULL : why);
@@ -264,7 +265,7 @@ static size_t play_line(struct script_run *run, size_t at)
         play_command(run, line);
     } else if (line->kind == SCRIPT_EXPECT) {
         play_expect(run, line);
-    } else if (script_read_rounds(&run->words, &line->rounds, why, sizeof why)) {
+    } else if (script_read_rounds(&run->words, &line->rounds, why, sizeof why)) { /* repeat */
         script_set_number(&run->variables, "round", ++line->round);
     } else {
         finish_line(run, line, why);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The `expect` lines of a script: they check the output and exit code of the last command.
+ * The `expect` lines of a script: they check the output and exit code of the last command. If
+ * `seen` is NULL, only the syntax of the line is checked.
  */
 #include <inttypes.h>
 #include <regex.h>
@@ -14,14 +15,14 @@
 
 /* TEXT, ~REGEX or =TEXT. */
 struct pattern {
-    char kind; /* ' ', '~', '=' */
+    char kind; /* ' ' contains, '~' matches, '=' equals */
     const char *text;
     regex_t regex; /* of ~ */
 };
 
 /* A parsed expect line. */
 struct script_expectation {
-    bool counts; /* it begins with "N times" */
+    bool counts_lines; /* it begins with "N times" */
     uint64_t times;
     struct pattern pattern;
 };
@@ -57,7 +58,7 @@ static bool read_expectation(const struct raft_words *words, struct script_expec
     *expectation = (struct script_expectation){0};
     if (words->count > 2 && raft_text_number(words->words[1], &expectation->times) &&
         strcmp(words->words[2], "times") == 0) {
-        expectation->counts = true;
+        expectation->counts_lines = true;
         at = 3;
     }
     if (words->count != at + 1) {
@@ -103,14 +104,15 @@ static uint64_t count_lines(const struct pattern *pattern, char *text)
     return count;
 }
 
-/* has_s: the verb follows a singular, as in "1 line matches". */
-static const char *name_relation(char kind, bool has_s)
+/* Returns the verb for a kind of pattern, as in "2 lines match" and "1 line matches". */
+static const char *name_relation(char kind, bool is_singular)
 {
     static const char *const verbs[][2] = {
         {"match", "matches"}, {"equal", "equals"}, {"contain", "contains"}};
-    return verbs[kind == '~' ? 0 : kind == '=' ? 1 : 2][has_s];
+    return verbs[kind == '~' ? 0 : kind == '=' ? 1 : 2][is_singular];
 }
 
+/* Returns whether the expectation holds. Always writes the message, for the case that it fails. */
 static bool judge(const struct script_expectation *expectation, const struct script_seen *seen,
                   char *message, size_t message_bytes)
 {
@@ -120,7 +122,7 @@ static bool judge(const struct script_expectation *expectation, const struct scr
         sizeof wanted);
     char *text = copy_output(seen);
     bool holds = false;
-    if (expectation->counts) {
+    if (expectation->counts_lines) {
         uint64_t count = text[0] == 0 ? 0 : count_lines(&expectation->pattern, text);
         holds = count == expectation->times;
         snprintf(message, message_bytes, "%" PRIu64 " line%s %s \"%s\"", count,
@@ -132,7 +134,7 @@ static bool judge(const struct script_expectation *expectation, const struct scr
                  name_relation(expectation->pattern.kind, false), wanted);
     }
     free(text);
-    if (seen->is_cut && (expectation->counts || !holds)) {
+    if (seen->is_cut && (expectation->counts_lines || !holds)) {
         snprintf(message, message_bytes,
                  "not known: only 64 MiB of the output are kept; make the command print less");
         return false;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds, reads and lists the stories that come with raftctl.
+ * Finds, reads and lists the stories that come with raftctl, and records several into one page.
  */
 #include "simulate/sim_stories.h"
 
@@ -27,7 +27,7 @@ static bool has_suffix(const char *name)
     return length >= sizeof suffix && strcmp(name + length - strlen(suffix), suffix) == 0;
 }
 
-/* Finds the folder beside the program: in a checkout, or where it was installed. */
+/* Finds the stories' folder from the program's path: in a checkout, or where it was installed. */
 static bool find_folder(char *folder, size_t bytes)
 {
     static const char *const places[] = {"/../../tests/stories", "/../../../tests/stories",
@@ -36,9 +36,9 @@ static bool find_folder(char *folder, size_t bytes)
     if (!raft_process_program(program, sizeof program)) {
         return false;
     }
-    const char *beside = dirname(program);
+    const char *program_folder = dirname(program);
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        int used = snprintf(folder, bytes, "%s%s", beside, places[i]);
+        int used = snprintf(folder, bytes, "%s%s", program_folder, places[i]);
         if (used > 0 && (size_t)used < bytes && access(folder, X_OK) == 0) {
             return true;
         }
@@ -124,7 +124,7 @@ static void read_title(const char *path, char *title, size_t bytes)
     if (end != NULL) {
         end[1] = '\0';
     }
-    if (strlen(title) > TEXT_COLUMNS) {
+    if (strlen(title) > TEXT_COLUMNS) { /* Cuts it after a word, and adds " ..". */
         char *blank = title + TEXT_COLUMNS - 3;
         while (blank > title && *blank != ' ') {
             blank--;
@@ -180,7 +180,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
     if (message[0] != '\0') {
-        say(call, "%s:%s", name, message); /* The page shows the story up to there. */
+        say(call, "%s:%s", name, message); /* It has failed; the page ends there. */
     }
     sim_warn_always(call, raft_player_unchecked(player));
     record_sim_play(&sim, player);
@@ -194,16 +194,17 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
 
 int sim_stories_report(struct call *call, const char *page)
 {
-    const char *first = options_text(&call->options, "story", NULL);
+    const char *story_option = options_text(&call->options, "story", NULL);
     if (page == NULL) {
         return complain(call, EXIT_USAGE,
                         "several stories need --report FILE; for one: --story %s%s", call->argv[0],
                         sim_is_story(call->argv[0]) ? "" : "; a PROGRAM stands after --");
     }
     struct raft_json *recordings = raft_json_array();
-    size_t count = (size_t)call->argc + (first != NULL ? 1 : 0);
-    int code =
-        first != NULL ? record_story(call, first, RECORDING_BYTES / count, recordings) : EXIT_DONE;
+    size_t count = (size_t)call->argc + (story_option != NULL ? 1 : 0);
+    int code = story_option != NULL
+                   ? record_story(call, story_option, RECORDING_BYTES / count, recordings)
+                   : EXIT_DONE;
     for (int i = 0; i < call->argc && code == EXIT_DONE; i++) {
         code = record_story(call, call->argv[i], RECORDING_BYTES / count, recordings);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * `raftctl sim --top`: makes a player (player/player.h) the source of the dashboard (top/top.h).
- * The dashboard calls read_world() for its data and add_line() to queue a command line. It calls
+ * The dashboard calls read_world() for its data and queue_line() to queue a command line. It calls
  * work() again and again, which runs the queued lines, or else lets simulated time pass.
  */
 
@@ -20,7 +20,7 @@
 enum { LINES_MAX = 16, STEPS_AT_ONCE = 20000, FLIGHTS_MAX = TOP_HELD_MAX + 1 };
 
 struct sim_top {
-    struct sim_line line;
+    struct sim_line line; /* runs commands; line.goes: time passes by itself */
     char waiting[LINES_MAX][TOP_COMMAND_BYTES]; /* queued command lines */
     uint32_t waiting_count;
     char command[TOP_COMMAND_BYTES]; /* the one that ended last */
@@ -28,7 +28,7 @@ struct sim_top {
     size_t output_bytes;
     bool has_started; /* the start of the first waiting line was reported */
     bool has_changed;
-    uint64_t life; /* changes when the player replaces its status table */
+    uint64_t table_version; /* changes when the player replaces its status table */
     struct raft_shm_cursor cursor;
     uint64_t clock_ms; /* real time of the last advance; 0 = start again from the player's time */
     double time;       /* simulated time at that moment, in microseconds */
@@ -38,22 +38,22 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
 static void show_as_frozen(bool is_frozen, struct raft_view *view);
 static void read_events(struct sim_top *top, const struct raft_shm *shm, struct top_model *model);
 static void read_logs(struct raft_sim *sim, const struct top_needs *needs, struct top_model *model);
-static void read_flights(struct raft_sim *sim, struct top_details *details);
+static void read_messages_in_flight(struct raft_sim *sim, struct top_details *details);
 static bool has_changed(void *context);
-static bool add_line(void *context, const char *line, char *message, size_t message_bytes);
+static bool queue_line(void *context, const char *line, char *message, size_t message_bytes);
 static bool work(void *context, struct top_outcome *outcome);
 static void let_time_pass(struct sim_top *top);
 
 int sim_top_run(const struct call *call, struct raft_player *player, const char *title)
 {
     struct sim_top *top = raft_calloc(1, sizeof *top);
-    top->line = (struct sim_line){.player = player, .rate = 0.05};
+    top->line = (struct sim_line){.player = player, .rate = 0.05}; /* 20 times slower */
     struct top_source source = {.name = title,
                                 .is_simulated = true,
                                 .context = top,
                                 .read = read_world,
                                 .has_changed = has_changed,
-                                .run = add_line,
+                                .run = queue_line,
                                 .work = work};
     struct raft_top_options options = {.source = &source, .no_colour = !call->colour};
     setenv("TZ", "UTC0", 1); /* The clock of the world begins at 00:00:00. */
@@ -67,13 +67,13 @@ int sim_top_run(const struct call *call, struct raft_player *player, const char 
 static void read_world(void *context, const struct top_needs *needs, struct top_model *model)
 {
     struct sim_top *top = context;
-    uint64_t life;
-    const struct raft_shm *shm = raft_player_table(top->line.player, &life);
+    uint64_t table_version;
+    const struct raft_shm *shm = raft_player_table(top->line.player, &table_version);
     struct raft_sim *sim = raft_player_world(top->line.player);
-    if (life != top->life) {
+    if (table_version != top->table_version) {
         top_model_forget(model);
         top->cursor = (struct raft_shm_cursor){.next = 1};
-        top->life = life;
+        top->table_version = table_version;
     }
     sim_view_read(top->line.player, &model->view);
     model->gone = false;
@@ -88,7 +88,7 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     if (sim != NULL) {
         show_as_frozen(!top->line.goes, &model->view);
         read_logs(sim, needs, model);
-        read_flights(sim, &model->details);
+        read_messages_in_flight(sim, &model->details);
     }
     top_model_update(model, raft_player_time(top->line.player) * 1000);
     top->has_changed = false;
@@ -104,7 +104,7 @@ static void show_as_frozen(bool is_frozen, struct raft_view *view)
     }
 }
 
-/* The time of an event is that of the world, which began at 0. */
+/* Gives each event the simulated time, which began at 0, in place of its real time. */
 static void read_events(struct sim_top *top, const struct raft_shm *shm, struct top_model *model)
 {
     struct raft_shm_event event;
@@ -126,7 +126,7 @@ static void read_logs(struct raft_sim *sim, const struct top_needs *needs, struc
     }
 }
 
-static void read_flights(struct raft_sim *sim, struct top_details *details)
+static void read_messages_in_flight(struct raft_sim *sim, struct top_details *details)
 {
     static struct raft_sim_flight flights[FLIGHTS_MAX];
     uint32_t count = raft_sim_flights(sim, flights, FLIGHTS_MAX);
@@ -150,7 +150,7 @@ static bool has_changed(void *context)
     return top->has_changed;
 }
 
-static bool add_line(void *context, const char *line, char *message, size_t message_bytes)
+static bool queue_line(void *context, const char *line, char *message, size_t message_bytes)
 {
     struct sim_top *top = context;
     if (top->waiting_count == LINES_MAX) {
@@ -186,6 +186,7 @@ static bool work(void *context, struct top_outcome *outcome)
     top->has_started = false;
     top->has_changed = true;
     top->clock_ms = 0;
+    /* After a failure, shows only the output of the command that failed. */
     size_t first = (size_t)top->line.failure_at;
     *outcome =
         (struct top_outcome){.command = top->command,
@@ -218,5 +219,5 @@ static void let_time_pass(struct sim_top *top)
             return;
         }
     }
-    top->line.goes = raft_player_next_time(player) != UINT64_MAX;
+    top->line.goes = raft_player_next_time(player) != UINT64_MAX; /* else nothing is left */
 }

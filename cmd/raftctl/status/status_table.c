@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Prints the headline and the table of `status`. view/fields.h defines the columns.
+ * Prints the headline and the table of `status`, and gives its exit code. view/fields.h defines the
+ * columns.
  */
 #include "status/status_table.h"
 
@@ -20,7 +21,8 @@ static enum colour colour_of(const struct raft_view *view, const struct raft_vie
     if (!raft_view_is_up(node)) {
         return node->process == RAFT_SHM_PROCESS_PAUSED ? YELLOW : RED;
     }
-    return node->id == view->leader ? GREEN : node->stale_leader || node->overdue ? YELLOW : PLAIN;
+    enum colour other = node->stale_leader || node->overdue ? YELLOW : PLAIN;
+    return node->id == view->leader ? GREEN : other;
 }
 
 /* Prints unusual states: ", FROZEN, rate 0.1, 2 breakpoints, edited". */
@@ -64,7 +66,7 @@ static void print_headline(const struct call *call, bool is_unsafe)
         printf("leader n%u, ", view->leader);
     } else if ((view->unknown & RAFT_KNOWN_LEADER) != 0) {
         printf("leader -, ");
-    } else if (view->health != RAFT_HEALTH_NO_LEADER) {
+    } else if (view->health != RAFT_HEALTH_NO_LEADER) { /* Else the health has said it. */
         printf("no leader, ");
     }
     char term[RAFT_FIELD_NUMBER_BYTES];
@@ -102,6 +104,7 @@ static void add_headings(struct table *table, const struct raft_view *view, bool
     const struct raft_field *field;
     for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
         if (is_shown(field, view, is_wide)) {
+            /* `right` marks columns that align right, `spare` those that a narrow screen omits. */
             uint64_t bit = UINT64_C(1) << table->columns++;
             table->right |= raft_field_is_number(field) ? bit : 0;
             table->spare |= !is_wide && field->shown == RAFT_FIELD_SPARE ? bit : 0;

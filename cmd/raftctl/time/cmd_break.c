@@ -23,7 +23,7 @@ static const struct option_row break_options[] = {
     FLAG_OPTION(0, "once", "add: remove it after the next stop"),
     {.kind = OPTION_END},
 };
-static const char add_options[] = "node peer type if then skip count once";
+static const char add_options[] = "node peer type if then skip count once"; /* only for add */
 
 const struct command command_break = {
     .name = "break",
@@ -56,19 +56,19 @@ static uint32_t check_add_arguments(const struct call *call)
     struct raft_break breakpoint = {.id = 0};
     char message[512] = "";
     const char *type = options_text(&call->options, "type", NULL);
-    const char *terms = options_text(&call->options, "if", NULL);
+    const char *condition = options_text(&call->options, "if", NULL);
     const char *action = options_text(&call->options, "then", "freeze");
     if (call->argc < 2) {
         fatal(call, EXIT_USAGE, "add needs a point, such as before-process or role=leader");
     }
     if (call->argc > 2) {
-        const char *more = call->argv[2];
+        const char *extra = call->argv[2];
         bool is_action =
-            raft_break_read_action(&breakpoint, more, message, sizeof message) == RAFT_OK;
-        fatal(call, EXIT_USAGE, "add takes one point; \"%s\" %s%s", more,
+            raft_break_read_action(&breakpoint, extra, message, sizeof message) == RAFT_OK;
+        fatal(call, EXIT_USAGE, "add takes one point; \"%s\" %s%s", extra,
               is_action ? "is an action: --then "
                         : "is too much (--type, --node and --if narrow a breakpoint)",
-              is_action ? more : "");
+              is_action ? extra : "");
     }
     must_succeed(call, raft_break_read_point(&breakpoint, call->argv[1], message, sizeof message),
                  message);
@@ -76,8 +76,8 @@ static uint32_t check_add_arguments(const struct call *call)
         must_succeed(call, raft_break_read_types(&breakpoint, type, message, sizeof message),
                      message);
     }
-    if (terms != NULL) {
-        must_succeed(call, raft_break_read_terms(&breakpoint, terms, message, sizeof message),
+    if (condition != NULL) {
+        must_succeed(call, raft_break_read_terms(&breakpoint, condition, message, sizeof message),
                      message);
     }
     must_succeed(call, raft_break_read_action(&breakpoint, action, message, sizeof message),
@@ -86,7 +86,7 @@ static uint32_t check_add_arguments(const struct call *call)
 }
 
 /* Refuses a breakpoint at which these nodes cannot stop. */
-static void check_point(const struct call *call, uint32_t point)
+static void refuse_if_unsupported(const struct call *call, uint32_t point)
 {
     static const uint64_t inner_points =
         UINT64_C(1) << RAFT_POINT_BEFORE_PERSIST | UINT64_C(1) << RAFT_POINT_AFTER_PERSIST |
@@ -99,11 +99,11 @@ static void check_point(const struct call *call, uint32_t point)
               call->argv[1]);
     }
     if (strcmp(options_text(&call->options, "then", "freeze"), "freeze") == 0) {
-        call_stoppable(call);
+        call_stoppable(call); /* exits if this cluster cannot be frozen */
     }
 }
 
-/* Adds the ids of the nodes that an option names, and whether later nodes belong to them. */
+/* Adds the ids of the nodes that an option names, and whether nodes added later count too. */
 static void add_nodes(const struct call *call, struct raft_json *request, const char *option,
                       const char *key)
 {
@@ -127,7 +127,7 @@ static int add_break(struct call *call)
     static const char verb[] = "break add ";
     uint32_t point = check_add_arguments(call);
     must(call_open(call, false));
-    check_point(call, point);
+    refuse_if_unsupported(call, point);
     static struct raft_json *request; /* static, so that it is no leak if add_nodes() exits */
     request = request_new(call, "break");
     raft_json_add_string(request, "op", "add");
@@ -143,6 +143,7 @@ static int add_break(struct call *call)
     add_nodes(call, request, "node", "nodes");
     add_nodes(call, request, "peer", "peers");
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+    /* Confirms with the arguments as they were typed, or else with the point alone. */
     bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
     print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
                  begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
@@ -251,7 +252,7 @@ static int run_break(struct call *call)
 {
     static const struct {
         const char *name;
-        const char *also;
+        const char *alias;
         int (*run)(struct call *call);
     } verbs[] = {
         {"ls", "list", list_breaks}, {"add", "set", add_break}, {"rm", "remove", remove_breaks}};
@@ -259,7 +260,7 @@ static int run_break(struct call *call)
     struct raft_break breakpoint;
     char message[512];
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        if (strcmp(verb, verbs[i].name) == 0 || strcmp(verb, verbs[i].also) == 0) {
+        if (strcmp(verb, verbs[i].name) == 0 || strcmp(verb, verbs[i].alias) == 0) {
             return verbs[i].run(call);
         }
     }

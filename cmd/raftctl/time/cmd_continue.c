@@ -27,36 +27,37 @@ const struct command command_continue = {
 
 enum { TIMEOUT_MS = 30000 };
 
-/* Is there a breakpoint that can stop the cluster? */
-static bool has_stop(const struct call *call)
+/* Is there a breakpoint that can still freeze the cluster? The first `skip` hits do not count. */
+static bool has_freezing_breakpoint(const struct call *call)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *breakpoint = &call->view->breaks.list[i];
         uint64_t hits = call->view->hits[i];
-        bool is_used_up =
-            (breakpoint->count != 0 && hits >= breakpoint->skip + breakpoint->count) ||
-            (breakpoint->is_once != 0 && call->view->frozen && hits > breakpoint->skip);
+        bool is_at_limit = breakpoint->count != 0 && hits >= breakpoint->skip + breakpoint->count;
+        bool ends_at_thaw =
+            breakpoint->is_once != 0 && call->view->frozen && hits > breakpoint->skip;
+        bool is_used_up = is_at_limit || ends_at_thaw;
         is_found |= breakpoint->id != 0 && breakpoint->action == RAFT_BREAK_FREEZE && !is_used_up;
     }
     return is_found;
 }
 
-/* Is it the hit of a breakpoint that freezes the cluster? */
-static bool is_stop(const struct raft_shm_event *event, const struct waiting *waiting)
+/* With node 0, a BREAK event is no hit: the breakpoint was added or removed. */
+static bool is_freezing_hit(const struct raft_shm_event *event, const struct waiting *waiting)
 {
     (void)waiting;
     return event->type == RAFT_SHM_EVENT_BREAK && event->node != 0 &&
            event->data.action == RAFT_BREAK_FREEZE;
 }
 
-/* Prints the first such hit whose seq is higher than `after`. */
+/* Prints the first freezing hit whose seq is higher than `after`. */
 static void print_hit(const struct call *call, uint64_t after)
 {
     struct raft_shm_cursor cursor = {.next = after + 1};
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        if (!is_stop(&event, NULL)) {
+        if (!is_freezing_hit(&event, NULL)) {
             continue;
         }
         char text[RAFT_SHM_SENTENCE];
@@ -78,7 +79,7 @@ static int run_continue(struct call *call)
 {
     bool waits = options_given(&call->options, "wait");
     must(call_open(call, false));
-    if (waits && !has_stop(call)) {
+    if (waits && !has_freezing_breakpoint(call)) {
         fatal(call, EXIT_FALSE, "no breakpoint would stop the cluster (raftctl break add POINT)");
     }
     const struct raft_json *answer =
@@ -90,7 +91,7 @@ static int run_continue(struct call *call)
     }
     struct waiting waiting = {.after = (uint64_t)raft_json_integer(answer, "seq", 0),
                               .timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
-                              .is_awaited = is_stop,
+                              .is_awaited = is_freezing_hit,
                               .late = "no breakpoint has stopped the cluster, and time goes "
                                       "on (raftctl break ls shows the hits)"};
     must(waiting_for(call, &waiting, "frozen"));

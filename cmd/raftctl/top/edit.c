@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "top/keys.h"
 
-/* Ctrl-A, Ctrl-E, Ctrl-H, Ctrl-U and Ctrl-W, as in a shell. */
-enum { KEY_START = 1, KEY_END_OF_LINE = 5, KEY_ERASE = 8, KEY_CLEAR = 21, KEY_WORD = 23 };
+/* These keys work as in a shell. */
+enum { CTRL_A = 1, CTRL_E = 5, CTRL_H = 8, CTRL_U = 21, CTRL_W = 23 };
 
 void top_edit_set(struct top_edit *edit, const char *text)
 {
@@ -91,29 +91,29 @@ void top_edit_key(struct top_edit *edit, uint32_t key)
     case TOP_KEY_RIGHT:
         edit->cursor = step_right(edit, edit->cursor);
         return;
-    case KEY_START:
+    case CTRL_A:
     case TOP_KEY_HOME:
         edit->cursor = 0;
         return;
-    case KEY_END_OF_LINE:
+    case CTRL_E:
     case TOP_KEY_END:
         edit->cursor = edit->length;
         return;
-    case KEY_ERASE:
+    case CTRL_H:
     case TOP_KEY_BACKSPACE:
         cut_range(edit, top_edit_left(edit, edit->cursor), edit->cursor);
         return;
     case TOP_KEY_DELETE:
         cut_range(edit, edit->cursor, step_right(edit, edit->cursor));
         return;
-    case KEY_CLEAR:
+    case CTRL_U:
         cut_range(edit, 0, edit->cursor);
         return;
-    case KEY_WORD:
+    case CTRL_W:
         cut_range(edit, find_word_start(edit), edit->cursor);
         return;
     default:
-        if (key >= ' ' && key < TOP_KEY_UP) { /* a character, not a special key */
+        if (key >= ' ' && key < TOP_KEY_UP) { /* Special keys have codes from TOP_KEY_UP on. */
             insert_character(edit, key);
         }
     }

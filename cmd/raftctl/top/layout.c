@@ -25,7 +25,7 @@ static void add_pane(struct top_layout *layout, enum top_pane pane, int width, i
     layout->end += rows;
 }
 
-/* Gives the right part of a pane to another one. */
+/* Gives `width` columns at the right end of the pane `left` to the pane `right`. */
 static void split_pane(struct top_layout *layout, enum top_pane left, enum top_pane right,
                        int width)
 {
@@ -34,7 +34,8 @@ static void split_pane(struct top_layout *layout, enum top_pane left, enum top_p
     layout->boxes[right] = (struct top_box){box->x + box->width, box->y, width, box->rows};
 }
 
-/* Adds the panes that have a line for each node. */
+/* Adds the panes that have a line for each node, in three, two or one tier, as the height allows.
+ * Rows for the lists below stay free. */
 static void add_nodes(const struct top_model *model, int width, int free_rows,
                       struct top_layout *layout)
 {
@@ -60,7 +61,7 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
     }
 }
 
-/* Adds the events. The messages come first, if they are shown. */
+/* Fills the free rows with the events, and with held messages or logs that have no pane yet. */
 static void add_lists(const struct top_model *model, int width, int free_rows,
                       struct top_layout *layout)
 {
@@ -74,9 +75,9 @@ static void add_lists(const struct top_model *model, int width, int free_rows,
         add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_MESSAGES, width / 2);
     } else {
-        int events = free_rows >= LIST_ROWS_GOOD ? free_rows / 2 : 0;
-        add_pane(layout, TOP_PANE_MESSAGES, width, free_rows - events);
-        add_pane(layout, TOP_PANE_EVENTS, width, events);
+        int event_rows = free_rows >= LIST_ROWS_GOOD ? free_rows / 2 : 0;
+        add_pane(layout, TOP_PANE_MESSAGES, width, free_rows - event_rows);
+        add_pane(layout, TOP_PANE_EVENTS, width, event_rows);
     }
 }
 
@@ -106,9 +107,10 @@ void top_layout_make(const struct top_model *model, int width, int height,
         layout->end = 1; /* the title */
         add_more(model, width, height, layout);
     } else if (!layout->is_tiny) {
-        int bottom = height - (model->caption[0] != '\0' ? 3 : 2); /* caption, prompt, keys */
+        /* The last rows are for the caption if there is one, the prompt and the keys. */
+        int bottom = height - (model->caption[0] != '\0' ? 3 : 2);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
-        layout->end = 1 + layout->why_rows;
+        layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
         add_nodes(model, width, bottom - layout->end, layout);
         add_lists(model, width, bottom - layout->end, layout);
     } else if (model->mode == TOP_MODE_HELD) {

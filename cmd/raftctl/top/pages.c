@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws the dashboard's full-screen pages (help, a node, the output of a command) and its dialog.
+ * A page begins at row y, which scrolling may make negative, and returns the row after its end.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -33,7 +34,9 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
     for (const struct top_key *key = keys; key < keys + count; key++) {
         char letter[2];
         char command[TOP_COMMAND_BYTES];
-        if ((key->simulated && !model->simulated) || (key->changes && model->readonly)) {
+        bool needs_simulator = key->simulated && !model->simulated;
+        bool is_forbidden = key->changes && model->readonly;
+        if (needs_simulator || is_forbidden) {
             continue;
         }
         if (key->section != NULL) {
@@ -86,8 +89,8 @@ static void add_traffic(const struct raft_shm_node *record, struct top_pen *pen)
                      record->shaped[i]);
         }
     }
-    bool has_peers = (record->unknown & RAFT_KNOWN_MATCH) == 0;
-    for (uint32_t i = 0; has_peers && i < record->peers_count && i < RAFT_NODES_MAX; i++) {
+    bool knows_peers = (record->unknown & RAFT_KNOWN_MATCH) == 0;
+    for (uint32_t i = 0; knows_peers && i < record->peers_count && i < RAFT_NODES_MAX; i++) {
         char round_trip[24];
         uint32_t us = record->peers[i].rtt_us;
         snprintf(round_trip, sizeof round_trip, us > 0 ? "%.2f ms" : "-", us / 1e3);
@@ -117,7 +120,7 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
     if (node == NULL) {
         return y;
     }
-    (void)top_words_note(model, node, text, sizeof text); /* Here it has no colour. */
+    (void)top_words_note(model, node, text, sizeof text); /* Its style is not used. */
     add_line(&pen, "role", "%s%s%s", top_words_role(node), text[0] != '\0' ? ": " : "", text);
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         add_line(&pen, lines[i][0], "%s",
@@ -134,7 +137,7 @@ static size_t measure_line(const char *text, int width)
 {
     size_t length = strcspn(text, "\n");
     for (size_t i = 0; i < length; i++) {
-        bool is_continuation = ((uint8_t)text[i] & 0xc0) == 0x80;
+        bool is_continuation = ((uint8_t)text[i] & 0xc0) == 0x80; /* of a UTF-8 character */
         if (!is_continuation && width-- <= 0) {
             return i;
         }
@@ -146,7 +149,7 @@ int top_page_text(const struct top_model *model, struct top_frame *frame, int y)
 {
     for (const char *line = model->text.bytes; *line != '\0'; y++) {
         size_t length = measure_line(line, frame->width);
-        if (y > 0 && y < frame->height) {
+        if (y > 0 && y < frame->height) { /* Row 0 has the title. */
             struct top_pen pen = top_pen_at(frame, 0, y);
             top_pen_format(&pen, TOP_PLAIN, "%.*s", (int)length, line);
         }
@@ -160,7 +163,7 @@ void top_page_dialog(const struct top_model *model, struct top_frame *frame)
     enum { WIDTH = 64, ROWS = 7 };
     const struct top_dialog *dialog = &model->dialog;
     struct top_box box = {(frame->width - WIDTH) / 2, (frame->height - ROWS) / 2, WIDTH, ROWS};
-    if (box.x < 0 || box.y < 1) {
+    if (box.x < 0 || box.y < 1) { /* The box does not fit: asks in the last row. */
         struct top_pen pen = top_pen_at(frame, 0, frame->height - 1);
         top_frame_blank(frame, pen.y);
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD, "%s? y/[N]", dialog->command);

@@ -38,7 +38,8 @@ static void draw_message(const struct top_model *model, const struct top_held *h
 {
     const struct raft_gate_message *message = &held->message;
     char content[RAFT_GATE_TEXT];
-    if (message->type == 0 || message->peer == 0) {
+    bool is_between_nodes = message->type != 0 && message->peer != 0;
+    if (!is_between_nodes) {
         if (held->node != 0) { /* 0 is a client. */
             top_pen_format(pen, TOP_PLAIN, "n%u: ", held->node);
         }
@@ -54,7 +55,7 @@ static void draw_message(const struct top_model *model, const struct top_held *h
     top_pen_text(pen, TOP_PLAIN, content);
 }
 
-/* Says which timer is due first. */
+/* Writes which timer is due first. Leaves the text as it is if no node has one. */
 static void write_timer(const struct raft_view *view, char *text, size_t bytes)
 {
     const struct raft_view_node *first = NULL;
@@ -62,7 +63,9 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
         const struct raft_view_node *node = &view->nodes[i];
         bool has_timer = raft_view_is_up(node) && node->has_record && node->node.timer != 0 &&
                          node->node.timer != UINT64_MAX;
-        first = has_timer && (!first || node->node.timer < first->node.timer) ? node : first;
+        if (has_timer && (first == NULL || node->node.timer < first->node.timer)) {
+            first = node;
+        }
     }
     if (first != NULL) {
         uint64_t left = first->node.timer > view->now ? first->node.timer - view->now : 0;
@@ -70,6 +73,7 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
     }
 }
 
+/* Returns the position in details.held of the message in the top row. */
 uint32_t top_pane_messages_first(const struct top_model *model, const struct top_box *box)
 {
     uint32_t count = model->details.held_count;

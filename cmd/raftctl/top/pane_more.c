@@ -17,11 +17,12 @@ static void draw_link(const struct raft_view *view, raft_id from, raft_id to, in
         top_pen_field(pen, TOP_PLAIN, "", width);
     } else if (raft_faults_is_cut(&view->faults, view->now, from, to)) {
         top_pen_field(pen, TOP_RED | TOP_BOLD, "X", width);
-    } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) {
+    } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) { /* slow or lossy */
         top_pen_field(pen, TOP_YELLOW | TOP_BOLD, "~", width);
     } else {
         bool are_up = raft_view_is_up(raft_view_find(view, from)) &&
                       raft_view_is_up(raft_view_find(view, to));
+        /* Of a cluster that is only watched, raftctl does not know the links. */
         bool is_known = are_up && raft_view_can(view, RAFT_CAN_CONTROL);
         top_pen_field(pen, TOP_DIM, is_known ? "ok" : "-", width);
     }
@@ -35,7 +36,7 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     int width = top_pane_name_width(model);
     top_pane_border(frame, box, "Links", false);
     top_pane_note(frame, box, true, view->faults.used != 0 ? "X = cut, ~ = slow or lossy" : "");
-    struct top_pen titles = top_pane_row(frame, box, -1);
+    struct top_pen titles = top_pane_row(frame, box, -1); /* in the upper border */
     titles.x += TITLE_WIDTH;
     top_pen_text(&titles, TOP_DIM, "to ");
     for (uint32_t from = 0; from < view->nodes_count; from++) {
@@ -61,11 +62,10 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
                              model->view.nodes[i].id);
         }
     }
+    const char *ended = candidacy->has_requested_votes ? "lost" : "asked";
+    const char *unelected = candidacy->end == 0 ? "asks" : ended;
     snprintf(text, sizeof text, "n%u %s.", candidacy->id,
-             candidacy->is_elected            ? "won"
-             : candidacy->end == 0            ? "asks"
-             : candidacy->has_requested_votes ? "lost"
-                                              : "asked");
+             candidacy->is_elected ? "won" : unelected);
     top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
     /* The labels for pre-votes, then for votes. */
     static const char *const labels[2][2] = {{"Would vote:", "Would not:"}, {"Yes:", "No:"}};
@@ -82,18 +82,18 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
 {
     const struct raft_candidacy *list[RAFT_NODES_MAX];
     uint32_t count = raft_elections_newest(&model->elections, list);
-    bool has_begun = false;
+    bool has_term_begun = false;
     char title[64] = "No votes are recorded";
     for (uint32_t i = 0; i < count; i++) {
-        has_begun |= list[i]->has_requested_votes;
-        snprintf(title, sizeof title, "%s term %" PRIu64, has_begun ? "Votes in" : "Pre-votes for",
-                 list[i]->term);
+        has_term_begun |= list[i]->has_requested_votes;
+        snprintf(title, sizeof title, "%s term %" PRIu64,
+                 has_term_begun ? "Votes in" : "Pre-votes for", list[i]->term);
     }
     top_pane_border(frame, box, title, false);
-    top_pane_note(frame, box, true, count > 0 && !has_begun ? "pre-votes are not votes" : "");
+    top_pane_note(frame, box, true, count > 0 && !has_term_begun ? "pre-votes are not votes" : "");
     struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
     for (uint32_t i = 0; i < count; i++) {
-        if (list[i]->has_requested_votes == has_begun) {
+        if (list[i]->has_requested_votes == has_term_begun) {
             draw_candidacy(model, list[i], &flow);
         }
     }

@@ -47,7 +47,7 @@ struct top {
     struct top_frame frame;
     struct top_screen *screen;
     struct top_keyboard keyboard;
-    struct top_session session; /* of a running cluster */
+    struct top_session session; /* the commands run on a real cluster, for :save */
     uint64_t input_ms;          /* when the terminal sent something last */
     int signals;                /* signalfd */
     uint64_t update_ms;         /* when the next regular update is due */
@@ -99,10 +99,9 @@ static int open_source(struct top *top)
         top_live_open(top->options->paths, &top->live, &top->source, message, sizeof message);
     if (error != RAFT_OK) {
         fprintf(stderr, "raftctl: top: %s\n", message);
+        return error == RAFT_NOT_FOUND || error == RAFT_FOREIGN ? EXIT_NOT_RUNNING : EXIT_FALSE;
     }
-    return error == RAFT_OK                                   ? EXIT_DONE
-           : error == RAFT_NOT_FOUND || error == RAFT_FOREIGN ? EXIT_NOT_RUNNING
-                                                              : EXIT_FALSE;
+    return EXIT_DONE;
 }
 
 /* Returns the time for messages of the dashboard itself. */
@@ -111,7 +110,7 @@ static uint64_t read_clock(const struct top *top)
     return top->live ? top_live_time(top->live) : top->model.real;
 }
 
-/* Returns true if the screen shows other details than before. */
+/* Finds which optional data (logs, messages) the screen needs. Returns true if that has changed. */
 static bool update_needs(struct top *top)
 {
     struct top_needs old = top->needs;
@@ -148,7 +147,8 @@ static void run_line(struct top *top, const char *line)
 {
     char message[TOP_TITLE_BYTES] = "";
     bool saves = top->live && (strncmp(line, "save ", 5) == 0 || strcmp(line, "save") == 0);
-    if (saves || !top->source.run(top->source.context, line, message, sizeof message)) {
+    bool is_started = !saves && top->source.run(top->source.context, line, message, sizeof message);
+    if (!is_started) { /* The result is known at once. Else work_source() gets it. */
         int code = saves ? save_session(top, line, message) : EXIT_USAGE;
         top_model_ran(&top->model, read_clock(top), line);
         top_model_result(&top->model, read_clock(top), code, false, message);
@@ -177,7 +177,7 @@ static void suspend(struct top *top)
     top->needs_redraw = true;
 }
 
-/* Clicks select; the wheel moves like the arrow keys. */
+/* Clicks select; the wheel moves like the arrow keys. Returns the key to press; 0 = none. */
 static uint32_t press_mouse(struct top *top)
 {
     struct top_layout layout;
@@ -288,8 +288,9 @@ static void work_source(struct top *top)
     struct top_outcome outcome;
     while (top->source.work(top->source.context, &outcome)) {
         top_results_take(&top->model, read_clock(top), &outcome);
-        top->update_ms = outcome.has_ended ? 0 : top->update_ms; /* The key u needs its changes. */
-        if (outcome.has_ended && top->live) {                    /* The session needs its events. */
+        /* Updates at once after a command, so that the key u (undo) sees what it has changed. */
+        top->update_ms = outcome.has_ended ? 0 : top->update_ms;
+        if (outcome.has_ended && top->live) { /* The session records the command with its events. */
             top->source.read(top->source.context, &top->needs, &top->model);
         }
         top_session_add(&top->session, &outcome, &top->model);
@@ -344,7 +345,7 @@ static void refresh_screen(struct top *top)
     if (is_due) {
         top->source.read(top->source.context, &top->needs, &top->model);
     }
-    if ((is_due || top->needs_redraw) && update_needs(top)) {
+    if ((is_due || top->needs_redraw) && update_needs(top)) { /* Reads the new data too. */
         top->source.read(top->source.context, &top->needs, &top->model);
     }
     if (is_due || top->needs_redraw) {

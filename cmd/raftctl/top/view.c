@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws the whole dashboard into a frame: the panes, or a page that replaces them.
+ * Draws the whole dashboard into a frame: the panes, or a page that replaces them. Also tells
+ * which data the panes need, and copies text from the screen.
  */
 #include "top/view.h"
 
@@ -10,7 +11,7 @@
 #include "base/text.h"
 #include "top/panes.h"
 
-enum { EXPLAINED_ENTRIES = 16 };  /* of each log, for why.h on a screen without logs */
+enum { EXPLAINED_ENTRIES = 16 };  /* of each log, for the explanation if no log is shown */
 enum { NOTATION_WIDTH_MIN = 80 }; /* A narrower screen does not explain the notation. */
 
 /* Draws the panes, moved down by some rows. */
@@ -36,7 +37,8 @@ static void draw_panes(const struct top_model *model, struct top_frame *frame,
 static void draw_tiny(const struct top_model *model, struct top_frame *frame)
 {
     int nodes = (int)model->view.nodes_count;
-    int y = frame->height > nodes ? 1 : 0;
+    int y = frame->height > nodes ? 1 : 0; /* the row of the first node */
+    /* A box whose border lies just outside the rows for the nodes, and is not drawn. */
     struct top_box box = {.y = y - 1, .rows = frame->height - y + TOP_BORDER_ROWS};
     if (y > 0) {
         top_line_summary(model, frame);
@@ -112,7 +114,8 @@ static void draw_page(const struct top_model *model, struct top_frame *frame, co
     struct top_pen pen = top_pen_at(frame, 0, 0);
     top_pen_format(&pen, TOP_BOLD | TOP_REVERSE, " %-*s", frame->width, title);
     pen.x = frame->width - (int)strlen(keys);
-    top_pen_text(&pen, TOP_REVERSE, pen.x > frame->width / 3 ? keys : "");
+    bool leaves_room_for_title = pen.x > frame->width / 3;
+    top_pen_text(&pen, TOP_REVERSE, leaves_room_for_title ? keys : "");
 }
 
 void top_view_draw(const struct top_model *model, struct top_frame *frame, int width, int height)
@@ -174,17 +177,18 @@ void top_view_copy(const struct top_model *model, struct top_frame *frame, char 
         snprintf(text, bytes, "n%u.%llu %s", held->node, (unsigned long long)held->message.id,
                  held->message.text);
     }
+    /* Finds the row of the selected node on the screen: it begins with ">". */
     for (int y = 0; y < frame->height && model->mode == TOP_MODE_NODES; y++) {
         struct top_pen pen = layout.is_tiny ? top_pen_at(frame, 0, y)
                                             : top_pane_row(frame, &layout.boxes[TOP_PANE_NODES], 0);
         pen.y = y;
         if (text[0] == '\0' && top_frame_at(frame, pen.x, y)->rune == '>') {
-            pen.x += 2; /* the marks */
+            pen.x += 2; /* skips the marks before the node */
             copy_row(pen, text, bytes);
         }
     }
-    bool is_drawn = top_model_has_page(model) && model->mode != TOP_MODE_TEXT;
-    for (int y = 0; y < frame->height && is_drawn; y++) {
+    bool copies_screen = top_model_has_page(model) && model->mode != TOP_MODE_TEXT;
+    for (int y = 0; y < frame->height && copies_screen; y++) {
         copy_row(top_pen_at(frame, 0, y), text, bytes);
         raft_text_append(text, bytes, "\n");
     }

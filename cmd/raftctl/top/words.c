@@ -33,9 +33,10 @@ const char *top_words_role(const struct raft_view_node *node)
         return raft_shm_process_name(node->process);
     }
     if (state == RAFT_TIMELINE_FOLLOWER && !raft_view_is_voter(node)) {
-        return node->member != 0           ? raft_view_member_name(node->member)
-               : raft_view_is_polled(node) ? "no vote"
-                                           : "no member";
+        if (node->member != 0) {
+            return raft_view_member_name(node->member);
+        }
+        return raft_view_is_polled(node) ? "no vote" : "no member";
     }
     return state == RAFT_TIMELINE_PRE_VOTE ? "pre-candidate" : top_roles[state].name;
 }
@@ -87,7 +88,7 @@ static void add_cuts(const struct top_model *model, const struct raft_view_node 
     uint32_t reached = raft_reasons_reached(view, node, RAFT_MEMBER_VOTER);
     if (top_model_is_cut_off(view, node->id, true)) {
         raft_text_append(text, bytes, COMMA "isolated");
-    } else if (model->sides.count == 0) {
+    } else if (model->sides.count == 0) { /* no partition into sides */
         add_peers(view, node->id, true, true, text, bytes);
         add_peers(view, node->id, true, false, text, bytes);
         add_peers(view, node->id, false, true, text, bytes);
@@ -96,6 +97,7 @@ static void add_cuts(const struct top_model *model, const struct raft_view_node 
     }
 }
 
+/* Counts the fault's links from and to the node in this slot. */
 static int count_links(const struct raft_fault *fault, uint32_t slot)
 {
     int count = __builtin_popcountll(fault->row[slot]);
@@ -110,11 +112,13 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        int own = (view->faults.shaping >> i & 1) != 0 ? count_links(fault, slot) : 0;
-        for (uint32_t other = 0; other < view->nodes_count && own > 0; other++) {
-            own = count_links(fault, view->nodes[other].slot) > own ? 0 : own;
+        bool worsens_links = (view->faults.shaping >> i & 1) != 0;
+        int own = worsens_links ? count_links(fault, slot) : 0;
+        bool has_most = own > 0;
+        for (uint32_t other = 0; other < view->nodes_count && has_most; other++) {
+            has_most = count_links(fault, view->nodes[other].slot) <= own;
         }
-        if (own > 0) {
+        if (has_most) {
             char line[RAFT_FAULT_LINE];
             raft_fault_text(fault, line, sizeof line);
             raft_text_append(text, bytes, COMMA "link %s", line);
@@ -136,7 +140,7 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
         raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
     }
     add_cuts(model, node, note, sizeof note);
-    uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW;
+    uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW; /* The notes below are less grave. */
     add_bad_links(&model->view, node->slot, note, sizeof note);
     if (node->frozen && !model->view.frozen && !raft_view_is_down(node)) {
         raft_text_append(note, sizeof note, COMMA "frozen");
@@ -161,7 +165,7 @@ static void add_append(const struct raft_append *append, char *text, size_t byte
 const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes)
 {
     const struct raft_message *raft = &message->raft;
-    /* For both kinds of reply, RAFT_UNREAD in this field means that the result is unknown. */
+    /* Could the result of a reply be read from the message? This field tells, also for a vote. */
     bool is_read = raft->append_reply.hint_term != RAFT_UNREAD;
     snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
     if (raft->type == RAFT_MESSAGE_VOTE) {
@@ -215,7 +219,7 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes)
         const char *name;
     } units[] = {{3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
     size_t i = 0;
-    while (units[i].ms > 1 && ms < 2 * units[i].ms) {
+    while (units[i].ms > 1 && ms < 2 * units[i].ms) { /* "90 s" says more than "1 min". */
         i++;
     }
     snprintf(text, bytes, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
