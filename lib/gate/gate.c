@@ -2,7 +2,8 @@
  *
  * Opens and closes the gate, and delivers the waiting inputs in order. There are three sorts: an
  * item of the gate (ops is NULL: a message, or an entry to apply), a call of the log's writer, and
- * an input of the host. internal.h describes them.
+ * an input of the host. Each kind before RAFT_GATE_TIMER has a queue (queue.c); the timer has none.
+ * raft_gate_take() only removes an input from its queue, and pass() gives it to the node.
  */
 #include "gate/gate.h"
 
@@ -14,7 +15,7 @@
 static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input *input,
                      enum raft_gate_action fate);
 static void pass(struct raft_gate *gate, struct raft_gate_input *input);
-static void drop(struct raft_gate *gate, struct raft_gate_input *input);
+static void drop_any_sort(struct raft_gate *gate, struct raft_gate_input *input);
 
 struct raft_gate *raft_gate_create(const struct raft_gate_options *options)
 {
@@ -29,7 +30,7 @@ void raft_gate_destroy(struct raft_gate **gate)
     for (int kind = 0; *gate != NULL && kind < RAFT_GATE_TIMER; kind++) {
         struct raft_gate_queue *queue = &(*gate)->queues[kind];
         while (queue->first != NULL) {
-            drop(*gate, queue->first);
+            drop_any_sort(*gate, queue->first);
         }
     }
     free(*gate);
@@ -64,7 +65,8 @@ void raft_gate_open(struct raft_gate *gate)
 void raft_gate_pass_ready(struct raft_gate *gate)
 {
     struct raft_gate_input *input;
-    while (!gate->is_closed && (input = raft_gate_ready(gate, UINT32_MAX)) != NULL) {
+    const uint32_t all_kinds = UINT32_MAX;
+    while (!gate->is_closed && (input = raft_gate_ready(gate, all_kinds)) != NULL) {
         raft_gate_take(gate, input);
         pass(gate, input);
     }
@@ -92,16 +94,17 @@ void raft_gate_allow(struct raft_gate *gate)
 bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action fate)
 {
     struct raft_gate_input *input = raft_gate_search(gate, id);
-    if (id != 0 && (input == NULL || !can_pass(gate, input, fate))) {
+    bool is_timer = id == 0;
+    if (!is_timer && (input == NULL || !can_pass(gate, input, fate))) {
         return false;
     }
     raft_gate_allow(gate);
-    if (id == 0) {
+    if (is_timer) {
         raft_gate_pass_timer(gate, raft_node_timer(gate->node));
         return true;
     }
     if (fate == RAFT_GATE_LOSE) {
-        drop(gate, input);
+        drop_any_sort(gate, input);
         return true;
     }
     raft_gate_take(gate, input);
@@ -121,7 +124,8 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
 {
     const struct raft_gate_input *first = gate->queues[input->kind].first;
     if (input->ops == NULL) {
-        return ((const struct raft_gate_item *)input)->entry == 0 || fate == RAFT_GATE_DELIVER;
+        bool is_message = ((const struct raft_gate_item *)input)->entry == 0;
+        return is_message || fate == RAFT_GATE_DELIVER;
     }
     /* Finds the oldest input of the same source. */
     while (first->ops != input->ops || first->stream != input->stream) {
@@ -149,7 +153,7 @@ void raft_gate_drop_stream(struct raft_gate *gate, const void *stream)
     }
 }
 
-static void drop(struct raft_gate *gate, struct raft_gate_input *input)
+static void drop_any_sort(struct raft_gate *gate, struct raft_gate_input *input)
 {
     if (input->ops != NULL) {
         raft_gate_drop(gate, input);

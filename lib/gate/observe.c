@@ -11,8 +11,10 @@
 /* Lets the node apply entries again. If the gate is closed, it applies only this one. */
 void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *item)
 {
-    gate->apply_checked = item->input.is_checked || gate->is_closed ? item->entry : 0;
-    gate->apply_last = gate->is_closed ? item->entry : RAFT_INDEX_MAX;
+    /* An entry does not stop again after its hit, or when a user passes it by hand. */
+    bool skips_breakpoints = item->input.is_checked || gate->is_closed;
+    gate->apply_checked = skips_breakpoints ? item->entry : 0;
+    gate->apply_last = gate->is_closed ? item->entry : RAFT_INDEX_MAX; /* later ones wait */
     raft_node_resume(gate->node);
     gate->apply_last = RAFT_INDEX_MAX;
 }
@@ -25,28 +27,28 @@ static bool check_point(struct raft_gate *gate, enum raft_point point, uint64_t 
         gate, (struct raft_moment){.point = point, .value = value, .before = before}, false);
 }
 
-static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
+static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     (void)term;
     (void)check_point(context, RAFT_POINT_ROLE, from, to);
 }
 
-static void note_substate(void *context, enum raft_substate substate)
+static void on_substate(void *context, enum raft_substate substate)
 {
     (void)check_point(context, RAFT_POINT_SUBSTATE, 0, substate);
 }
 
-static void note_term(void *context, raft_term from, raft_term to)
+static void on_term(void *context, raft_term from, raft_term to)
 {
     (void)check_point(context, RAFT_POINT_TERM, from, to);
 }
 
-static void note_committed(void *context, raft_index from, raft_index to)
+static void on_committed(void *context, raft_index from, raft_index to)
 {
     (void)check_point(context, RAFT_POINT_COMMIT, from, to);
 }
 
-static void note_applied(void *context, const struct raft_entry *entry, uint64_t digest)
+static void on_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     (void)digest;
     (void)check_point(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
@@ -58,15 +60,15 @@ static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;
     /* Sets this callback only when needed: it makes the node ask the app for a digest. */
-    gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? note_applied : NULL;
+    gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? on_applied : NULL;
     bool waits = gate->holds_output || entry->index > gate->apply_last;
-    bool is_stopped = !waits && entry->index != gate->apply_checked &&
-                      check_point(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
-    if (!waits && !is_stopped) {
+    bool is_hit = !waits && entry->index != gate->apply_checked &&
+                  check_point(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
+    if (!waits && !is_hit) {
         return true;
     }
     struct raft_gate_item *item = raft_malloc(sizeof *item);
-    *item = (struct raft_gate_item){.input = {.kind = RAFT_GATE_OUTGOING, .is_checked = is_stopped},
+    *item = (struct raft_gate_item){.input = {.kind = RAFT_GATE_OUTGOING, .is_checked = is_hit},
                                     .entry = entry->index};
     raft_gate_put(gate, &item->input);
     return false;
@@ -78,10 +80,10 @@ void raft_gate_attach(struct raft_gate *gate, struct raft_node *node)
     gate->apply_last = RAFT_INDEX_MAX;
     gate->observer = (struct raft_node_observer){
         .context = gate,
-        .role = note_role,
-        .substate = note_substate,
-        .term = note_term,
-        .committed = note_committed,
+        .role = on_role,
+        .substate = on_substate,
+        .term = on_term,
+        .committed = on_committed,
         .apply = may_apply,
     };
     raft_node_observe(node, &gate->observer);

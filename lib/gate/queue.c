@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Queues the inputs that wait at a gate (internal.h). Each kind of input has a doubly linked list,
- * sorted by id. A held packet is copied into one allocation together with its entries and payloads.
+ * sorted by id; the last kind, RAFT_GATE_TIMER, has none. A held packet is copied into one
+ * allocation together with its entries and payloads.
  */
 
 #include <stdlib.h>
@@ -87,6 +88,7 @@ void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message
     raft_gate_put(gate, &item->input);
 }
 
+/* Whether neither the action `hold` (is_kept) nor a delay (due) keeps the input back. */
 static bool is_ready(const struct raft_gate_input *input)
 {
     return !input->is_kept && input->due == 0;
@@ -107,6 +109,7 @@ void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
     struct raft_gate_input *after = before != NULL ? before->after : queue->first;
     input->before = before;
     input->after = after;
+    /* Links both neighbours to the input, or the ends of the queue where there is none. */
     *(before != NULL ? &before->after : &queue->first) = input;
     *(after != NULL ? &after->before : &queue->last) = input;
     queue->count++;
@@ -145,7 +148,8 @@ struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t k
     struct raft_gate_input *input = NULL;
     for (int kind = 0; kind < RAFT_GATE_TIMER && input == NULL; kind++) {
         const struct raft_gate_queue *queue = &gate->queues[kind];
-        input = (kinds >> kind & 1) != 0 && queue->ready > 0 ? queue->first : NULL;
+        bool is_wanted = (kinds >> kind & 1) != 0;
+        input = is_wanted && queue->ready > 0 ? queue->first : NULL;
         while (input != NULL && !is_ready(input)) {
             input = input->after;
         }
@@ -153,7 +157,7 @@ struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t k
     return input;
 }
 
-/* Of two that are due at once, an outgoing one comes first. */
+/* Searches the kinds up to received messages. If two are due at once, the outgoing one is first. */
 struct raft_gate_input *raft_gate_due(const struct raft_gate *gate)
 {
     struct raft_gate_input *earliest = NULL;

@@ -30,9 +30,10 @@ struct raft_folder {
     struct identity data;
     struct identity journal;
     atomic_bool has_journal;
-    _Atomic(const char *) fault;
+    _Atomic(const char *) fault; /* the sentence of the first failed check; NULL = none */
 };
 
+/* Where a path leads: to the known file, to another one, to none; or the lookup does not tell. */
 enum comparison { SAME, OTHER, UNREACHABLE, UNKNOWN };
 
 static const char unmounted[] = "its data folder was unmounted while the node ran";
@@ -77,7 +78,7 @@ static enum comparison compare_top_with_root(int fd)
             return UNKNOWN;
         }
         memcpy(path + end, "/..", sizeof "/..");
-        if (compare(fd, path, &top) == SAME) {
+        if (compare(fd, path, &top) == SAME) { /* Only the top is its own parent. */
             return compare(AT_FDCWD, "/", &top);
         }
     }
@@ -124,14 +125,14 @@ void raft_folder_follow_parent(struct raft_folder *folder)
     }
 }
 
-static const char *note_fault(struct raft_folder *folder, const char *fault)
+static const char *keep_first_fault(struct raft_folder *folder, const char *fault)
 {
     const char *none = NULL;
-    (void)atomic_compare_exchange_strong(&folder->fault, &none, fault); /* The first one stays. */
+    (void)atomic_compare_exchange_strong(&folder->fault, &none, fault);
     return folder->fault;
 }
 
-static const char *noted_fault(const struct raft_folder *folder)
+static const char *first_fault(const struct raft_folder *folder)
 {
     return folder != NULL ? folder->fault : NULL;
 }
@@ -159,7 +160,7 @@ static const char *check_file(const struct raft_folder *folder, const char *name
     if (comparison == SAME) {
         return NULL;
     }
-    if (is_gone(folder->fd, name, file)) {
+    if (is_gone(folder->fd, name, file)) { /* also from the open folder, wherever that is */
         return deleted_text;
     }
     if (comparison == UNKNOWN) {
@@ -180,19 +181,19 @@ const char *raft_folder_check_files(struct raft_folder *folder)
         fault = check_file(folder, "journal", &folder->journal,
                            "its data folder or the journal in it was deleted or replaced");
     }
-    return fault != NULL ? note_fault(folder, fault) : noted_fault(folder);
+    return fault != NULL ? keep_first_fault(folder, fault) : first_fault(folder);
 }
 
 const char *raft_folder_check(struct raft_folder *folder)
 {
     if (folder == NULL || raft_folder_check_files(folder) != NULL) {
-        return noted_fault(folder);
+        return first_fault(folder);
     }
-    return is_unmounted(folder) ? note_fault(folder, unmounted) : NULL;
+    return is_unmounted(folder) ? keep_first_fault(folder, unmounted) : NULL;
 }
 
 const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error)
 {
-    const char *fault = noted_fault(folder);
+    const char *fault = first_fault(folder);
     return fault != NULL ? fault : raft_error_text(error);
 }

@@ -23,12 +23,12 @@ enum {
 struct raft_table {
     struct raft_environment *environment;
     MDB_txn *txn;          /* the open write transaction, or NULL */
-    MDB_txn *fixed;        /* after raft_table_pin(): the read transaction of all views */
+    MDB_txn *pinned;       /* after raft_table_pin(): the read transaction of all views */
     size_t txn_id_at_open; /* of the newest committed transaction */
     struct raft_directory_space space;
     uint64_t new_bytes; /* disk space that the transaction needs at most */
     uint32_t commits;
-    bool is_new;
+    bool is_new;     /* this open has created the databases */
     bool is_bounded; /* uses only the disk space that the file already has */
     bool is_broken;  /* the outcome of a commit is unknown: refuse writes */
 };
@@ -101,7 +101,7 @@ void raft_table_toggle_growth(struct raft_table *table)
         return;
     }
     struct raft_environment *environment = table->environment;
-    uint64_t bytes = 0;
+    uint64_t bytes = 0; /* the new bound; it stays 0, for none, if the file may grow again */
     if (!table->is_bounded &&
         !raft_directory_fill_holes(&table->space, environment->file_fd, &bytes)) {
         return;
@@ -254,7 +254,7 @@ enum raft_error raft_table_commit(struct raft_table *table)
         }
         table->txn = NULL;
         raft_environment_count_use(-1);
-        table->environment->has_databases |= error == RAFT_OK; /* Others may use them. */
+        table->environment->has_databases |= error == RAFT_OK; /* for other tables on it */
     }
     /* The pages that a killed reader was reading are never reused: the file would grow. */
     if (++table->commits % READERS_COMMITS == 0) {
@@ -273,10 +273,11 @@ void raft_table_abort(struct raft_table *table)
     (void)mdb_reader_check(table->environment->env, NULL);
 }
 
+/* RAFT_BUSY: another process has written since the open. */
 enum raft_error raft_table_pin(struct raft_table *table)
 {
-    int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &table->fixed);
-    return code == 0 && mdb_txn_id(table->fixed) != table->txn_id_at_open
+    int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &table->pinned);
+    return code == 0 && mdb_txn_id(table->pinned) != table->txn_id_at_open
                ? RAFT_BUSY
                : raft_environment_error(code);
 }
@@ -287,7 +288,7 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     made->table = table;
     raft_environment_enter(table->environment);
     raft_environment_count_use(1);
-    made->txn = table->fixed;
+    made->txn = table->pinned;
     int code = made->txn != NULL
                    ? 0
                    : mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &made->txn);
@@ -308,7 +309,7 @@ void raft_table_view_close(struct raft_table_view **view)
     if ((*view)->cursor != NULL) {
         mdb_cursor_close((*view)->cursor);
     }
-    if ((*view)->txn != (*view)->table->fixed) {
+    if ((*view)->txn != (*view)->table->pinned) {
         mdb_txn_abort((*view)->txn);
     }
     raft_environment_count_use(-1);
@@ -323,8 +324,8 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
     size_t number = index;
     MDB_val key = make_key(&number);
     MDB_val value = {.mv_size = 0};
-    bool follows = view->index != 0 && index == view->index + 1;
-    int code = mdb_cursor_get(view->cursor, &key, &value, follows ? MDB_NEXT : MDB_SET_KEY);
+    bool is_next = view->index != 0 && index == view->index + 1;
+    int code = mdb_cursor_get(view->cursor, &key, &value, is_next ? MDB_NEXT : MDB_SET_KEY);
     view->index = index;
     if (code != 0) {
         return raft_environment_error(code);
@@ -408,6 +409,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);
         }
+        /* The caller reads the message only after an error. */
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
                  raft_error_text(error));
     }
@@ -426,8 +428,8 @@ void raft_table_close(struct raft_table **table)
     if ((*table)->txn != NULL) {
         raft_table_abort(*table);
     }
-    if ((*table)->fixed != NULL) {
-        mdb_txn_abort((*table)->fixed);
+    if ((*table)->pinned != NULL) {
+        mdb_txn_abort((*table)->pinned);
     }
     raft_environment_close(&(*table)->environment);
     free(*table);

@@ -2,7 +2,8 @@
  * The log on LMDB (store.h), without the journal. It checks each write against rules.h and stores
  * it in one transaction of a table (table.h): raft_store_begin, raft_store_apply, raft_store_end.
  * Entries are numbered records; the term and vote, the snapshot and the rest are named records.
- * A transaction changes a copy of the summary (rules.h); its commit replaces self->summary. */
+ * A transaction changes a copy of the summary (rules.h); its commit replaces self->summary.
+ * The "mark" is the position up to which the journal is copied into this store; salt 0 = none. */
 #include "log/store.h"
 
 #include <stdlib.h>
@@ -57,7 +58,8 @@ static bool has_images_format(const struct raft_store *self)
     return self->has_images_format || self->is_upgrading;
 }
 
-/* The identity has the lowest format (record.h) that describes the store. */
+/* Stores the identity with the lowest format (record.h) that describes the store, so that as many
+ * older versions as possible can read it. RAFT_LOG_FORMAT is the oldest of these formats. */
 enum raft_error raft_store_put_identity(struct raft_store *self)
 {
     struct raft_record_identity record;
@@ -72,7 +74,8 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
     return put_record(self, "identity", &record, sizeof record);
 }
 
-/* Stores or removes the mark (store.h). Below RAFT_LOG_FORMAT_IMAGES, that changes the format. */
+/* Stores or removes the mark. In formats before RAFT_LOG_FORMAT_IMAGES that changes the format.
+ * From that format on, the record "journal" always exists. */
 static enum raft_error put_mark(struct raft_store *self)
 {
     bool wants_mark = self->mark.salt != 0;
@@ -113,13 +116,13 @@ void raft_store_set_mark(struct raft_store *self, const struct raft_record_journ
 /* Raises the store to RAFT_LOG_FORMAT_IMAGES within the open transaction. */
 enum raft_error raft_store_upgrade(struct raft_store *self)
 {
-    struct raft_record_journal none = {.version = RAFT_JOURNAL_VERSION};
+    struct raft_record_journal no_mark = {.version = RAFT_JOURNAL_VERSION};
     if (has_images_format(self)) {
         return RAFT_OK;
     }
     self->is_upgrading = true;
     enum raft_error error =
-        self->is_marked ? RAFT_OK : put_record(self, "journal", &none, sizeof none);
+        self->is_marked ? RAFT_OK : put_record(self, "journal", &no_mark, sizeof no_mark);
     return error == RAFT_OK ? raft_store_put_identity(self) : error;
 }
 
@@ -130,7 +133,8 @@ enum raft_error raft_store_begin(struct raft_store *self, struct raft_log_summar
     raft_lock(&self->mutex);
     *summary = self->summary;
     self->appended = 0;
-    enum raft_error error = self->lock_fd < 0 ? RAFT_PERMISSION : raft_table_begin(self->table);
+    bool is_read_only = self->lock_fd < 0;
+    enum raft_error error = is_read_only ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error != RAFT_OK) {
         raft_unlock(&self->mutex);
     }
@@ -142,7 +146,7 @@ static enum raft_error remove_old_entries(struct raft_store *self,
                                           const struct raft_log_summary *summary)
 {
     uint64_t count_max = OLD_ENTRIES_MAX + 2 * self->appended;
-    uint64_t count = count_max;
+    uint64_t count = count_max; /* becomes the number of removed entries */
     if (!self->has_old_entries) {
         return RAFT_OK;
     }
@@ -197,7 +201,7 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
         self->is_mark_new = false;
         raft_origin_stored(&self->origin);
     }
-    self->has_lost = self->summary.lost.index != 0;
+    self->has_lost = self->summary.lost.index != 0; /* undoes put_lost() after an error */
     raft_unlock(&self->mutex);
     if (error == RAFT_FULL) {
         raft_store_free_space(self);
@@ -207,8 +211,9 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
 
 /* -- changes within a transaction ---------------------------------------------------------------*/
 
-/* Finds the term of an entry in [base, last]; 0 for index 0. An entry up to self->obsolete was
- * never stored and gets obsolete_term: its write was checked when it went into the journal. */
+/* Finds the term of an entry in [base, last]; 0 for index 0. Entries up to self->obsolete are
+ * not stored, because a later write of this transaction removes them. They get obsolete_term: their
+ * write was already checked when it went into the journal. */
 static enum raft_error find_term(struct raft_store *self, const struct raft_log_summary *summary,
                                  raft_index index, raft_term obsolete_term, raft_term *term)
 {

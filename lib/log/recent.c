@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * An index in memory of the newest entries, which are in the journal but not yet in LMDB (the
- * "store"). It has their positions in the journal; the payloads are read from there.
+ * "store"). It has their positions in the journal; the payloads are read from there. A frame is
+ * named by the position of its body.
  */
 #include "log/recent.h"
 
@@ -45,6 +46,7 @@ static void grow_ring(struct raft_recent *recent)
     free(former.ring);
 }
 
+/* position begins after the head of the write, and follows the layout of frame.h. */
 static void add_write(struct raft_recent *recent, const struct raft_log_write *write,
                       uint64_t position, uint64_t frame)
 {
@@ -59,7 +61,8 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
     }
     for (uint32_t i = 0; i < write->count; i++) {
         const struct raft_entry *entry = &write->entries[i];
-        if (recent->last + 1 - recent->first == recent->room) {
+        bool is_full = recent->last + 1 - recent->first == recent->room;
+        if (is_full) {
             grow_ring(recent);
         }
         position += sizeof(struct raft_frame_entry);
@@ -108,7 +111,7 @@ const struct raft_recent_entry *raft_recent_find(const struct raft_recent *recen
     return slot_of(recent, index);
 }
 
-/* Reads the whole frame, because its checksum is over all of it. */
+/* Reads a frame into recent->body unless it is there: all of it, to verify its checksum. */
 static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
 {
     if (recent->frame == frame) {
@@ -121,8 +124,9 @@ static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
         recent->frame = frame;
     }
     if (error == RAFT_NOT_FOUND) {
-        /* The frame is damaged. A read-only log reports that; a node gets RAFT_IO (raft_replay). */
-        return recent->journal->copy != NULL ? RAFT_CORRUPT : RAFT_IO;
+        /* The frame is damaged. A node gets RAFT_IO, as in raft_replay(). */
+        bool is_read_only = recent->journal->copy != NULL;
+        return is_read_only ? RAFT_CORRUPT : RAFT_IO;
     }
     return error;
 }

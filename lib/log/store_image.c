@@ -12,6 +12,8 @@ enum {
     REMOVED_PIECES = 8                       /* removed in one transaction */
 };
 
+/* Removes up to *pieces pieces of images. Keeps the images with these two snapshot indexes, and
+ * those that the journal may need (self->claimed). */
 static enum raft_error remove_old_images(struct raft_store *self, raft_index stored,
                                          raft_index written, uint32_t *pieces)
 {
@@ -23,7 +25,7 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done)
 {
     uint32_t pieces = REMOVED_PIECES;
-    raft_table_reserve(self->table, snapshot->bytes - *done); /* A full disk is found at once. */
+    raft_table_reserve(self->table, snapshot->bytes - *done); /* to see a full disk early */
     uint64_t end = *done + PART_BYTES;
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && *done < snapshot->bytes && *done < end) {
@@ -40,7 +42,7 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
 {
     raft_lock(&self->mutex);
     if (!raft_log_is_same_snapshot(&self->image, snapshot)) {
-        *done = 0; /* Its pieces may be gone. */
+        *done = 0; /* Starts again: pieces from earlier calls may have been removed. */
         self->image = *snapshot;
     }
     uint64_t end = *done;
@@ -83,7 +85,7 @@ bool raft_store_claim(struct raft_store *self, const struct raft_snapshot *snaps
 {
     raft_lock(&self->mutex);
     bool is_whole = is_prepared(self, snapshot);
-    if (is_whole && snapshot->index > self->claimed) { /* An older one will be refused. */
+    if (is_whole && snapshot->index > self->claimed) { /* The log refuses an older snapshot. */
         self->claimed = snapshot->index;
     }
     raft_unlock(&self->mutex);
@@ -98,7 +100,7 @@ enum raft_error raft_store_put_image(struct raft_store *self, const struct raft_
     if (is_prepared(self, snapshot)) {
         return RAFT_OK;
     }
-    self->image.index = 0;
+    self->image.index = 0; /* gives up any prepared image */
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && done < snapshot->bytes) {
         error = raft_log_image_put(self->table, snapshot, image, &done);
@@ -128,7 +130,7 @@ void raft_store_free_space(struct raft_store *self)
         error = raft_table_begin(self->table);
         if (error == RAFT_OK) {
             error = i == 0 ? remove_unneeded(self) : RAFT_OK;
-            if (error == RAFT_OK) {
+            if (error == RAFT_OK) { /* Rewrites a record, so that the transaction is not empty. */
                 error = raft_store_put_snapshot(self, &self->summary);
             }
             error = raft_store_commit(self, error);
@@ -170,7 +172,7 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
     self->label = *label;
     if (is_new && self->lock_fd < 0) {
         error = RAFT_PERMISSION;
-    } else if (is_new && self->is_loaded) {
+    } else if (is_new && self->is_loaded) { /* Else the load stores it. */
         error = raft_table_begin(self->table);
         error = error == RAFT_OK ? raft_store_commit(self, raft_store_put_label(self)) : error;
     }

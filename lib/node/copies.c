@@ -26,8 +26,8 @@
 #include "node/internal.h"
 #include "raft/members.h"
 
-/* After so many election timeouts without a leader an unregistered node campaigns too. The others
- * may use another configuration, in which they need its vote, and its log may be the newest. */
+/* After so many election timeouts without a leader, a node that abstains campaigns too. Reason: the
+ * others may use another configuration that needs its vote, and its log may be the newest. */
 enum { LEADERLESS_TIMEOUTS = 8 };
 
 /* Returns the folder id in the last packet of a node, or this node's own id; 0 = unknown. */
@@ -54,6 +54,7 @@ void raft_node_copies_load(struct raft_native *node)
     raft_node_copies_trust(node, self != NULL ? self->folder : 0);
 }
 
+/* With RAFT_COPIES_TRUST, a copy takes the folder id that is registered for this node. */
 void raft_node_copies_trust(struct raft_native *node, uint64_t registered)
 {
     struct raft_node_folders *folders = &node->folders;
@@ -83,7 +84,8 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     struct raft_node_copies *copies = &node->copies;
-    struct raft_config registered = *newest; /* The second loop removes voters from both sets. */
+    /* Both sets begin with all members; the second loop removes voters from them. */
+    struct raft_config registered = *newest; /* heard with the folder that is registered */
     struct raft_config not_lost = *newest;   /* may have data: registered, a copy, or not heard */
     copies->copied_voter = 0;
     copies->are_all_heard = true;
@@ -135,6 +137,7 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     return campaigns_at_once || (has_waited && folders->abstains);
 }
 
+/* After a unanimous election: registers the copies, and the folder of this node, the winner. */
 void raft_node_copies_register(struct raft_native *node)
 {
     struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
@@ -145,6 +148,6 @@ void raft_node_copies_register(struct raft_native *node)
             voter->folder = folder;
         }
     }
-    /* Nothing waits here: `waits` also carries the warning that copies have elected this node. */
+    /* Warns that copies have elected this node. The callback `waits` carries such warnings too. */
     NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
 }

@@ -3,6 +3,9 @@
  * Reads: the core returns the index that a read must see. When the node has applied it, the app
  * answers, without a log entry. Any node serves reads; a follower requests the index from its
  * leader. A read changes nothing, so a client may repeat it.
+ *
+ * Reads wait in a queue (reads.h). The oldest ones have their index (reads.known of them); for the
+ * next ones a request to the core is open (reads.asked).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -61,8 +64,8 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
  * was elected again in a term that it had forgotten. */
 static bool is_contradicted(const struct raft_native *node, raft_index index)
 {
-    return index < node->reads.commit && node->folders.label.folder != 0 &&
-           !node->verdicts.are_ignored;
+    bool checks_losses = node->folders.label.folder != 0 && !node->verdicts.are_ignored;
+    return checks_losses && index < node->reads.commit;
 }
 
 /* Handles the core's answer to the open read request. */
@@ -78,7 +81,7 @@ void raft_node_read_got_index(struct raft_native *node, const struct raft_effect
         raft_reads_know(&node->reads, effect->read.index);
         node->forwards.reads_end = 0;
     } else if (waits_for_leader(node, effect->read.refusal)) {
-        node->reads.asked = 0;
+        node->reads.asked = 0; /* The reads stay in the queue, without an open request. */
         if (leader == 0 || effect->read.refusal != RAFT_REFUSAL_NO_LEADER) {
             return; /* raft_node_read_again() repeats the request. */
         }
@@ -118,7 +121,8 @@ void raft_node_read_again(struct raft_native *node)
     }
 }
 
-/* A node that has a leader and room on its disk may only be slow, so its reads go on waiting. */
+/* Refuses reads whose index this node cannot reach, because it has no leader or a full disk. Any
+ * other node may only be slow, so its reads go on waiting. */
 void raft_node_read_check_stall(struct raft_native *node)
 {
     struct raft_waiting_reads *reads = &node->reads;
@@ -158,7 +162,7 @@ void raft_node_read_serve(struct raft_native *node)
 void raft_node_read_stop(struct raft_native *node)
 {
     struct raft_reply reply = {.status = RAFT_REPLY_NO_LEADER};
-    node->reads.asked = node->reads.count;
+    node->reads.asked = node->reads.count; /* so that refuse_reads() covers them all */
     node->reads.known = 0;
     refuse_reads(node, &reply, true);
 }
@@ -194,7 +198,8 @@ static void refuse_reads(struct raft_native *node, const struct raft_reply *repl
     struct raft_waiting_read read;
     while (raft_reads_refuse(&node->reads, &read)) {
         const struct raft_span command = {read.command, read.command_bytes};
-        if (is_final || read.repeats-- == 0 || !raft_reads_add(&node->reads, &read, command)) {
+        bool may_repeat = !is_final && read.repeats-- > 0;
+        if (!may_repeat || !raft_reads_add(&node->reads, &read, command)) {
             raft_node_reply(node, &read.caller, reply);
         }
         free(read.command);

@@ -4,7 +4,8 @@
  * "unknown". Any node answers a duplicate of a command that already ran, without a log entry.
  *
  * A proposed command is pending (clients.h) until its entry is applied. Commands of this process
- * (seq 0) may first be gathered into a batch, or be forwarded to the leader (forward.h).
+ * (seq 0) may first be gathered into a batch, or be forwarded to the leader (forward.h). In a
+ * packet, seq 0 means something else: a "hello", the first request of a client.
  */
 #include <string.h>
 
@@ -14,7 +15,7 @@
 
 static void answer_hello(struct raft_native *node, const struct raft_caller *caller);
 static bool answer_duplicate(struct raft_native *node, const struct raft_caller *caller);
-static bool is_known(struct raft_native *node, const struct raft_session_name *name);
+static bool is_pending_or_decided(struct raft_native *node, const struct raft_session_name *name);
 static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal);
 static void propose_command(struct raft_native *node, struct raft_pending *pending,
@@ -51,7 +52,8 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
     } else {
         propose_command(node, &pending, request->command);
     }
-    return packet->from == 0 || is_known(node, &pending.caller.name);
+    bool is_from_client = packet->from == 0; /* else another node has forwarded it */
+    return is_from_client || is_pending_or_decided(node, &pending.caller.name);
 }
 
 void raft_native_submit(struct raft_node *base, const struct raft_session_name *name,
@@ -79,6 +81,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
     }
 }
 
+/* Handles the core's answer to propose_entries(). node->source has the proposed entries. */
 void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_pending *pending = node->proposed;
@@ -150,8 +153,8 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
         answer_pending(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
         return;
     }
-    answer_pending(node, &pending, pending.term == entry->term ? status : RAFT_REPLY_UNKNOWN,
-                   answer);
+    bool was_overwritten = pending.term != entry->term; /* by an entry of another leader */
+    answer_pending(node, &pending, was_overwritten ? RAFT_REPLY_UNKNOWN : status, answer);
 }
 
 void raft_node_answer_unknown(struct raft_native *node, raft_index first)
@@ -159,7 +162,8 @@ void raft_node_answer_unknown(struct raft_native *node, raft_index first)
     const struct raft_session_answer nothing = {.index = 0};
     for (uint32_t left = node->clients.pending_count; left > 0; left--) {
         const struct raft_pending pending = raft_clients_take(&node->clients);
-        if (pending.index < first && pending.caller.done != NULL) {
+        bool stays_pending = pending.index < first && pending.caller.done != NULL;
+        if (stays_pending) {
             raft_clients_add(&node->clients, &pending);
         } else {
             answer_pending(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
@@ -167,7 +171,7 @@ void raft_node_answer_unknown(struct raft_native *node, raft_index first)
     }
 }
 
-/* Answers a client's first request (seq 0) with the commit index and the leader. */
+/* Answers a hello with the commit index and the leader. */
 static void answer_hello(struct raft_native *node, const struct raft_caller *caller)
 {
     struct raft_status status;
@@ -206,8 +210,7 @@ static bool answer_duplicate(struct raft_native *node, const struct raft_caller 
     return false;
 }
 
-/* Whether a command waits for its outcome, or has one. */
-static bool is_known(struct raft_native *node, const struct raft_session_name *name)
+static bool is_pending_or_decided(struct raft_native *node, const struct raft_session_name *name)
 {
     struct raft_session_answer ignored;
     return raft_clients_find(&node->clients, name->client, name->seq) != NULL ||
@@ -247,24 +250,25 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
-    /* This command must not overtake a refused one of the full batch. After "busy" it might fit.
-     * After another refusal it is proposed at once, while the cause still holds. */
+    /* A full batch is proposed first. If it is refused, this command must not overtake it: it gets
+     * "busy" too, or after another refusal it is proposed at once and so refused too. */
+    bool is_own = pending->caller.name.seq == 0;
     enum raft_refusal refusal = RAFT_REFUSAL_NONE;
     if (node->gathered.count > 0 && !raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_node_propose(node);
         refusal = node->last_refusal;
     }
-    if (refusal == RAFT_REFUSAL_BUSY && pending->caller.name.seq == 0) {
+    if (refusal == RAFT_REFUSAL_BUSY && is_own) {
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         return;
     }
-    if (node->forwards.count > 0 && pending->caller.name.seq == 0) { /* keeps the order */
+    if (node->forwards.count > 0 && is_own) { /* keeps the order */
         if (!raft_node_forward(node, &pending->caller, command)) {
             reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         }
         return;
     }
-    if (node->gathers && pending->caller.name.seq == 0 && refusal == RAFT_REFUSAL_NONE &&
+    if (node->gathers && is_own && refusal == RAFT_REFUSAL_NONE &&
         raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_proposals_add(&node->gathered, pending, command);
         return;

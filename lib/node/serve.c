@@ -24,8 +24,8 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
     const struct raft_fetch *fetch = &packet->fetch;
     const struct raft_node_serve serve = {
         .peer = packet->from, .id = packet->id, .token = ++node->token, .fetch = *fetch};
-    if (fetch->index != stored->index || fetch->checksum != stored->checksum ||
-        fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
+    bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
+    if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
         return;
     }
@@ -55,10 +55,10 @@ static void check_image(struct raft_native *node, const struct raft_fetch *fetch
     if (fetch->offset > check->bytes || fetch->offset + data.bytes <= check->bytes) {
         return;
     }
-    size_t known = (size_t)(check->bytes - fetch->offset);
-    check->checksum =
-        raft_hash_bytes(check->checksum, (const uint8_t *)data.data + known, data.bytes - known);
-    check->bytes += data.bytes - known;
+    size_t checked_bytes = (size_t)(check->bytes - fetch->offset);
+    check->checksum = raft_hash_bytes(check->checksum, (const uint8_t *)data.data + checked_bytes,
+                                      data.bytes - checked_bytes);
+    check->bytes += data.bytes - checked_bytes;
     check->has_failed =
         check->bytes == node->stored.bytes && check->checksum != node->stored.checksum;
     if (check->has_failed) {
@@ -67,6 +67,7 @@ static void check_image(struct raft_native *node, const struct raft_fetch *fetch
     }
 }
 
+/* Gets the result of read_image(), and sends it to the peer whose slot has this token. */
 void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error error,
                        struct raft_span data)
 {
@@ -76,7 +77,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
         if (serve.peer == 0 || serve.token != token) {
             continue;
         }
-        node->serves[i].peer = 0;
+        node->serves[i].peer = 0;                               /* frees the slot */
         if (error != RAFT_OK || raft_node_has_diverged(node)) { /* maybe since the request */
             data.bytes = 0;
         }
@@ -86,7 +87,8 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
     }
 }
 
-/* Returns a free slot, or NULL if there is none or the same part is being read for this peer. */
+/* Returns a free slot for a read. NULL: there is none, this peer is at its limit, or the same part
+ * is being read for it. */
 static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
                                          const struct raft_fetch *fetch)
 {

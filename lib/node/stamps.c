@@ -11,14 +11,14 @@
 #include "log/origin.h"
 #include "node/internal.h"
 
-static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info,
-                        uint64_t folder);
-static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
-                         const struct raft_packet *packet);
+static void update_peer_folder(struct raft_native *node, struct raft_peer_info *peer_info,
+                               uint64_t folder);
+static void report_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
+                           const struct raft_packet *packet);
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet);
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet);
 static bool admit_request(struct raft_native *node, const struct raft_packet *packet);
-static void note_loss(struct raft_native *node, const struct raft_packet *packet);
+static void report_own_loss(struct raft_native *node, const struct raft_packet *packet);
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
 
@@ -45,8 +45,9 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
         return false;
     }
     if (folders->label.founding != 0) { /* Only an empty node may change its stored founding. */
-        return folders->has_entries || node->fetch.from != 0 || !stamp->is_settled ||
-               packet->kind == RAFT_PACKET_STATE;
+        bool is_empty = !folders->has_entries && node->fetch.from == 0; /* fetches no snapshot */
+        bool may_adopt = is_empty && stamp->is_settled && packet->kind != RAFT_PACKET_STATE;
+        return !may_adopt;
     }
     raft_term term = raft_founding_term(stamp->founding);
     return term != 0 &&
@@ -85,6 +86,7 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
     }
 }
 
+/* Returns whether a received packet may be processed, and records what its stamp tells. */
 bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
@@ -96,13 +98,13 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     peer_info->incarnation = packet->incarnation;
     if (stamp->folder != 0) {
         peer_info->stamp_sender = packet->incarnation;
-        note_folder(node, peer_info, stamp->folder);
+        update_peer_folder(node, peer_info, stamp->folder);
     } else if (is_state && node->folders.label.founding != 0) {
         report_refused(node, peer_info, RAFT_WAIT_OLDER);
     }
     raft_node_founding_note_packet(node, peer_info, packet);
     if (is_foreign(node, packet)) {
-        note_foreign(node, peer_info, packet);
+        report_foreign(node, peer_info, packet);
         return is_state && may_share_founding(node, packet);
     }
     if (node->founding.foreign_node == packet->from &&
@@ -142,7 +144,8 @@ bool raft_peer_is_older_version(const struct raft_peer_info *peer_info)
     return peer_info->stamp_sender != peer_info->incarnation;
 }
 
-static void note_folder(struct raft_native *node, struct raft_peer_info *peer_info, uint64_t folder)
+static void update_peer_folder(struct raft_native *node, struct raft_peer_info *peer_info,
+                               uint64_t folder)
 {
     if (peer_info->folder != folder) {
         peer_info->folder = folder;
@@ -154,8 +157,8 @@ static void note_folder(struct raft_native *node, struct raft_peer_info *peer_in
 }
 
 /* Reports the sender of a foreign packet if both nodes have entries. */
-static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
-                         const struct raft_packet *packet)
+static void report_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
+                           const struct raft_packet *packet)
 {
     bool is_state = packet->kind == RAFT_PACKET_STATE;
     bool peer_has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE
@@ -206,6 +209,7 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
     const struct raft_node_folders *folders = &node->folders;
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
     if (packet->stamp.founding == 0) { /* The sender has no founding, so it checks no folders. */
+        /* An empty node votes only as a founder, or for the one founder that it waits for. */
         return folders->label.founding == 0 &&
                (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
@@ -215,14 +219,14 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
         return true;
     }
     if (!raft_folder_is_related(packet->stamp.expects, folders->label.folder)) {
-        note_loss(node, packet);
+        report_own_loss(node, packet);
     }
     return !is_vote;
 }
 
-/* The sender expects another folder: reports once that this node has lost its data. A candidate
- * without entries does not know the folders. */
-static void note_loss(struct raft_native *node, const struct raft_packet *packet)
+/* The sender expects another folder: reports once that this node has lost its data. Ignores a
+ * sender with an old term. Believes a candidate only if it has entries and this node has none. */
+static void report_own_loss(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
     raft_index commit = message->type == RAFT_MESSAGE_APPEND ? message->append.commit : 0;
@@ -249,7 +253,7 @@ static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_in
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer);
     struct raft_event replaced = {.type = RAFT_EVENT_REPLACED, .replaced.peer = peer_info->peer};
-    if (folder == 0) {
+    if (folder == 0) { /* A reply without a stamp counts only in a cluster without a founding. */
         return node->folders.voter_folders.founding == 0;
     }
     if (voter != NULL && folder != voter->folder) {

@@ -77,14 +77,14 @@ void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max
 {
     while (tail->count > 0 && tail->first <= applied && tail->bytes > bytes_max) {
         struct raft_tail_block *block = *find_slot(tail, 0);
-        if (block->references > 1) {
+        if (block->references > 1) { /* An open write still uses it. */
             return;
         }
         /* Old blocks are not in the processor's cache: prefetches one that is freed soon. */
         if (tail->count > PREFETCH_BLOCKS) {
             const struct raft_tail_block *later = *find_slot(tail, PREFETCH_BLOCKS);
             __builtin_prefetch(later, 1);
-            __builtin_prefetch(later + 1, 1);
+            __builtin_prefetch(later + 1, 1); /* its payload */
         }
         tail->head = (tail->head + 1) & (tail->capacity - 1);
         tail->first++;
@@ -112,6 +112,7 @@ void raft_tail_release(struct raft_tail *tail, struct raft_tail_block *block)
     free(block);
 }
 
+/* offset counts from the oldest entry. The capacity is a power of 2, so the mask is a modulo. */
 static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t offset)
 {
     ASSERT(offset < tail->count);
@@ -123,7 +124,7 @@ static struct raft_tail_block *copy_entry(const struct raft_entry *entry)
     struct raft_tail_block *block = raft_malloc(sizeof *block + entry->bytes);
     block->references = 1;
     block->entry = *entry;
-    block->entry.data = block + 1;
+    block->entry.data = block + 1; /* The payload follows the block. */
     if (entry->bytes > 0) {
         memcpy(block + 1, entry->data, entry->bytes);
     }

@@ -84,7 +84,8 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
     struct raft_json *reads = raft_json_add_object(self, "reads");
     add_bool_or_null(reads, "by_lease", is_native, server->options.node.core.lease_reads);
     add_bool_or_null(reads, "lease", is_native, status->core.lease);
-    if ((status->unknown & RAFT_SHM_POLLED) == 0) {
+    bool is_probed_server = (status->unknown & RAFT_SHM_POLLED) != 0;
+    if (!is_probed_server) {
         raft_json_add(self, "config", raft_server_render_config(server, &status->core));
     } else {
         raft_json_add_null(self, "config");
@@ -147,10 +148,11 @@ struct raft_json *raft_server_answer_snapshot(struct raft_server *server,
     if (index == 0) {
         return raft_control_error(EXIT_FALSE, "n%u has applied nothing yet", self);
     }
-    server->publisher.asked_snapshot = error == RAFT_OK ? index : 0;
+    bool is_taken = error == RAFT_OK; /* RAFT_EXISTS: the stored snapshot is up to date. */
+    server->publisher.asked_snapshot = is_taken ? index : 0;
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_count(answer, "index", index);
-    raft_json_add_bool(answer, "taken", error == RAFT_OK);
+    raft_json_add_bool(answer, "taken", is_taken);
     return answer;
 }
 
@@ -244,7 +246,7 @@ static void add_other_command(struct raft_json *row, const struct raft_entry *en
     bool is_text = command.bytes > 0 && command.bytes < sizeof text;
     if (is_text) {
         raft_text_escape(command, text, sizeof text);
-        is_text = strlen(text) == command.bytes;
+        is_text = strlen(text) == command.bytes; /* Nothing had to be escaped. */
     }
     raft_json_add_string(row, "text", is_text ? text : raft_entry_type_name(entry->type));
 }
@@ -286,7 +288,7 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
 
 raft_index raft_server_find_index(int64_t wanted, raft_index first, raft_index last)
 {
-    if (wanted < 0) {
+    if (wanted < 0) { /* counts from the end: -1 is `last` */
         uint64_t back = (uint64_t) - (wanted + 1);
         return back <= last && last - back > first ? last - back : first;
     }

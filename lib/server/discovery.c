@@ -13,7 +13,8 @@
 #include "server/mailbox.h"
 #include "server/search.h"
 
-/* A node without peers waits so long that others can retry twice, but at most ALONE_NS_MAX. */
+/* A node that knows no peers delays its bootstrap by so many election timeouts, at most by
+ * ALONE_NS_MAX. In this time the nodes of an existing cluster can try twice to reach it. */
 enum { ALONE_TIMEOUTS = 4 * SILENT_TIMEOUTS };
 #define ALONE_NS_MAX UINT64_C(10000000000)
 
@@ -21,10 +22,11 @@ static struct known_node *find_or_add(struct raft_discovery *discovery, raft_id 
 {
     struct known_node *node = find_node(discovery, id);
     if (node == NULL) {
-        node = find_node(discovery, 0);
+        node = find_node(discovery, 0); /* a free slot */
         if (node != NULL) {
             node->id = id;
-            discovery->nodes_end += node == &discovery->nodes[discovery->nodes_end];
+            bool was_never_used = node == &discovery->nodes[discovery->nodes_end];
+            discovery->nodes_end += was_never_used ? 1 : 0;
         }
     }
     return node;
@@ -39,6 +41,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         bool is_keyless = peers != NULL && peers->seal == NULL;
         discovery->peers = peers;
         discovery->family = raft_family_is_both(&address) ? AF_UNSPEC : address.any.sa_family;
+        /* Without a key, a node that is bound to all addresses must look up its own name. */
         discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }
     for (uint32_t i = 0; i < known->count; i++) {
@@ -68,7 +71,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     raft_search_delay_bootstrap(discovery, node, false);
     node->given = *endpoint;
     node->uses_given = true;
-    node->current = (struct raft_endpoint){.port = 0}; /* sets even the same address again */
+    node->current = (struct raft_endpoint){.port = 0}; /* so that comms gets even the same one */
     if (endpoint->port == 0) {
         raft_comms_forget(discovery->server->comms, endpoint->id);
     }
@@ -117,7 +120,8 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
     }
 }
 
-/* Returns the port from the cluster file; if there is none or the node has moved, this node's. */
+/* Returns a peer's HTTP port from the cluster file. If there is none or the peer has moved, assumes
+ * that it has the same port as this node. */
 static uint16_t find_http_port(const struct raft_server *server, const struct known_node *node)
 {
     const struct raft_http *http = server->http;

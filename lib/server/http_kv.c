@@ -12,6 +12,7 @@ enum { COMMAND_HEAD_BYTES_MAX = 64 }; /* of an encoded command, without its key 
 
 static void run(struct raft_http_call *call);
 
+/* Method, path, the app that must run, the form of errors, handler, and its call->route->op. */
 const struct raft_http_route raft_http_kv_routes[] = {
     {RAFT_HTTP_GET_OR_HEAD, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_GET},
     {RAFT_HTTP_PUT, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_PUT},
@@ -19,9 +20,9 @@ const struct raft_http_route raft_http_kv_routes[] = {
     {0},
 };
 
-/* Returns whether the app has run the command; if not, answers the call. */
-static bool check_status(struct raft_http_call *call, struct raft_span bytes,
-                         struct raft_kv_result *result)
+/* Decodes the app's result. Returns true if it is ok; else answers the call with the error. */
+static bool decode_or_refuse(struct raft_http_call *call, struct raft_span bytes,
+                             struct raft_kv_result *result)
 {
     if (!raft_kv_result(bytes, result)) {
         result->status = RAFT_KV_BAD;
@@ -37,7 +38,7 @@ static bool check_status(struct raft_http_call *call, struct raft_span bytes,
 static void answer_get(struct raft_http_call *call, struct raft_span bytes)
 {
     struct raft_kv_result result;
-    if (check_status(call, bytes, &result)) {
+    if (decode_or_refuse(call, bytes, &result)) {
         raft_http_write(call, result.value.data, result.value.bytes);
         raft_http_answer(call, 200, "application/octet-stream");
     }
@@ -46,7 +47,7 @@ static void answer_get(struct raft_http_call *call, struct raft_span bytes)
 static void answer_update(struct raft_http_call *call, struct raft_span bytes)
 {
     struct raft_kv_result result;
-    if (check_status(call, bytes, &result)) {
+    if (decode_or_refuse(call, bytes, &result)) {
         raft_http_answer(call, 204, NULL);
     }
 }
@@ -59,6 +60,7 @@ static void run(struct raft_http_call *call)
         raft_http_refuse(call, 413, "a value has at most 1 MiB");
         return;
     }
+    /* call->rest is the path after /kv/. */
     const struct raft_kv_command command = {
         .op = op, .key = {call->rest, call->rest_bytes}, .value = value};
     size_t room = COMMAND_HEAD_BYTES_MAX + command.key.bytes + value.bytes;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the addresses of the other nodes up to date, and handles requests to change the members.
+ * Keeps the addresses of the other nodes up to date, handles requests to change the members, and
+ * writes the members as JSON.
  */
 #include <stdio.h>
 #include <string.h>
@@ -62,8 +63,9 @@ static void add_peer(struct raft_server *server, uint32_t slot,
     }
 }
 
-/* Removes before it adds, because the number of peers is limited. Without a supervisor the table
- * has no services, and the endpoints of the spec stay in use. */
+/* Removes before it adds, because the number of peers is limited. The supervisor writes a "service"
+ * for each node into the status table. Without one there are none, and the endpoints of the spec
+ * stay in use. */
 void raft_server_update_peers(struct raft_server *server)
 {
     struct raft_shm_service services[RAFT_NODES_MAX];
@@ -76,7 +78,8 @@ void raft_server_update_peers(struct raft_server *server)
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         add_peer(server, slot, &services[slot]);
     }
-    raft_discovery_update(server->discovery, services[server->options.slot].id != 0);
+    bool has_supervisor = services[server->options.slot].id != 0;
+    raft_discovery_update(server->discovery, has_supervisor);
 }
 
 /* The members that a request asks for. */
@@ -103,7 +106,7 @@ static raft_id find_repeated_id(const struct raft_json *changes)
         if (raft_config_flags(&seen, id) != 0) {
             return id;
         }
-        (void)raft_config_set(&seen, id, RAFT_MEMBER_VOTER); /* Their number was checked. */
+        (void)raft_config_set(&seen, id, RAFT_MEMBER_VOTER); /* They all fit. */
     }
     return 0;
 }
@@ -131,10 +134,10 @@ static bool is_changed(const struct raft_endpoint *given, const struct raft_endp
     return given->port != 0 && !raft_endpoint_is_same(given, logged);
 }
 
-/* Adds the member's endpoints to the change, unless the log has them already. Returns NULL, or what
- * is wrong. */
-static const char *read_endpoints(const struct raft_server *server, const struct raft_json *change,
-                                  struct wanted_members *wanted)
+/* Adds the change's endpoints to wanted->places, unless the log has them already. Returns NULL, or
+ * what is wrong. */
+static const char *add_new_endpoints(const struct raft_server *server,
+                                     const struct raft_json *change, struct wanted_members *wanted)
 {
     struct raft_member_place known[RAFT_NODES_MAX];
     struct raft_member_place *endpoints = &wanted->places[wanted->places_count];
@@ -147,9 +150,9 @@ static const char *read_endpoints(const struct raft_server *server, const struct
     for (uint32_t i = 0; i < count; i++) {
         if (known[i].id == id) {
             bool lacks_only_http = endpoints->http.port == 0 && endpoints->endpoint.port != 0;
-            bool shared_host =
+            bool had_one_host =
                 known[i].http.port != 0 && strcmp(known[i].http.host, known[i].endpoint.host) == 0;
-            if (lacks_only_http && shared_host) {
+            if (lacks_only_http && had_one_host) {
                 endpoints->http = endpoints->endpoint; /* Its HTTP port moves with the host. */
                 endpoints->http.port = known[i].http.port;
             }
@@ -157,13 +160,13 @@ static const char *read_endpoints(const struct raft_server *server, const struct
                      is_changed(&endpoints->http, &known[i].http);
         }
     }
-    wanted->places_count += is_new ? 1 : 0;
+    wanted->places_count += is_new ? 1 : 0; /* Else the next change reuses this place. */
     return problem;
 }
 
 /* Changes one member of target as requested; returns NULL, or what is wrong with the request. */
-static const char *read_change(const struct raft_json *change, bool is_leader, bool is_joint,
-                               struct raft_config *target)
+static const char *apply_change(const struct raft_json *change, bool is_leader, bool is_joint,
+                                struct raft_config *target)
 {
     raft_id id = read_id(change);
     const char *as = raft_json_string(change, "as", "");
@@ -175,9 +178,9 @@ static const char *read_change(const struct raft_json *change, bool is_leader, b
         raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
     if (raft_json_get(change, "as") == NULL && has_endpoint) {
         /* Only its address changes. Only the leader is sure to know all members. */
-        return flags != 0 || !is_leader
-                   ? NULL
-                   : "id: this node is no member: check the id, or add the node first";
+        bool may_be_member = flags != 0 || !is_leader;
+        return may_be_member ? NULL
+                             : "id: this node is no member: check the id, or add the node first";
     }
     /* A client may send back the answer of GET /members. During a joint change, that has "leaving"
      * for a voter that is removed or becomes a learner. Such an entry changes nothing. */
@@ -247,8 +250,8 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     }
     for (size_t i = 0; problem == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
-        problem = read_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
-        problem = problem == NULL ? read_endpoints(server, one, &wanted) : problem;
+        problem = apply_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
+        problem = problem == NULL ? add_new_endpoints(server, one, &wanted) : problem;
     }
     if (problem != NULL) {
         return raft_control_error(EXIT_USAGE, "change: %s", problem);

@@ -16,6 +16,7 @@ struct role_change {
     enum raft_substate substate;
 };
 
+/* Returns false if the callback reports a failure. A missing callback succeeds. */
 static bool call_monitor(const struct raft_server_monitor *monitor, enum callback callback,
                          const struct role_change *change)
 {
@@ -34,7 +35,8 @@ static bool call_monitor(const struct raft_server_monitor *monitor, enum callbac
     return true;
 }
 
-/* A monitor may add and remove monitors, and may be freed once it has removed itself. */
+/* A monitor may add and remove monitors, and may be freed once it has removed itself. So its name
+ * is copied first, and the position is in monitors->next, which a removal corrects. */
 static void call_all(struct raft_server_monitors *monitors, enum callback callback,
                      const struct role_change *change)
 {
@@ -57,7 +59,8 @@ static void call_all(struct raft_server_monitors *monitors, enum callback callba
     }
 }
 
-/* Ends a change of the role: at its first substate, at the next change, or after the turn. */
+/* Calls finish_state_change if a change of the role is still open. This happens at the role's first
+ * substate, at the next change of the role, or after the loop's turn, whichever is first. */
 void raft_monitor_turn(struct raft_server_monitors *monitors)
 {
     if (monitors->is_changing) {

@@ -10,8 +10,8 @@
 #include "server/mailbox.h"
 #include "server/resolver.h"
 
-/* Fills known->numeric from known->list. */
-static void find_numeric(struct raft_known_endpoints *known, raft_id self)
+/* Fills known->numeric: first this node's address to bind, then the peers whose host is no name. */
+static void list_numeric_endpoints(struct raft_known_endpoints *known, raft_id self)
 {
     union raft_socket_address address;
     known->numeric_count = 1;
@@ -36,6 +36,7 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
             return error;
         }
     }
+    /* Despite "udp" in their names, these options and options.udp serve TCP too. */
     const struct raft_comms_udp_options comms = {.cluster = parts->cluster,
                                                  .self = parts->options.node.core.id,
                                                  .incarnation = parts->options.node.incarnation,
@@ -56,10 +57,10 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
 enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct raft_server **server,
                                       char *message, size_t message_bytes)
 {
-    find_numeric(&parts->nodes, parts->options.node.core.id);
-    bool lacks_key = parts->options.udp == NULL && parts->key == NULL && parts->key_file == NULL;
-    enum raft_error error =
-        parts->options.udp == NULL ? open_comms(parts, message, message_bytes) : RAFT_OK;
+    list_numeric_endpoints(&parts->nodes, parts->options.node.core.id);
+    bool opens_comms = parts->options.udp == NULL; /* else the caller supplies the transport */
+    bool lacks_key = opens_comms && parts->key == NULL && parts->key_file == NULL;
+    enum raft_error error = opens_comms ? open_comms(parts, message, message_bytes) : RAFT_OK;
     if (error != RAFT_OK) {
         return error;
     }
