@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The list of all checkers, and masks of them as text. Bit i of a mask is raft_check_list[i]. In a
- * text, a checker's name has - for each blank: "election-safety".
+ * text, a checker is a "word": its name with - for each blank, as in "election-safety".
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 enum { WORD_BYTES = 40 };
 
 static uint32_t find_mask(const char *word);
-static void write_word(const char *name, char word[WORD_BYTES]);
+static void name_to_word(const char *name, char word[WORD_BYTES]);
 
 const struct raft_check *const raft_check_list[] = {
 #define X(name) &raft_check_##name,
@@ -26,7 +26,7 @@ void raft_check_text(uint32_t mask, char *text, size_t bytes)
     char word[WORD_BYTES];
     (void)snprintf(text, bytes, "%s", mask == 0 ? "none" : "");
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
-        write_word(raft_check_list[i]->name, word);
+        name_to_word(raft_check_list[i]->name, word);
         if ((mask >> i & 1) != 0) {
             raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "," : "", word);
         }
@@ -52,11 +52,12 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
     return true;
 }
 
+/* Returns the bit of the checker with this word; 0 = there is none. */
 static uint32_t find_mask(const char *word)
 {
     char name[WORD_BYTES];
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
-        write_word(raft_check_list[i]->name, name);
+        name_to_word(raft_check_list[i]->name, name);
         if (strcmp(word, name) == 0) {
             return UINT32_C(1) << i;
         }
@@ -64,7 +65,7 @@ static uint32_t find_mask(const char *word)
     return 0;
 }
 
-static void write_word(const char *name, char word[WORD_BYTES])
+static void name_to_word(const char *name, char word[WORD_BYTES])
 {
     (void)snprintf(word, WORD_BYTES, "%s", name);
     for (char *blank = strchr(word, ' '); blank != NULL; blank = strchr(blank, ' ')) {

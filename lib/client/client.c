@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  * Repeats a command until its outcome is known: chooses the node for each attempt (attempt.h), and
- * judges the replies. run_call() repeats try_once(), one attempt each. */
+ * judges the replies. run_call() repeats try_once(), one attempt each. A "hello" is a call without
+ * a command (seq 0): it finds the leader, and a committed index for the client's session. */
 #include "client/client.h"
 
 #include <stdio.h>
@@ -33,8 +34,9 @@ static void choose_target(struct raft_client *client, struct client_call *call,
     enum raft_reply_status status = call->reply.status;
     uint32_t count = client->wire.members.count;
     uint32_t leader = was_answered ? find_member(client, call->reply.leader) : count;
+    bool names_unknown_leader = call->reply.leader != 0 && leader == count; /* count = no member */
     call->silent |= (uint64_t)(attempt == ATTEMPT_SILENT) << call->target;
-    client->must_refresh = !was_answered || (call->reply.leader != 0 && leader == count);
+    client->must_refresh = !was_answered || names_unknown_leader;
     if (was_answered && (status == RAFT_REPLY_BUSY || status == RAFT_REPLY_DISK_FULL)) {
         leader = call->from; /* It is the leader, but cannot accept more now. */
         call->tried = count; /* A pause precedes the next attempt. */
@@ -92,8 +94,9 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     }
     answer->node = client->wire.members.list[call->from].id;
     answer->status = reply->status;
-    if (reply->status == RAFT_REPLY_UNKNOWN ||
-        (reply->status != RAFT_REPLY_OK && call->seq != 0 && reply->result.bytes > 0)) {
+    bool has_error_text =
+        reply->status != RAFT_REPLY_OK && call->seq != 0 && reply->result.bytes > 0;
+    if (reply->status == RAFT_REPLY_UNKNOWN || has_error_text) {
         snprintf(answer->said, sizeof answer->said, "%.*s", (int)reply->result.bytes,
                  reply->result.bytes > 0 ? (const char *)reply->result.data : "");
     }
@@ -121,7 +124,8 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     case RAFT_REPLY_DISK_FULL:
     case RAFT_REPLY_TRANSFERRING:
         call->is_refused = true;
-        call->may_have_run &= !client->is_once; /* The only attempt was refused. */
+        /* With is_once a write is sent only once, so this refusal shows that it has not run. */
+        call->may_have_run &= !client->is_once;
         return false;
     }
     return false;
@@ -234,7 +238,7 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
     }
     call.seq = client->seq++;
     run_call(client, &call, answer);
-    if (answer->outcome == RAFT_CLIENT_UNKNOWN) {
+    if (answer->outcome == RAFT_CLIENT_UNKNOWN) { /* A read has no effect that could be unknown. */
         explain(answer, RAFT_CLIENT_NO_LEADER, "no answer in time");
     }
 }

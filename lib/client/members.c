@@ -15,7 +15,8 @@ static void close_member(struct raft_client_member *member)
     raft_file_close(&member->fd);
 }
 
-/* Adds or replaces a node. False: nothing has changed, and errno says why. */
+/* Replaces the node in a slot, or adds one if slot is members->count. False: nothing has changed,
+ * and errno says why. */
 static bool put_member(struct raft_client_members *members, uint32_t slot, raft_id id,
                        const union raft_socket_address *address)
 {
@@ -84,7 +85,10 @@ static bool is_listed(const struct raft_node_address *list, uint32_t count, raft
 static uint32_t find_slot_for_new(const struct raft_client_members *members, uint32_t sender,
                                   const struct raft_node_address *list, uint32_t count)
 {
-    uint32_t slot = members->count < RAFT_NODES_MAX ? members->count : 0;
+    if (members->count < RAFT_NODES_MAX) {
+        return members->count;
+    }
+    uint32_t slot = 0;
     while (slot < members->count &&
            (slot == sender || is_listed(list, count, members->list[slot].id))) {
         slot++;
@@ -97,17 +101,18 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
 {
     struct raft_node_address addresses[RAFT_NODES_MAX];
     uint32_t count = raft_address_list_read(list, addresses);
-    bool is_local = raft_endpoint_is_loopback(&members->list[sender].address);
+    bool is_sender_local = raft_endpoint_is_loopback(&members->list[sender].address);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = raft_client_members_find(members, addresses[i].id);
-        bool is_forbidden = is_local && !raft_endpoint_is_loopback(&addresses[i].address);
+        /* A node on loopback must not send this client to another host. */
+        bool is_forbidden = is_sender_local && !raft_endpoint_is_loopback(&addresses[i].address);
         bool is_unchanged =
             slot < members->count &&
             raft_endpoint_equals(&members->list[slot].address, &addresses[i].address);
         if (slot == sender || is_forbidden || is_unchanged) {
             continue;
         }
-        if (slot == members->count) {
+        if (slot == members->count) { /* not found: a new node */
             slot = find_slot_for_new(members, sender, addresses, count);
         }
         if (slot < RAFT_NODES_MAX) { /* If it fails, the next list brings the node again. */
@@ -194,7 +199,8 @@ static enum raft_client_received receive_by_stream(struct raft_stream *stream, v
     if (is_fine && next == RAFT_STREAM_PARTIAL && state == RAFT_STREAM_EMPTY) {
         return RAFT_CLIENT_NOTHING;
     }
-    bool was_sent = !raft_stream_has_queue(stream); /* Else the request is still in our queue. */
+    /* The connection has failed. CLOSED tells the caller that the node did not get the request. */
+    bool was_sent = !raft_stream_has_queue(stream);
     raft_stream_close(stream);
     return was_sent ? RAFT_CLIENT_BROKEN : RAFT_CLIENT_CLOSED;
 }

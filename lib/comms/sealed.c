@@ -2,7 +2,7 @@
  *
  * Completes outgoing datagrams and verifies incoming ones: with a checksum if there is no key (seal
  * is NULL), else also with the authentication tag of seal.h. Two processes with a key first
- * exchange "greetings", the handshake that "pairs" them.
+ * exchange "greetings", the handshake that "pairs" them: each learns a token of the other.
  */
 #include "comms/sealed.h"
 
@@ -45,11 +45,12 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         raft_datagram_set_checksum(datagram, bytes);
         return bytes;
     }
-    bool is_first_try = to->node != 0 && to->ours == 0; /* An answer has its tokens set. */
+    bool is_first_try = to->node != 0 && to->ours == 0; /* An answer has a token in `ours`. */
+    /* raft_seal_keep() saves a copy to send again, and returns whether the node is paired. */
     if (is_first_try && !raft_seal_keep(seal, to, (struct raft_span){datagram, bytes})) {
         bytes = make_greeting(datagram, bytes); /* Not paired yet: the node would refuse it. */
     }
-    raft_datagram_mark(datagram);
+    raft_datagram_mark(datagram); /* as sealed */
     return raft_seal_sign(seal, to, datagram, bytes);
 }
 
@@ -64,7 +65,8 @@ enum raft_drop raft_sealed_open(const struct raft_seal *seal, struct raft_span *
         datagram->bytes -= RAFT_SEAL_BYTES;
     }
     enum raft_drop drop = raft_datagram_open(*datagram, header);
-    return drop == RAFT_DROP_NONE && is_sealed != (seal != NULL) ? RAFT_DROP_KEY : drop;
+    bool only_one_has_key = is_sealed != (seal != NULL);
+    return drop == RAFT_DROP_NONE && only_one_has_key ? RAFT_DROP_KEY : drop;
 }
 
 /* Returns why a datagram is dropped. One with a wrong tag is forged only if its checksum is right:
@@ -115,7 +117,7 @@ size_t raft_sealed_answer(struct raft_seal *seal, const struct raft_datagram_hea
     if (verdict->answer == RAFT_SEAL_SILENCE) {
         return 0;
     }
-    if (verdict->answer == RAFT_SEAL_AGAIN) {
+    if (verdict->answer == RAFT_SEAL_AGAIN) { /* sends the saved copy */
         bytes = raft_seal_again(seal, header->from, buffer);
         ASSERT(bytes > 0);
     } else {

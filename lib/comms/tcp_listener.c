@@ -52,6 +52,7 @@ bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint
     return watch_listener(listener, EPOLL_CTL_ADD, EPOLLIN);
 }
 
+/* The epoll tags of the connections follow that of the listener, in the order of the list. */
 static bool watch_inbound(const struct raft_tcp_listener *listener,
                           struct raft_tcp_inbound *inbound)
 {
@@ -93,7 +94,7 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
     socklen_t bytes = sizeof source;
     int fd = accept4(listener->fd, &source.any, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
-        /* The connection stays in the kernel, and would wake the loop again and again. */
+        /* Pauses if resources are lacking: the waiting connection would keep waking the loop. */
         bool lacks_resources =
             errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
         if (lacks_resources && watch_listener(listener, EPOLL_CTL_MOD, 0)) {
@@ -104,7 +105,7 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
     struct raft_tcp_inbound *inbound = find_slot(listener);
     raft_stream_take(&inbound->stream, fd, listener->counts);
     inbound->serial = ++listener->order;
-    inbound->used = inbound->serial;
+    inbound->used = inbound->serial; /* `order` also serves as the clock of the last use. */
     inbound->source = source;
     raft_family_unmap(&inbound->source);
     if (!watch_inbound(listener, inbound)) {
@@ -134,7 +135,8 @@ void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_
 void raft_tcp_listener_set_buffered(struct raft_tcp_listener *listener,
                                     struct raft_tcp_inbound *inbound, bool has_buffered)
 {
-    listener->buffered_count += (has_buffered ? 1U : 0U) - (inbound->has_buffered ? 1U : 0U);
+    listener->buffered_count -= inbound->has_buffered ? 1U : 0U;
+    listener->buffered_count += has_buffered ? 1U : 0U;
     inbound->has_buffered = has_buffered;
 }
 
@@ -187,10 +189,11 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
         return false;
     }
     struct raft_tcp_inbound *inbound = &listener->list[client.slot];
-    /* A read may be using the connection. So it is closed later, when epoll reports its end. */
+    /* A read may be using the connection, so after an error it is only shut down. It is closed when
+     * epoll reports its end. */
     if (!raft_stream_send(&inbound->stream, datagram, RAFT_STREAM_DROP_NEW) ||
         !watch_inbound(listener, inbound)) {
-        (void)shutdown(inbound->stream.fd, SHUT_RDWR); /* The other side may have done it. */
+        (void)shutdown(inbound->stream.fd, SHUT_RDWR); /* fails if it has ended already */
     }
     return true;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Binds UDP sockets, and takes over one that the supervisor has bound. */
+/* Binds UDP sockets, takes over one that the supervisor has bound, and sends datagrams. */
 #include "comms/udp_socket.h"
 
 #include <errno.h>
@@ -54,14 +54,15 @@ enum raft_error raft_comms_socket_bind(const union raft_socket_address *address,
     if (*fd >= 0) {
         return RAFT_OK;
     }
-    int number = errno;
+    int error_number = errno;
     struct raft_endpoint endpoint;
     raft_endpoint_write(address, &endpoint);
     snprintf(message, message_bytes, "comms: cannot bind UDP %s port %u: %s", endpoint.host,
-             endpoint.port, strerror(number));
-    return translate_errno(number);
+             endpoint.port, strerror(error_number));
+    return translate_errno(error_number);
 }
 
+/* Like raft_comms_socket_bind(), for an endpoint with a numeric host. */
 enum raft_error raft_comms_socket_hold(const struct raft_endpoint *endpoint, int *fd, char *message,
                                        size_t message_bytes)
 {
@@ -78,12 +79,12 @@ bool raft_comms_socket_is_bound(int fd, int type, const union raft_socket_addres
 {
     union raft_socket_address bound;
     socklen_t bytes = sizeof bound;
-    int actual = 0;
-    socklen_t type_bytes = sizeof actual;
+    int actual_type = 0;
+    socklen_t type_bytes = sizeof actual_type;
     memset(&bound, 0, sizeof bound);
-    return getsockopt(fd, SOL_SOCKET, SO_TYPE, &actual, &type_bytes) == 0 && actual == type &&
-           getsockname(fd, &bound.any, &bytes) == 0 && bytes <= sizeof bound &&
-           raft_endpoint_equals(&bound, address);
+    return getsockopt(fd, SOL_SOCKET, SO_TYPE, &actual_type, &type_bytes) == 0 &&
+           actual_type == type && getsockname(fd, &bound.any, &bytes) == 0 &&
+           bytes <= sizeof bound && raft_endpoint_equals(&bound, address);
 }
 
 /* Discards datagrams that were sent to the former process. */

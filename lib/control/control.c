@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates control sockets, and sends requests over them. */
+/* Creates control sockets, sends requests over them, and makes the JSON of answers. */
 #include "control/control.h"
 
 #include <errno.h>
@@ -37,7 +37,7 @@ static int make_address(const char *path, struct sockaddr_un *address, int *fold
         return 0;
     }
     if (slash == NULL || slash == path || (size_t)(slash - path) >= sizeof parent ||
-        strlen(slash) > 64) {
+        strlen(slash) > 64) { /* The file name must fit behind /proc/self/fd/N. */
         errno = ENAMETOOLONG;
         return -1;
     }
@@ -90,6 +90,7 @@ enum raft_error raft_control_listen(const char *path, int *fd, char *message, si
     int reason = errno;
     snprintf(message, message_bytes, "cannot serve %s: %s", path, strerror(reason));
     raft_file_close(fd);
+    /* EISDIR: a directory has this path, and cannot be replaced. */
     return reason == EISDIR ? RAFT_PERMISSION : raft_error_of_errno(reason);
 }
 
@@ -105,7 +106,7 @@ enum raft_error raft_control_accept(int listener, int *fd)
     if (getsockopt(*fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0 ||
         (peer.uid != getuid() && peer.uid != 0)) {
         raft_file_close(fd);
-        return RAFT_NOT_FOUND;
+        return RAFT_NOT_FOUND; /* Another user is turned away, as if no client had come. */
     }
     return RAFT_OK;
 }
@@ -192,10 +193,11 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     enum raft_error error;
     *answer = NULL;
     if (fd < 0 || connect_path(path, fd, timeout_ms) != 0) {
-        error = errno == ENOENT || errno == ECONNREFUSED ? RAFT_NOT_FOUND
-                : errno == EACCES                        ? RAFT_PERMISSION
-                : errno == EAGAIN                        ? RAFT_TIMEOUT
-                                                         : RAFT_IO;
+        bool has_no_server = errno == ENOENT || errno == ECONNREFUSED;
+        error = has_no_server     ? RAFT_NOT_FOUND
+                : errno == EACCES ? RAFT_PERMISSION
+                : errno == EAGAIN ? RAFT_TIMEOUT
+                                  : RAFT_IO;
         snprintf(message, message_bytes, "%s: %s", path, strerror(errno));
     } else {
         error = exchange(fd, request, deadline, answer, message, message_bytes);

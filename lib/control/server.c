@@ -27,26 +27,26 @@ enum {
 };
 
 struct client {
-    int fd;          /* -1: this slot is free */
-    uint32_t events; /* what epoll watches for; 0: the socket is not in the set */
-    uint64_t used;   /* server->reads at its last input; finds the longest idle client */
-    char *in;        /* received bytes that are not handled yet */
+    int fd;             /* -1: this slot is free */
+    uint32_t events;    /* what epoll watches for; 0: the socket is not in the set */
+    uint64_t active_at; /* server->activity at its last input; the lowest is idle longest */
+    char *in;           /* received bytes that are not handled yet */
     size_t in_bytes;
     size_t in_room;
     char *out; /* the answer that is being sent, or NULL */
     size_t out_bytes;
     size_t out_sent;
-    bool is_waiting; /* the handler has not answered yet */
-    bool is_ended;   /* nothing more is read from it */
+    bool awaits_handler;  /* the handler has not answered yet */
+    bool has_input_ended; /* nothing more is read from it */
 };
 
 struct raft_control_server {
     raft_control_handler handler;
     void *context;
     int epoll;
-    int timer;      /* ends a pause of the listener */
-    int listener;   /* -1: none */
-    uint64_t reads; /* counts the inputs and connections of all clients */
+    int timer;         /* ends a pause of the listener */
+    int listener;      /* -1: none */
+    uint64_t activity; /* counts the inputs and connections of all clients */
     uint64_t accepts_failed;
     struct client clients[RAFT_CONTROL_CLIENTS_MAX];
 };
@@ -154,7 +154,7 @@ static struct client *find_slot(struct raft_control_server *server)
         if (client->fd < 0) {
             return client;
         }
-        if (!client->is_waiting && (oldest == NULL || client->used < oldest->used)) {
+        if (!client->awaits_handler && (oldest == NULL || client->active_at < oldest->active_at)) {
             oldest = client;
         }
     }
@@ -172,7 +172,7 @@ static void accept_client(struct raft_control_server *server)
     if (error == RAFT_OK) {
         raft_control_server_add(server, fd);
     } else if (error != RAFT_NOT_FOUND) {
-        /* The client is still there and would wake us at once. */
+        /* The connection stays in the backlog and would wake the loop at once, so it pauses. */
         const struct itimerspec pause = {.it_value.tv_nsec = PAUSE_NS};
         server->accepts_failed++;
         watch_listener(server, 0);
@@ -184,9 +184,9 @@ void raft_control_server_add(struct raft_control_server *server, int fd)
 {
     struct client *client = find_slot(server);
     ASSERT(client != NULL);
-    close_client(server, client);
+    close_client(server, client); /* the idle one, if the slot was not free */
     client->fd = fd;
-    client->used = ++server->reads;
+    client->active_at = ++server->activity;
     client->events = EPOLLIN;
     watch(server, EPOLL_CTL_ADD, fd, (uint32_t)(client - server->clients), client->events);
 }
@@ -200,14 +200,14 @@ static const char *find_line_end(const struct client *client)
 static void watch_client(struct raft_control_server *server, struct client *client)
 {
     bool has_work = client->out != NULL || find_line_end(client) != NULL;
-    if (client->is_ended && !has_work && !client->is_waiting) {
+    if (client->has_input_ended && !has_work && !client->awaits_handler) {
         close_client(server, client);
         return;
     }
-    /* EPOLLOUT triggers the handling of the next line. A client that waits for its answer is
-     * removed from the set: its hangup would wake the loop again and again. */
+    /* A socket is usually writable, so EPOLLOUT also triggers the next buffered line. A client that
+     * waits for its answer is removed from the set: its hangup would keep waking the loop. */
     uint32_t wanted = has_work ? EPOLLOUT : EPOLLIN;
-    uint32_t events = client->is_waiting ? 0 : wanted;
+    uint32_t events = client->awaits_handler ? 0 : wanted;
     if (events != client->events) {
         int add_or_modify = client->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
         int operation = events == 0 ? EPOLL_CTL_DEL : add_or_modify;
@@ -226,7 +226,7 @@ static void queue_answer(struct client *client, struct raft_json *answer)
     client->out = text;
     client->out_bytes = bytes + 1;
     client->out_sent = 0;
-    client->is_waiting = false;
+    client->awaits_handler = false;
     raft_json_free(&answer);
 }
 
@@ -242,7 +242,7 @@ static void receive(struct raft_control_server *server, struct client *client)
 {
     if (client->in_bytes + READ_BYTES > REQUEST_BYTES_MAX) {
         client->in_bytes = 0;
-        client->is_ended = true;
+        client->has_input_ended = true;
         queue_answer(client, raft_control_error(EXIT_USAGE, "a request is at most 1 MiB"));
         return;
     }
@@ -251,9 +251,9 @@ static void receive(struct raft_control_server *server, struct client *client)
     ssize_t got = recv(client->fd, client->in + client->in_bytes, READ_BYTES, MSG_DONTWAIT);
     if (got > 0) {
         client->in_bytes += (size_t)got;
-        client->used = ++server->reads;
+        client->active_at = ++server->activity;
     } else if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
-        client->is_ended = true;
+        client->has_input_ended = true;
     }
 }
 
@@ -266,7 +266,7 @@ static void send_answer(struct client *client)
             return;
         }
         if (sent < 0) {
-            client->is_ended = true; /* It is gone; its remaining requests still run. */
+            client->has_input_ended = true; /* It is gone; its remaining requests still run. */
             break;
         }
         client->out_sent += (size_t)sent;
@@ -287,7 +287,7 @@ static void start_request(struct raft_control_server *server, struct client *cli
     struct raft_json *answer;
     char why[256];
     if (raft_json_parse(client->in, bytes, &request, why, sizeof why) == RAFT_OK) {
-        client->is_waiting = true;
+        client->awaits_handler = true;
         answer = server->handler(server->context, (uint32_t)(client - server->clients), request);
     } else {
         answer = raft_control_error(EXIT_USAGE, "the request is not JSON: %s", why);
@@ -295,14 +295,14 @@ static void start_request(struct raft_control_server *server, struct client *cli
     raft_json_free(&request);
     client->in_bytes -= bytes + 1;
     memmove(client->in, client->in + bytes + 1, client->in_bytes);
-    if (answer != NULL) {
+    if (answer != NULL) { /* NULL: the handler answers later. */
         queue_answer(client, answer);
     }
 }
 
 static void serve_client(struct raft_control_server *server, struct client *client)
 {
-    if (client->out == NULL && !client->is_ended && find_line_end(client) == NULL) {
+    if (client->out == NULL && !client->has_input_ended && find_line_end(client) == NULL) {
         receive(server, client);
     }
     if (client->out == NULL) {

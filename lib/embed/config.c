@@ -54,7 +54,7 @@ enum { FIELDS = sizeof fields / sizeof fields[0] };
 
 /* What raftctl_config_new() returns, with copies of the texts that were set. */
 struct owned_config {
-    struct raftctl_config config; /* first */
+    struct raftctl_config config; /* must be first: pointers to it are cast to this struct */
     char *texts[FIELDS];
 };
 
@@ -99,6 +99,7 @@ enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char 
             owned->texts[i] = value != NULL ? raft_strdup(value) : NULL;
             value = owned->texts[i];
         }
+        /* A text and a POINTER are both stored as the pointer itself. */
         memcpy(target, &value, sizeof value);
         return RAFTCTL_OK;
     }
@@ -117,12 +118,14 @@ static bool has_unknown_fields(const struct raftctl_config *given)
     return false;
 }
 
+/* Checks `given` and copies the fields that both sides know; the others are 0. */
 bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *config, char *why,
                      size_t why_bytes)
 {
     const char *problem = NULL;
     memset(config, 0, sizeof *config);
-    if (given == NULL || given->size < offsetof(struct raftctl_config, context)) {
+    const size_t size_min = offsetof(struct raftctl_config, context);
+    if (given == NULL || given->size < size_min) {
         problem = "size: expected sizeof(struct raftctl_config)";
     } else if (has_unknown_fields(given)) {
         problem = "size: the program sets a field that this version of the library does not have: "

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Adds, heals and expires network faults, and looks up the fault of a link. */
+/* Adds, heals and expires network faults, and looks up the fault of a link. The masks `used` and
+ * `shaping` have a bit for each position in the list. A shaping fault makes links slow or lossy;
+ * any other one cuts them. */
 #include "faults/faults.h"
 
 #include <stdio.h>
@@ -95,7 +97,7 @@ void raft_fault_text(const struct raft_fault *fault, char *text, size_t bytes)
 enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fault *fault,
                                 bool replace, uint64_t *id)
 {
-    struct raft_fault added = *fault; /* It may be part of the list. */
+    struct raft_fault added = *fault; /* a copy: `fault` may be one that is removed below */
     for (uint64_t cuts = faults->used & ~faults->shaping; replace && cuts != 0; cuts &= cuts - 1) {
         remove_fault(faults, (uint32_t)__builtin_ctzll(cuts));
     }
@@ -121,8 +123,8 @@ uint32_t raft_faults_heal(struct raft_faults *faults, uint64_t id, uint64_t mask
     uint32_t healed = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         struct raft_fault *fault = &faults->list[i];
-        bool chosen =
-            id != 0 ? fault->id == id : mask == 0 || (raft_fault_slots(fault) & mask) != 0;
+        bool is_in_mask = mask == 0 || (raft_fault_slots(fault) & mask) != 0; /* 0 = all slots */
+        bool chosen = id != 0 ? fault->id == id : is_in_mask;
         if (fault->id != 0 && chosen) {
             remove_fault(faults, i);
             healed++;

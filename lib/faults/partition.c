@@ -17,7 +17,7 @@ struct split_plan {
     const struct raft_partition_spec *spec;
     uint64_t all; /* slots that exist, and RAFT_FAULT_LATER_BIT */
     struct raft_fault *fault;
-    bool is_cut; /* at least one link is cut */
+    bool cuts_any_link;
     char *message;
     size_t message_bytes;
 };
@@ -93,7 +93,7 @@ enum raft_error raft_partition_make(const struct raft_partition_spec *spec,
         }
     }
     enum raft_error error = shapes[spec->kind](&plan);
-    if (error == RAFT_OK && !plan.is_cut) {
+    if (error == RAFT_OK && !plan.cuts_any_link) {
         return refuse(&plan, "it would cut no link between the %u node%s of this cluster",
                       spec->slots_count, spec->slots_count == 1 ? "" : "s");
     }
@@ -126,7 +126,7 @@ static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
 /* Cuts the links from each slot in `from` to each slot in `to`. */
 static void cut_one_way(struct split_plan *plan, uint64_t from, uint64_t to)
 {
-    plan->is_cut = raft_fault_add_links(plan->fault, from, to) || plan->is_cut;
+    plan->cuts_any_link = raft_fault_add_links(plan->fault, from, to) || plan->cuts_any_link;
 }
 
 static void cut_both_ways(struct split_plan *plan, uint64_t a, uint64_t b)
@@ -152,7 +152,7 @@ static uint64_t mask_around(const struct split_plan *plan, uint32_t position, ui
     return mask;
 }
 
-/* Returns the slots of the present nodes alone. */
+/* Returns the slots of the nodes that exist now, without the bit for later ones. */
 static uint64_t find_present(const struct split_plan *plan)
 {
     return plan->all & ~RAFT_FAULT_LATER_BIT;
@@ -224,7 +224,8 @@ static enum raft_error shape_groups(struct split_plan *plan)
         }
         named |= spec->groups[i];
     }
-    uint64_t largest = (named & RAFT_FAULT_LATER_BIT) == 0 ? find_largest_group(plan, named) : 0;
+    bool names_later_nodes = (named & RAFT_FAULT_LATER_BIT) != 0;
+    uint64_t largest = names_later_nodes ? 0 : find_largest_group(plan, named);
     for (uint32_t i = 0; i < spec->groups_count; i++) {
         uint64_t group = spec->groups[i];
         group |= group == largest ? RAFT_FAULT_LATER_BIT : 0;
@@ -266,7 +267,8 @@ static enum raft_error shape_bridge(struct split_plan *plan)
     uint64_t half = 0;
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         uint64_t bit = bit_at(plan, i, 0);
-        half |= bit != bridge && count_bits(half) < (spec->slots_count - 1) / 2 ? bit : 0;
+        bool has_room = count_bits(half) < (spec->slots_count - 1) / 2;
+        half |= bit != bridge && has_room ? bit : 0;
     }
     cut_both_ways(plan, half, plan->all & ~half & ~bridge);
     return RAFT_OK;
@@ -282,8 +284,8 @@ static enum raft_error shape_ring(struct split_plan *plan)
 
 /* Each node receives from itself and m - 1 others, where m is the smallest majority. Links are
  * symmetric if a regular graph of that degree exists (for 5 nodes it is Jepsen's majorities-ring).
- * With 3 nodes each receives only from the one before it; with 7, 11, .. nodes from one neighbour
- * more. */
+ * Otherwise: with 3 nodes each receives only from the one before it, and with 7, 11, .. nodes each
+ * receives from m others. */
 static enum raft_error shape_majority_ring(struct split_plan *plan)
 {
     uint32_t count = plan->spec->slots_count;
@@ -316,7 +318,8 @@ static enum raft_error shape_chain(struct split_plan *plan)
     uint64_t before = 0; /* the nodes before this one */
     for (uint32_t i = 0; i < plan->spec->slots_count; i++) {
         uint64_t bit = bit_at(plan, i, 0);
-        cut_both_ways(plan, bit, before & ~(i > 0 ? bit_at(plan, i - 1, 0) : 0));
+        uint64_t previous = i > 0 ? bit_at(plan, i - 1, 0) : 0;
+        cut_both_ways(plan, bit, before & ~previous);
         before |= bit;
     }
     return RAFT_OK;

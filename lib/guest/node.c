@@ -2,7 +2,7 @@
  *
  * The kind of node (node/kind.h) that is a user's program in virtual time. Lines for the program
  * wait in a queue. Each turn (virtual/virtual.h) passes at most one of them, and then gives the
- * program's output to the adapter.
+ * program's output to the adapter. The first line is `init`; the others wait for its answer.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +76,7 @@ static void report_end(struct raft_guest_node *node)
     enum raft_guest_stop stop = has_ended_itself ? RAFT_GUEST_ENDED : RAFT_GUEST_REFUSED;
     if (end->cause == RAFT_VIRTUAL_OVERWORKED) {
         stop = RAFT_GUEST_OVERWORKED;
-    } else if (end->cause >= RAFT_VIRTUAL_NO_PROGRAM) { /* the errors */
+    } else if (end->cause >= RAFT_VIRTUAL_NO_PROGRAM) { /* The errors are last in the enum. */
         stop = RAFT_GUEST_FAILED;
     }
     raft_adapter_explain_end(guest->errors, end->number, is_signaled ? end->number : 0, how,
@@ -99,7 +99,8 @@ static void read_output(struct raft_guest_node *node)
     guest->errors[0] = 0;
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
         if (output.is_stderr) {
-            used = used + output.line.bytes + 2 > sizeof guest->errors ? 0 : used;
+            bool fits = used + output.line.bytes + 2 <= sizeof guest->errors;
+            used = fits ? used : 0; /* Newer lines replace the older ones. */
             (void)snprintf(guest->errors + used, sizeof guest->errors - used, "%s\n",
                            (const char *)output.line.data);
             used += strlen(guest->errors + used);
@@ -110,7 +111,7 @@ static void read_output(struct raft_guest_node *node)
                           raft_hash_words(output.time, output.line.data, output.line.bytes));
         if (!node->process->dead && raft_sim_failure(guest->sim) == NULL &&
             raft_adapter_take(&node->adapter, output.line)) {
-            node->init_end = 0;
+            node->init_end = 0; /* The line was the answer to `init`. */
         }
         raft_guest_judge(guest);
     }
@@ -136,6 +137,12 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
 static bool can_run(const struct raft_guest_node *node)
 {
     return !node->process->dead && raft_sim_failure(node->guest->sim) == NULL;
+}
+
+/* Whether the program has yet to get its first line, at the time node->begin. */
+static bool awaits_init(const struct raft_guest_node *node)
+{
+    return node->begin != UINT64_MAX;
 }
 
 static bool has_input(const struct raft_guest_node *node)
@@ -180,7 +187,7 @@ static struct raft_node *create(void *context, const struct raft_node_options *o
     struct raft_node_options fixed = *options;
     fixed.core.election_timeout = RAFT_GUEST_ELECTION_TIMEOUT;
     fixed.core.heartbeat_interval = RAFT_GUEST_HEARTBEAT;
-    if (node->wipes != node->process->facts->wipes) {
+    if (node->wipes != node->process->facts->wipes) { /* wiped since its last start */
         node->wipes = node->process->facts->wipes;
         raft_virtual_wipe(guest->cluster, options->core.id - 1);
         raft_adapter_finish(&node->adapter);
@@ -240,7 +247,7 @@ static raft_time find_timer(const struct raft_node *base)
     const struct raft_guest_node *node = (const struct raft_guest_node *)base;
     uint64_t ns = raft_virtual_due(node->guest->cluster, node->adapter.id - 1);
     raft_time due = ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
-    if (node->begin != UINT64_MAX) {
+    if (awaits_init(node)) {
         return node->begin;
     }
     if (has_input(node)) {
@@ -253,7 +260,7 @@ static void run(struct raft_node *base)
 {
     struct raft_guest_node *node = as_guest_node(base);
     char text[160];
-    if (node->begin != UINT64_MAX) {
+    if (awaits_init(node)) {
         node->begin = UINT64_MAX;
         pass_line(node);
     } else if (has_input(node)) {

@@ -32,9 +32,9 @@ static uint64_t read_word(const struct raft_tracee *thread, uintptr_t from)
  * program. Returns the address of the entry, or 0. Its value is the next word. */
 static uintptr_t find_auxiliary(const struct raft_tracee *thread, uintptr_t stack, uint64_t wanted)
 {
-    uintptr_t at = stack + WORD * (read_word(thread, stack) + 2);
+    uintptr_t at = stack + WORD * (read_word(thread, stack) + 2); /* after argc, argv, NULL */
     uint64_t type;
-    while (read_word(thread, at) != 0) {
+    while (read_word(thread, at) != 0) { /* skips the environment */
         at += WORD;
     }
     for (at += WORD; (type = read_word(thread, at)) != AT_NULL; at += 2 * WORD) {
@@ -60,9 +60,10 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
     raft_tracee_force(thread, entry, &patched, sizeof patched);
     long page = raft_tracee_call(thread, entry, SYS_mmap, map);
     raft_tracee_force(thread, entry, &original, sizeof original);
-    if (page >= -ERRNO_MAX && page <= 0) {
+    if (page >= -ERRNO_MAX && page <= 0) { /* mmap has returned -errno */
         return 0;
     }
+    /* Makes the part from the clock on writable; the start of the page serves for this call. */
     const unsigned long long protect[6] = {(unsigned long long)page + RAFT_INSIDE_CLOCK,
                                            bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
     raft_tracee_force(thread, (uintptr_t)page, syscall_instruction, sizeof syscall_instruction);
@@ -99,7 +100,7 @@ static bool find_symbols(struct symbols *symbols)
     return symbols->first != NULL && symbols->names != NULL;
 }
 
-/* Redirects a symbol to our code. Returns false if it cannot be changed. */
+/* Redirects a symbol to the offset `function` in our code. False: it cannot be changed. */
 static bool redirect(const struct raft_tracee *thread, const struct symbols *symbols,
                      const Elf64_Sym *symbol, size_t function)
 {
@@ -131,9 +132,9 @@ static bool redirect_all(const struct raft_tracee *thread, const struct raft_ins
     return is_redirected && *kernel != 0;
 }
 
-/* Sets thread->is_go: Go's linker puts a note with the build id into the first page. Adds the full
- * filter to any other program with code below 4 GiB, because the light filter would take its waits
- * for those of Go. */
+/* Sets thread->is_go: Go's linker puts a note with the build id into the first page.
+ * The "light" filter of system calls (calls.h) lets Go's waits pass, and knows them by an address
+ * below 4 GiB. So any other program with code there gets the full filter. */
 static void choose_filter(struct raft_tracee *thread, uintptr_t stack)
 {
     static const char note[] = "\4\0\0\0Go\0"; /* its type and name */

@@ -42,24 +42,24 @@ void raft_recording_update_sides(struct raft_recording *recording)
 
 /* Records the sides after a fault begins or ends. If they cannot show the fault, records its text
  * too. A simulation of our own Raft needs no text: the comments of its story describe the fault. */
-static void take_fault(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
-    bool is_made = event->b == 1;
-    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !is_made};
+    bool has_begun = event->b == 1;
+    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !has_begun};
     bool has_sides = data->network.count > 0;
     /* Are links cut that the sides do not show? has_cuts is 2 if they show only some cuts. */
     bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0;
     bool needs_text =
-        data->nodes.count == 0 || has_hidden_cuts || (!is_made && recording->has_hidden_cuts);
+        data->nodes.count == 0 || has_hidden_cuts || (!has_begun && recording->has_hidden_cuts);
     recording->sides = data->network;
     recording->has_hidden_cuts = has_hidden_cuts;
     raft_recording_update_sides(recording);
-    bool may_describe = !recording->is_simulated ||
-                        (data->detail[0] != '\0' && recording->present.count > 0 &&
-                         !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER));
+    bool runs_program = recording->present.count > 0 && /* Our own Raft shows its timer. */
+                        !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER);
+    bool may_describe = !recording->is_simulated || (data->detail[0] != '\0' && runs_program);
     if (needs_text && may_describe && data->change != RAFT_SHM_CHANGE_EXTENDED) {
-        fact.has_hidden_cuts = has_hidden_cuts && is_made;
+        fact.has_hidden_cuts = has_hidden_cuts && has_begun;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
     }
@@ -82,16 +82,18 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     }
     raft_recording_advance(recording, time);
     recording->hit = is_frozen ? recording->hit : 0;
-    if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
-        recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START) {
-        raft_recording_change(recording, &change); /* The first step waits for the loaded logs. */
+    bool is_start_step =
+        recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START;
+    if (is_frozen && !recording->is_simulated && recording->hit == 0 && is_start_step) {
+        /* Adds no fact, which could end this step: it must stay open for the loaded logs. */
+        raft_recording_change(recording, &change);
         raft_facts_mark_end(recording);
     } else {
         raft_facts_record(recording, &fact, &change);
     }
 }
 
-static void take_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_sides *named = &event->data.nodes;
     bool is_all = event->b == 0;
@@ -104,7 +106,7 @@ static void take_freeze(struct raft_recording *recording, const struct raft_shm_
     }
 }
 
-static void take_drop(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_drop(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_fact fact = {
         .kind = RAFT_FACT_DROP, .node = (raft_id)event->c, .peer = (raft_id)event->b};
@@ -122,7 +124,7 @@ static void take_drop(struct raft_recording *recording, const struct raft_shm_ev
 }
 
 /* Records the hit of a breakpoint, if its action is to freeze the cluster. */
-static void take_hit(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_hit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     if (event->data.action != RAFT_BREAK_FREEZE) {
         return;
@@ -156,14 +158,14 @@ static void set_member(struct raft_recording *recording, const struct raft_scene
     }
 }
 
-static void note_other_voters(struct raft_recording *recording)
+static void mark_voters_unknown(struct raft_recording *recording)
 {
     recording->has_other_voters = true;
     raft_recording_hide_majorities(recording, true);
 }
 
 /* Probes take the place of a node's messages. They show neither its votes nor its log. */
-static void take_probed(struct raft_recording *recording, raft_id id)
+static void record_probed(struct raft_recording *recording, raft_id id)
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_PROBED, .node = id};
     struct raft_recording_info *info = raft_recording_info(recording, id);
@@ -174,7 +176,7 @@ static void take_probed(struct raft_recording *recording, raft_id id)
     info->is_probed = true;
     info->has_traces = false;
     raft_recording_unknown(recording, id, raft_scene_find(&recording->present, id)->unknown);
-    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1);
+    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1); /* removes all its entries */
     raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0);
     raft_facts_mark_end(recording);
 }
@@ -190,7 +192,7 @@ static bool has_probed_node(const struct raft_scene *scene)
 
 /* Records that a change of a member is committed. The scene has shown the change since its entry
  * was appended, unless that trace is lost. Adds no step if the members have changed again since. */
-static void take_member(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     enum raft_recording_member member = member_of(event->data.member_now);
@@ -199,7 +201,7 @@ static void take_member(struct raft_recording *recording, const struct raft_shm_
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
     if (node != NULL && has_probed_node(&recording->present)) { /* Probes show no entry. */
-        note_other_voters(recording);
+        mark_voters_unknown(recording);
         set_member(recording, node, member);
     } else if (node != NULL && recording->lacks_configs) {
         set_member(recording, node, member);
@@ -238,7 +240,7 @@ static void infer_configs(struct raft_recording *recording)
     for (uint32_t i = 0; i < scene->count && !scene->is_joint; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         uint32_t flags = node->learns ? RAFT_MEMBER_LEARNER : 0;
-        /* All nodes have room. */
+        /* It cannot fail: a configuration has room for all nodes. */
         (void)raft_config_set(&config, node->id, node->votes ? RAFT_MEMBER_VOTER : flags);
     }
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -256,7 +258,7 @@ void raft_recording_config_event(struct raft_recording *recording,
     const struct raft_sides *members = &event->data.nodes;
     struct raft_config config = {.count = 0};
     for (uint32_t i = 0; i < members->nodes_count; i++) {
-        /* In this event `sides` holds the member flags. All members have room. */
+        /* In this event `sides` holds the member flags. All members fit. */
         (void)raft_config_set(&config, members->ids[i], members->sides[i]);
     }
     infer_configs(recording);
@@ -297,9 +299,9 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
-    recording->lacks_configs &= is_first;
+    recording->lacks_configs &= is_first; /* A later configuration clears it. */
     for (uint32_t i = 0; i < config->count && !is_first; i++) {
-        (void)raft_recording_info(recording, config->members[i].id); /* It may not run yet. */
+        (void)raft_recording_info(recording, config->members[i].id); /* adds a new node */
     }
     show_config(recording, index, config);
     if (needs_step) {
@@ -312,18 +314,18 @@ void raft_recording_cluster_event(struct raft_recording *recording,
 {
     uint32_t change = event->data.change;
     if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
-        take_fault(recording, event);
+        record_fault(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
-        take_freeze(recording, event);
+        record_freeze(recording, event);
     } else if (change == RAFT_SHM_CHANGE_HIT) {
-        take_hit(recording, event);
+        record_hit(recording, event);
     } else if (change == RAFT_SHM_CHANGE_MEMBER) {
-        take_member(recording, event);
+        record_member(recording, event);
     } else if (change == RAFT_SHM_CHANGE_VOTERS) {
-        note_other_voters(recording);
+        mark_voters_unknown(recording);
     } else if (change == RAFT_SHM_CHANGE_PROBED) {
-        take_probed(recording, event->node);
+        record_probed(recording, event->node);
     } else if (change == RAFT_SHM_CHANGE_DROPPED) {
-        take_drop(recording, event);
+        record_drop(recording, event);
     }
 }

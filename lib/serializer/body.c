@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Defines the fields of each packet type, and decodes and validates packets. A body is a msgpack
- * array with the fields in the order of its table. The encoder uses the same tables. */
+ * array with the fields in the order of its table. The encoder uses the same tables.
+ * Also decodes the records of the log, and dictionaries. */
 #include "serializer/body.h"
 
 #include <string.h>
@@ -28,7 +29,7 @@
 enum {
     STAMP_FIELDS = 4,
     COMMIT_FIELDS = 2,
-    STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS + COMMIT_FIELDS
+    STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS + COMMIT_FIELDS /* 3: extent, asks, awaits */
 };
 
 static const struct raft_body_field vote[] = {
@@ -125,17 +126,18 @@ static struct raft_body_schema find_full_schema(const struct raft_packet *packet
 {
     bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
     size_t type = is_message ? (size_t)packet->message.type : (size_t)packet->kind;
-    bool is_known =
-        type < sizeof schemas / sizeof schemas[0] && is_message == (type < RAFT_PACKET_REQUEST);
+    bool is_message_type = type < RAFT_PACKET_REQUEST; /* The other kinds follow these types. */
+    bool is_known = type < sizeof schemas / sizeof schemas[0] && is_message == is_message_type;
     return is_known ? schemas[type] : (struct raft_body_schema){NULL, 0};
 }
 
 struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
 {
     struct raft_body_schema schema = find_full_schema(packet);
-    if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && packet->stamp.folder == 0) {
+    bool lacks_stamp = packet->stamp.folder == 0;
+    if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && lacks_stamp) {
         schema.count -= STAMP_FIELDS;
-    } else if (packet->kind == RAFT_PACKET_STATE && packet->stamp.folder == 0) {
+    } else if (packet->kind == RAFT_PACKET_STATE && lacks_stamp) {
         schema.count -= STAMPED_STATE_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE &&
                (packet->state.commit | packet->state.commit_of_others) == 0) {
@@ -144,12 +146,12 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
     return schema;
 }
 
-static uint64_t take_number(struct raft_reader *reader)
+static uint64_t read_number(struct raft_reader *reader)
 {
     return raft_cursor_uint(reader, RAFT_BODY_NUMBER_MAX);
 }
 
-static enum raft_entry_type take_entry_type(struct raft_reader *reader)
+static enum raft_entry_type read_entry_type(struct raft_reader *reader)
 {
     uint64_t value = raft_cursor_uint(reader, UINT8_MAX);
     switch (value) {
@@ -166,8 +168,8 @@ static enum raft_entry_type take_entry_type(struct raft_reader *reader)
 static void decode_entry(struct raft_reader *reader, struct raft_entry *entry)
 {
     raft_cursor_tuple(reader, 3);
-    entry->term = take_number(reader);
-    entry->type = take_entry_type(reader);
+    entry->term = read_number(reader);
+    entry->type = read_entry_type(reader);
     struct raft_span payload = raft_cursor_bytes(reader, RAFT_PACKET_BYTES_MAX);
     entry->data = payload.data;
     entry->bytes = (uint32_t)payload.bytes;
@@ -271,7 +273,8 @@ static bool is_possible(const struct raft_packet *packet)
 
 /* Reads the number of fields. Only a STATE packet may have more or fewer than this version knows. A
  * message may lack its stamp. */
-static uint32_t take_count(struct raft_reader *reader, enum raft_packet_kind kind, uint32_t fields)
+static uint32_t read_field_count(struct raft_reader *reader, enum raft_packet_kind kind,
+                                 uint32_t fields)
 {
     if (kind == RAFT_PACKET_STATE) {
         return raft_cursor_array(reader, UINT32_MAX);
@@ -296,7 +299,7 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
         packet->message.to = packet->to;
         packet->message.id = packet->id;
     }
-    uint32_t count = take_count(&reader, packet->kind, schema.count);
+    uint32_t count = read_field_count(&reader, packet->kind, schema.count);
     for (uint32_t i = 0; i < count && i < schema.count && !reader.bad; i++) {
         decode_field(&reader, &schema.fields[i], packet, entries, entries_max);
     }
@@ -304,7 +307,7 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
         raft_cursor_skip(&reader, count - schema.count);
     }
     if (packet->kind == RAFT_PACKET_MESSAGE && count == schema.count) {
-        raft_reader_require(&reader, packet->stamp.folder != 0);
+        raft_reader_require(&reader, packet->stamp.folder != 0); /* 0 would mean "no stamp" */
     }
     return raft_reader_finish(&reader) && is_possible(packet) ? RAFT_OK : RAFT_MALFORMED;
 }
@@ -317,9 +320,9 @@ enum raft_error raft_body_record(const struct raft_serializer *self, struct raft
     raft_reader_init(&reader, body);
     *entry = (struct raft_entry){0};
     raft_cursor_tuple(&reader, 4);
-    entry->index = take_number(&reader);
-    entry->term = take_number(&reader);
-    entry->type = take_entry_type(&reader);
+    entry->index = read_number(&reader);
+    entry->term = read_number(&reader);
+    entry->type = read_entry_type(&reader);
     struct raft_span payload = raft_cursor_bytes(&reader, RAFT_RECORD_BYTES_MAX);
     entry->data = payload.data;
     entry->bytes = (uint32_t)payload.bytes;

@@ -1,30 +1,31 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads msgpack values from untrusted bytes. The first byte (lead) gives the type. Consecutive
- * leads of one type stand for 1, 2, 4 and 8 bytes of number or length: 1 << (lead - first lead). */
+ * leads of one type stand for 1, 2, 4 and 8 bytes of number or length: 1 << (lead - first lead).
+ * A failed raft_reader_require() sets reader->bad, which the caller checks at the end. */
 #include "serializer/cursor.h"
 
-static uint8_t take_lead(struct raft_reader *reader)
+static uint8_t read_lead(struct raft_reader *reader)
 {
     const uint8_t *lead = raft_reader_take(reader, 1);
     return lead == NULL ? 0 : *lead;
 }
 
 /* Other encoders may write a non-negative number in a signed format. */
-static uint64_t take_signed(struct raft_reader *reader, unsigned bytes)
+static uint64_t read_non_negative(struct raft_reader *reader, unsigned bytes)
 {
     uint64_t value = raft_reader_number(reader, bytes);
-    raft_reader_require(reader, value >> (bytes * 8 - 1) == 0);
+    raft_reader_require(reader, value >> (bytes * 8 - 1) == 0); /* the sign bit */
     return value;
 }
 
 uint64_t raft_cursor_uint(struct raft_reader *reader, uint64_t max)
 {
-    uint8_t lead = take_lead(reader);
-    uint64_t value = lead;
+    uint8_t lead = read_lead(reader);
+    uint64_t value = lead; /* A small number (fixint) is its own lead. */
     if (lead >= LEAD_UINT8 && lead <= LEAD_UINT64) {
         value = raft_reader_number(reader, 1U << (lead - LEAD_UINT8));
     } else if (lead >= LEAD_INT8 && lead <= LEAD_INT64) {
-        value = take_signed(reader, 1U << (lead - LEAD_INT8));
+        value = read_non_negative(reader, 1U << (lead - LEAD_INT8));
     } else {
         raft_reader_require(reader, lead <= LEAD_FIXINT_LAST);
     }
@@ -34,21 +35,21 @@ uint64_t raft_cursor_uint(struct raft_reader *reader, uint64_t max)
 
 bool raft_cursor_bool(struct raft_reader *reader)
 {
-    uint8_t lead = take_lead(reader);
+    uint8_t lead = read_lead(reader);
     raft_reader_require(reader, lead == LEAD_FALSE || lead == LEAD_TRUE);
     return !reader->bad && lead == LEAD_TRUE;
 }
 
 uint32_t raft_cursor_array(struct raft_reader *reader, uint32_t max)
 {
-    uint8_t lead = take_lead(reader);
-    uint64_t count = lead & 0x0fU;
+    uint8_t lead = read_lead(reader);
+    uint64_t count = lead & 0x0fU; /* A short array (fixarray) has its length in the lead. */
     if (lead == LEAD_ARRAY16 || lead == LEAD_ARRAY32) {
         count = raft_reader_number(reader, lead == LEAD_ARRAY16 ? 2 : 4);
     } else {
         raft_reader_require(reader, lead >= LEAD_FIXARRAY && lead <= LEAD_FIXARRAY_LAST);
     }
-    raft_reader_require(reader, count <= max && count <= reader->left);
+    raft_reader_require(reader, count <= max && count <= reader->left); /* 1 byte or more each */
     return reader->bad ? 0 : (uint32_t)count;
 }
 
@@ -60,7 +61,7 @@ void raft_cursor_tuple(struct raft_reader *reader, uint32_t elements)
 
 struct raft_span raft_cursor_bytes(struct raft_reader *reader, uint32_t max)
 {
-    uint8_t lead = take_lead(reader);
+    uint8_t lead = read_lead(reader);
     uint64_t bytes = 0;
     if (lead >= LEAD_BIN8 && lead <= LEAD_BIN32) {
         bytes = raft_reader_number(reader, 1U << (lead - LEAD_BIN8));

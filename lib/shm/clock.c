@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the cluster's clock, which can be slowed down and frozen. */
+/* Reads the cluster's clock, which can be slowed down and frozen; "real" is CLOCK_BOOTTIME in ns.
+ * Also gives the wall time of events: the boot time plus an offset that the table stores. */
 #include <time.h>
 
 #include "base/assert.h"
@@ -12,7 +13,7 @@ __extension__ typedef unsigned __int128 wide;
 enum {
     NS_PER_US = 1000,
     RATE_SHIFT = 32,
-    TRIES_MAX = 1000, /* reads that a writer disturbs */
+    TRIES_MAX = 1000, /* of a read that a writer disturbs */
     OFFSET_TRIES = 5
 };
 
@@ -32,23 +33,23 @@ uint64_t raft_shm_realtime(void)
 }
 
 /* Returns CLOCK_REALTIME - CLOCK_BOOTTIME. The quickest of several tries is the most exact. */
-static uint64_t read_offset(void)
+static uint64_t measure_offset(void)
 {
-    uint64_t least = UINT64_MAX;
+    uint64_t shortest = UINT64_MAX;
     uint64_t offset = 0;
     for (int i = 0; i < OFFSET_TRIES; i++) {
         uint64_t begin = raft_shm_boottime();
         uint64_t real = raft_shm_realtime();
         uint64_t taken = raft_shm_boottime() - begin;
-        if (taken < least) {
-            least = taken;
+        if (taken < shortest) {
+            shortest = taken;
             offset = real - begin - taken / 2;
         }
     }
     return offset;
 }
 
-static uint64_t read_wall(const struct raft_shm *shm)
+static uint64_t read_stored_offset(const struct raft_shm *shm)
 {
     return atomic_load_explicit(&shm->table->header.wall, memory_order_relaxed);
 }
@@ -57,22 +58,24 @@ void raft_shm_wall_begin(struct raft_shm *shm)
 {
     struct raft_shm_clock clock;
     raft_shm_clock_read(shm, &clock);
-    if (read_wall(shm) == 0 || clock.base_real > raft_shm_boottime()) {
-        atomic_store_explicit(&shm->table->header.wall, read_offset(), memory_order_relaxed);
+    bool is_from_other_boot = clock.base_real > raft_shm_boottime();
+    if (read_stored_offset(shm) == 0 || is_from_other_boot) {
+        atomic_store_explicit(&shm->table->header.wall, measure_offset(), memory_order_relaxed);
     }
 }
 
 void raft_shm_wall_adjust(struct raft_shm *shm)
 {
-    int64_t set_by = (int64_t)(read_offset() - read_wall(shm));
+    int64_t changed_by = (int64_t)(measure_offset() - read_stored_offset(shm));
     int64_t half = (int64_t)SHIFT_NS / 2;
-    int64_t steps = (set_by + (set_by < 0 ? -half : half)) / (int64_t)SHIFT_NS;
+    /* Rounds to the nearest multiple of SHIFT_NS. */
+    int64_t steps = (changed_by + (changed_by < 0 ? -half : half)) / (int64_t)SHIFT_NS;
     shm->shift = (uint64_t)steps * SHIFT_NS;
 }
 
 uint64_t raft_shm_wall_stored(const struct raft_shm *shm)
 {
-    return read_wall(shm) + raft_shm_boottime();
+    return read_stored_offset(shm) + raft_shm_boottime();
 }
 
 uint64_t raft_shm_wall(const struct raft_shm *shm)
@@ -114,9 +117,9 @@ static uint64_t read_moment(const struct raft_shm *shm, struct raft_shm_clock *c
     const struct raft_shm_clock_cell *cell = &shm->table->clock;
     const raft_shm_word *frozen = &shm->table->gate.frozen;
     for (uint32_t try = 0; try < TRIES_MAX; try++) {
-        uint64_t stopped = atomic_load_explicit(frozen, memory_order_acquire);
-        if (stopped != 0) {
-            return stopped;
+        uint64_t frozen_at = atomic_load_explicit(frozen, memory_order_acquire);
+        if (frozen_at != 0) {
+            return frozen_at;
         }
         uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], clock, sizeof *clock);
         *real = raft_shm_boottime();
@@ -170,5 +173,5 @@ uint64_t raft_shm_real_until(const struct raft_shm *shm, raft_time deadline)
     wide virtual_ns = (wide)(deadline - clock.base_virtual) * NS_PER_US;
     wide real_ns = ((virtual_ns << RATE_SHIFT) + clock.rate - 1) / clock.rate;
     wide left = clock.base_real + real_ns - real;
-    return left < UINT64_MAX ? (uint64_t)left : UINT64_MAX - 1;
+    return left < UINT64_MAX ? (uint64_t)left : UINT64_MAX - 1; /* UINT64_MAX means never */
 }

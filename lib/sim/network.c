@@ -2,7 +2,8 @@
  *
  * The simulated network. A packet first passes comms_fault, which cuts links and makes them bad.
  * Then raft_sim_network_post() encodes it, applies the holds, losses and delays of its link, and
- * puts it into the event queue. raft_sim_network_arrive() gives it to a node or client; 0 = client.
+ * puts it into the event queue. raft_sim_network_arrive() gives it to a node, or to a client
+ * if the id is 0. A held packet stays in the queue with the time RAFT_SIM_NEVER.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,15 +28,16 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
 static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static uint64_t hash_head(const struct raft_sim_datagram *datagram);
 static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_id to);
-static bool use_ordered_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
+static bool use_planned_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool is_held(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static size_t find_held(const struct raft_sim *sim, raft_id from, raft_id to, uint32_t nth);
 static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
                            const struct raft_sim_datagram *datagram);
-static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice);
+static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t damage_seed);
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at);
 
-/* Counts the packet for raft_sim_crash_in(). False: the process is dead or lacks the address. */
+/* Returns false if the process is dead or lacks the address. Also counts the packet as a step
+ * towards a crash that raft_sim_crash_in() has planned. */
 static bool can_send(struct raft_sim_process *process, const struct raft_packet *packet)
 {
     if (!raft_sim_process_count_effect(process)) {
@@ -60,14 +62,14 @@ void raft_sim_network_send(void *context, const struct raft_packet *packet,
 
 /* Receives what a bad link delays or damages. */
 void raft_sim_network_carry(void *context, const struct raft_packet *packet, raft_time wait,
-                            uint64_t dice)
+                            uint64_t damage_seed)
 {
     struct raft_sim_process *process = context;
     if (!can_send(process, packet)) {
         return;
     }
-    if (dice != 0) { /* A random number, which chooses the bits to flip. */
-        damage(process->sim, packet, dice);
+    if (damage_seed != 0) { /* It chooses the bits to flip; 0 = the packet is only delayed. */
+        damage(process->sim, packet, damage_seed);
     } else {
         raft_sim_network_post(process->sim, packet, &no_address, wait);
     }
@@ -81,7 +83,7 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
     sim->counts.bytes += datagram->bytes;
     sim->counts.chunks += packet->kind == RAFT_PACKET_CHUNK ? datagram->bytes : 0;
     raft_sim_hash_add(sim, hash_head(datagram));
-    if (use_ordered_loss(sim, datagram)) {
+    if (use_planned_loss(sim, datagram)) {
         free(datagram);
         return;
     }
@@ -152,6 +154,7 @@ void raft_sim_link_release(struct raft_sim *sim, raft_id from, raft_id to)
 {
     find_link(sim, from, to)->hold = 0;
     while (raft_sim_link_nth(sim, from, to, 1, RAFT_SIM_DELIVER)) {
+        /* Delivers the oldest held packet, until none is left. */
     }
 }
 
@@ -228,8 +231,9 @@ static uint32_t stream_of(const struct raft_sim_datagram *datagram)
     return raft_sim_stream(RAFT_SIM_STREAM_NETWORK, datagram->header.from);
 }
 
-/* Uses up one loss that raft_sim_link_lose() has ordered for this link, if there is one. */
-static bool use_ordered_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
+/* Uses up one loss that raft_sim_link_lose() has planned for this link, if there is one. lose[0]
+ * counts losses of any type. */
+static bool use_planned_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
     uint32_t *rule =
@@ -296,7 +300,7 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
 }
 
 /* Flips bits in a real datagram and checks that a receiver would reject it. Delivers nothing. */
-static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t dice)
+static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint64_t damage_seed)
 {
     static uint8_t wire[RAFT_PACKET_BYTES_MAX];
     static struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
@@ -306,8 +310,8 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
     size_t bytes = raft_datagram_encode(serializer, 1, packet, wire, sizeof wire);
     struct raft_span span = {wire, bytes};
     ASSERT(bytes > 0);
-    uint64_t first_bit = (dice >> 8) % (8 * bytes);
-    uint64_t flips = 1 + (dice & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
+    uint64_t first_bit = (damage_seed >> 8) % (8 * bytes);
+    uint64_t flips = 1 + (damage_seed & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
     raft_datagram_damage(wire, bytes, first_bit, flips);
     if (raft_datagram_open(span, &header) == RAFT_DROP_NONE &&
         raft_datagram_decode(serializer, span, &header, &damaged, entries) == RAFT_DROP_NONE) {
@@ -316,7 +320,7 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         raft_sim_trace_message(sim, packet->from, "damaged", &packet->message);
     }
-    raft_sim_hash_add(sim, dice);
+    raft_sim_hash_add(sim, damage_seed);
 }
 
 /* Stores a copy at a random place of the archive, and sends the packet that was there again. That

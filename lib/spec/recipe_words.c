@@ -2,7 +2,8 @@
  *
  * Replaces the "words" of a recipe: placeholders in braces, such as {port} or {key}. They occur in
  * the command line and the files of a server, and in requests to it. A client's key and values are
- * untrusted, so they are escaped for their place in the request, or refused.
+ * untrusted, so they are escaped for their place in the request, or refused. raft_recipe_prepare()
+ * also makes a server's folder and files, and waits until its ports are free.
  */
 #include "spec/recipe.h"
 
@@ -37,7 +38,7 @@ enum word {
     INDEX,
     COUNT,
     HOST,
-    FOLDER, /* From here on: not allowed in `each`. */
+    FOLDER, /* From here on: not allowed in `each`, the text of one node in {all}. */
     ALL,
     PEERS,
     KEY, /* From here on: a client's key, value and old, then the same in Base64. */
@@ -69,7 +70,8 @@ struct expansion {
     const char *refused;   /* the word that could not be written; NULL = none */
 };
 
-/* Returns the word that begins at `at` in text, or NO_WORD. name gets the text in braces, or "". */
+/* Returns the word that begins at `at` in text, or NO_WORD. name gets the text in braces, or "".
+ * ${NAME} is no word: it is left for a shell or the server. */
 static enum word read_word(const char *text, const char *at, char name[16])
 {
     bool is_opening = *at == '{' && (at == text || at[-1] != '$');
@@ -90,7 +92,7 @@ uint32_t raft_recipe_count_ports(const char *text)
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
         enum word word = read_word(text, at, name);
         bool is_port = word < ID;
-        count = is_port && word >= count ? word + 1 : count;
+        count = is_port && word >= count ? word + 1 : count; /* {port3} needs 3 ports. */
     }
     return count;
 }
@@ -112,7 +114,9 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
                      : word >= KEY ? ", only in put, get and cas"
                                    : "");
         }
-        for (int i = 0; word == NO_WORD && strlen(name) > 1 && why[0] == 0 && i < NO_WORD; i++) {
+        /* Other text in braces is allowed, unless it looks like a misspelled word. */
+        bool may_be_typo = word == NO_WORD && strlen(name) > 1;
+        for (int i = 0; may_be_typo && why[0] == 0 && i < NO_WORD; i++) {
             if (raft_text_mistakes(name, names[i]) == 1 || strcasecmp(name, names[i]) == 0) {
                 snprintf(why, why_bytes, "unknown word {%s}; did you mean {%s}?", name, names[i]);
             }
@@ -138,7 +142,8 @@ static bool write_json(FILE *out, struct raft_span value, bool is_in_string)
 {
     const uint8_t *bytes = value.data;
     uint32_t code = 0;
-    if (!is_in_string && (!has_only(value, DIGITS) || (bytes[0] == '0' && value.bytes > 1))) {
+    bool is_number = has_only(value, DIGITS) && (bytes[0] != '0' || value.bytes == 1);
+    if (!is_in_string && !is_number) {
         return false;
     }
     for (size_t i = 0, length; i < value.bytes; i += length) {
@@ -317,15 +322,18 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
 {
     char name[16];
     const char *first = text + strspn(text, " \r\n");
-    if (read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0) {
+    bool is_one_word = read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0;
+    if (is_one_word) {
         return has_length ? RAW : PLAIN;
     }
     if (*first != 0 && strchr("{[\"", *first) != NULL && read_word(text, first, name) == NO_WORD) {
         return JSON;
     }
-    return is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL ? PERCENT : PLAIN;
+    bool is_form = is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL;
+    return is_form ? PERCENT : PLAIN;
 }
 
+/* Reads "METHOD URL". A URL without a scheme begins with a port of the node's host. */
 static void expand_http(struct expansion *expansion, const char *line,
                         struct raft_recipe_request *request)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads a cluster file or a config.json into a cluster's description. read_root() has the steps;
- * spec_reading.h lists the files that implement them. */
+ * spec_reading.h lists the files that implement them. "Course" means a config.json. */
 #include "spec/spec_file.h"
 
 #include <limits.h>
@@ -18,10 +18,12 @@
 static void resolve_timing(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec *spec = fields->into;
-    bool is_file = fields->form == IN_FILE;
+    bool is_cluster_file = fields->form == IN_FILE;
     const struct raft_tree *name = raft_tree_find(root, "timing");
-    const struct raft_tree *election = is_file ? raft_tree_find(root, "election_timeout_ms") : NULL;
-    const struct raft_tree *heartbeat = is_file ? raft_tree_find(root, "heartbeat_ms") : NULL;
+    const struct raft_tree *election =
+        is_cluster_file ? raft_tree_find(root, "election_timeout_ms") : NULL;
+    const struct raft_tree *heartbeat =
+        is_cluster_file ? raft_tree_find(root, "heartbeat_ms") : NULL;
     if (name != NULL && (election != NULL || heartbeat != NULL)) {
         raft_fields_complain(fields, name, "give a timing by name or %s, not both",
                              election != NULL ? election->key : heartbeat->key);
@@ -52,7 +54,8 @@ static void find_folder(const char *file, char folder[PATH_MAX])
                    slash != NULL ? file : ".");
 }
 
-/* Without a program in the file the folder may stay unused, so a missing one is no error. */
+/* Makes program_folder absolute. A missing folder is only a notice if the file names no program,
+ * because the folder may then stay unused. */
 static void resolve_program_folder(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
@@ -141,13 +144,14 @@ static void complete_course(struct raft_spec *spec)
     snprintf(spec->name, sizeof spec->name, "config-%08x", (unsigned)(hash >> 32));
 }
 
-/* Only raftnode applies start states. They stay in the digest, which existing clusters keep. */
+/* A user's program cannot begin from start states, so they are dropped with a notice. The file's
+ * digest still covers them, so that it matches the one that existing clusters have stored. */
 static void drop_starts_of_program(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
     if (file->has_starts && file->spec.program[0] != 0) {
         raft_fields_notice(fields, raft_tree_find(root, "nodes"), RAFT_STARTS_IGNORED);
-        raft_spec_file_finish(file);
+        raft_spec_file_finish(file); /* frees only the start states */
         file->has_starts = false;
     }
 }
@@ -162,9 +166,9 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     file->given = fields->given;
     resolve_timing(fields, root);
     struct raft_recipe *recipe = raft_calloc(1, sizeof *recipe);
-    if (((file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ||
-         raft_recipe_count_ports(file->spec.program) > 0) &&
-        !fields->failed) {
+    bool is_server = (file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ||
+                     raft_recipe_count_ports(file->spec.program) > 0;
+    if (is_server && !fields->failed) {
         raft_spec_take_recipe(fields, root, recipe);
     }
     resolve_program(fields, root, recipe);
@@ -192,7 +196,8 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
         raft_spec_check_elections(fields);
         drop_starts_of_program(fields, root);
     }
-    /* For `up -- PROGRAM`. The digest of such a file has the folder as it was written. */
+    /* Without a program, the folder serves `up -- PROGRAM`. It is resolved after the digest, which
+     * covers it as it was written. */
     if (!fields->failed && file->spec.program[0] == 0) {
         resolve_program_folder(fields, root);
     }

@@ -16,6 +16,7 @@
 
 enum { NODES_DEFAULT = 3 };
 #define TIMING_DEFAULT "lan"
+#define APP_DEFAULT    raft_app_name(0)
 
 /* Makes nodes with default settings. */
 static void make_nodes(struct raft_spec *spec, uint32_t count)
@@ -34,12 +35,12 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
                                      size_t message_bytes)
 {
     const struct raft_spec_file *file = options->file;
-    bool is_listed = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
-    const char *app = file != NULL && file->spec.app[0] != 0 ? file->spec.app : raft_app_name(0);
+    bool lists_nodes = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
+    const char *app = file != NULL && file->spec.app[0] != 0 ? file->spec.app : APP_DEFAULT;
     if (options->nodes > RAFT_NODES_MAX || (options->nodes == 0 && file == NULL)) {
         snprintf(message, message_bytes, "%u nodes: a cluster has 1 to %d", options->nodes,
                  RAFT_NODES_MAX);
-    } else if (is_listed && options->nodes != 0 && options->nodes != file->spec.nodes_count) {
+    } else if (lists_nodes && options->nodes != 0 && options->nodes != file->spec.nodes_count) {
         snprintf(message, message_bytes, "the file lists %u node%s; leave the number %u out",
                  file->spec.nodes_count, file->spec.nodes_count == 1 ? "" : "s", options->nodes);
     } else if (file != NULL && file->has_starts && options->app != NULL &&
@@ -56,7 +57,7 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
  * is chosen. In a config.json the given port is for HTTP. */
 static void choose_transport(const struct raft_spec_options *options, struct raft_spec *spec)
 {
-    bool is_course = options->file != NULL && options->file->is_course;
+    bool is_config_json = options->file != NULL && options->file->is_course;
     bool was_udp = spec->transport == RAFT_TRANSPORT_UDP;
     if (options->transport != NULL) {
         bool is_tcp = strcmp(options->transport, raft_transport_name(RAFT_TRANSPORT_TCP)) == 0;
@@ -66,8 +67,8 @@ static void choose_transport(const struct raft_spec_options *options, struct raf
          i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         if (raft_endpoint_is_same(&node->http, &node->endpoint)) {
-            uint16_t *to_choose = is_course ? &node->endpoint.port : &node->http.port;
-            *to_choose = 0;
+            uint16_t *to_choose = is_config_json ? &node->endpoint.port : &node->http.port;
+            *to_choose = 0; /* raft_spec_complete() chooses it. */
         }
     }
 }
@@ -95,7 +96,7 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
                                char *message, size_t message_bytes)
 {
     const struct raft_spec_file *file = options->file;
-    bool is_listed = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
+    bool lists_nodes = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
     enum raft_error error = check_options(options, message, message_bytes);
     memset(spec, 0, sizeof *spec);
     if (error != RAFT_OK) {
@@ -116,25 +117,25 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
             return RAFT_INVALID;
         }
     }
-    if (!is_listed && (options->nodes != 0 || spec->nodes_count == 0)) {
+    if (!lists_nodes && (options->nodes != 0 || spec->nodes_count == 0)) {
         make_nodes(spec, options->nodes != 0 ? options->nodes : NODES_DEFAULT);
     }
     if (options->app != NULL || spec->app[0] == 0) {
         snprintf(spec->app, sizeof spec->app, "%s",
-                 options->app != NULL ? options->app : raft_app_name(0));
+                 options->app != NULL ? options->app : APP_DEFAULT);
     }
     choose_program(options, spec);
     snprintf(spec->name, sizeof spec->name, "%s", options->name);
     spec->cluster = raft_random_system();
     spec->restart_crash = options->restart_crash;
     spec->lease_reads = options->lease_reads || spec->lease_reads;
-    spec->pre_vote = spec->pre_vote && !options->paper;
+    spec->pre_vote = spec->pre_vote && !options->paper; /* The Raft paper has neither. */
     spec->check_quorum = spec->check_quorum && !options->paper;
     spec->http_open = options->http_open || spec->http_open;
     spec->snapshot_every =
         options->snapshot_every != 0 ? options->snapshot_every : spec->snapshot_every;
     spec->seed = options->seed != 0 ? options->seed : spec->seed;
-    while (spec->seed == 0) {
+    while (spec->seed == 0) { /* 0 means "not set" */
         spec->seed = raft_random_system();
     }
     for (uint32_t i = 0; i < spec->faults_count; i++) {

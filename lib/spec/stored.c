@@ -48,16 +48,15 @@ enum raft_error raft_stored_write(const char *path, struct raft_json **json, cha
     ASSERT(file != NULL);
     raft_json_print(*json, file, true);
     raft_json_free(json);
-    int reason = fclose(file) != 0 ? ENOMEM : 0;
-    reason = bytes > RAFT_STORED_BYTES_MAX ? EFBIG : reason; /* It could not be read again. */
-    if (reason == 0 &&
-        !raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
-        reason = errno;
+    int code = fclose(file) != 0 ? ENOMEM : 0;
+    code = bytes > RAFT_STORED_BYTES_MAX ? EFBIG : code; /* too large to be read again */
+    if (code == 0 && !raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
+        code = errno;
     }
     free(text);
-    if (reason != 0) {
-        snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(reason));
-        return reason == EFBIG ? RAFT_TOO_LARGE : raft_error_of_errno(reason);
+    if (code != 0) {
+        snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(code));
+        return code == EFBIG ? RAFT_TOO_LARGE : raft_error_of_errno(code);
     }
     return RAFT_OK;
 }
@@ -83,6 +82,7 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
                                size_t message_bytes)
 {
     char why[256];
+    /* The defaults for a file that lacks these fields. */
     *spec = (struct raft_spec){.pre_vote = true, .check_quorum = true};
     enum raft_error error = raft_stored_read(path, raft_spec_fields, spec, message, message_bytes);
     if (error != RAFT_OK) {
@@ -99,6 +99,7 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
 enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
                                 size_t message_bytes)
 {
+    /* Paths may have any bytes, but JSON holds only UTF-8. */
     const char *const texts[] = {spec->program, spec->program_folder};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct raft_input_fault fault;

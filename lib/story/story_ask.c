@@ -26,7 +26,7 @@ struct asked_request {
     bool is_read;
     raft_time sent;
     raft_time answered;
-    uint64_t call, answer;   /* values of raft_story_asks.moment; 0 = none */
+    uint64_t call, answer;   /* the same two as values of raft_story_asks.moment; 0 = none */
     char result[VALUE_TEXT]; /* "7", "nothing", "ok", a refusal; empty = none yet */
 };
 
@@ -38,8 +38,8 @@ struct raft_story_asks {
 };
 
 static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key);
-static void note_answer(void *context, enum raft_reply_status status, raft_index index,
-                        struct raft_span bytes);
+static void on_answer(void *context, enum raft_reply_status status, raft_index index,
+                      struct raft_span bytes);
 static void check_key(const struct asked_request *read);
 
 /* "ask n1 write key=2 count=130" */
@@ -124,7 +124,7 @@ static void send_request(struct raft_story *story, raft_id id, bool is_read, uns
                                       .value = {value, strlen(value)}};
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     if (node != NULL) {
-        (is_read ? raft_node_query : raft_node_submit)(node, encoded, note_answer, request);
+        (is_read ? raft_node_query : raft_node_submit)(node, encoded, on_answer, request);
     }
 }
 
@@ -143,13 +143,15 @@ bool raft_story_leads(struct raft_sim *sim, raft_id id)
         return id != 0;
     }
     const struct raft_sim_process *process = raft_sim_process(sim, id);
+    /* A user's program (guest) may step down unseen, so it leads only while it sends appends. */
     raft_time recent = 2 * (sim->options.election_timeout + sim->options.heartbeat_interval);
     return process->facts->role == RAFT_ROLE_LEADER &&
            (sim->guest == NULL || sim->now - process->appended <= recent);
 }
 
-static void note_error(struct raft_story_errors *errors, const struct raft_sim_process *process,
-                       struct raft_span text)
+/* Counts an error reply, and keeps its text unless that would hide the present leader's error. */
+static void count_error(struct raft_story_errors *errors, const struct raft_sim_process *process,
+                        struct raft_span text)
 {
     bool leads = raft_story_leads(process->sim, process->id);
     errors->count++;
@@ -159,11 +161,12 @@ static void note_error(struct raft_story_errors *errors, const struct raft_sim_p
     }
 }
 
-static void note_result(struct asked_request *request, const struct raft_kv_result *result,
-                        struct raft_history_operation *operation)
+static void record_result(struct asked_request *request, const struct raft_kv_result *result,
+                          struct raft_history_operation *operation)
 {
     struct raft_story_asked *asked = &request->asks->asked;
-    uint32_t *newest = &(request->is_read ? asked->answered : asked->written)[request->key];
+    uint32_t *newest_by_key = request->is_read ? asked->answered : asked->written;
+    uint32_t *newest = &newest_by_key[request->key];
     *newest = request->number > *newest ? request->number : *newest;
     if (result->status == RAFT_KV_NOT_FOUND) {
         asked->has_absent = true;
@@ -179,8 +182,8 @@ static void note_result(struct asked_request *request, const struct raft_kv_resu
 
 /* A request has succeeded (is_done), was refused, or has an unknown outcome. A refused one did
  * nothing, so it becomes a read without a result. An unknown one may take effect later. */
-static void note_answer(void *context, enum raft_reply_status status, raft_index index,
-                        struct raft_span bytes)
+static void on_answer(void *context, enum raft_reply_status status, raft_index index,
+                      struct raft_span bytes)
 {
     struct asked_request *request = context;
     struct raft_story_asks *asks = request->asks;
@@ -204,17 +207,17 @@ static void note_answer(void *context, enum raft_reply_status status, raft_index
     (void)snprintf(request->result, sizeof request->result, "%s",
                    is_done || status != RAFT_REPLY_OK ? raft_reply_status_name(status) : "error");
     if (is_done) {
-        note_result(request, &result, operation);
+        record_result(request, &result, operation);
     } else if (sim->guest != NULL && bytes.bytes > 0) {
-        note_error(&asks->asked.errors[request->is_read], request->process,
-                   status == RAFT_REPLY_OK ? result.value : bytes);
+        count_error(&asks->asked.errors[request->is_read], request->process,
+                    status == RAFT_REPLY_OK ? result.value : bytes);
     }
     bool leads = request->process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(sim) == 1;
     asks->asked.has_leader_answered |= leads && bytes.bytes > 0;
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
-    if (is_done && request->is_read && !sim->has_forgotten) {
+    if (is_done && request->is_read && !sim->has_forgotten) { /* no wipe or edit lost data */
         check_key(request);
     }
 }

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "story/story.h"
 
-enum { SNAPSHOT_KEEP = 1024, SHOWN_BYTES = 200 };
+enum { SNAPSHOT_KEEP = 1024 /* entries that stay in the log by default */, SHOWN_BYTES = 200 };
 
-/* Writes what a kv command has answered. */
+/* Writes what a kv command has answered. A result is a status byte, followed by the value. */
 static void describe_result(raft_index index, struct raft_span result, char *text, size_t bytes)
 {
     char value[SHOWN_BYTES] = "";
@@ -54,7 +54,7 @@ bool raft_story_kv_command(struct raft_story *story)
 {
     uint8_t bytes[2 * RAFT_STORY_LINE_MAX];
     char **words = story->words;
-    const char *at = raft_story_value(story, "at");
+    const char *at = raft_story_value(story, "at"); /* the node to ask; via= means the same */
     struct raft_kv_command command = {.op = RAFT_KV_GET, .key = span_of(words[1])};
     raft_id id;
     at = at != NULL ? at : raft_story_value(story, "via");

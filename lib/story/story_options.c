@@ -12,7 +12,7 @@
 
 #include "story/story.h"
 
-static const char free_words[] = "..";
+static const char any_words[] = "..";
 
 struct option {
     char letter;      /* 0 = none */
@@ -25,7 +25,7 @@ static bool next_option(const char **list, struct option *option)
 {
     const char *at = *list + strspn(*list, " ");
     option->letter = at[0] == '-' ? at[1] : '\0';
-    option->text = at[0] == '-' ? at + 3 : at;
+    option->text = at[0] == '-' ? at + strlen("-n:") : at;
     option->bytes = strcspn(option->text, " ");
     *list = option->text + option->bytes;
     return option->bytes > 0;
@@ -43,8 +43,8 @@ static bool find_option(const char *options, const char *word, struct option *op
     size_t bytes = strcspn(word + 2, "=");
     while (next_option(&options, option)) {
         size_t name_bytes = strcspn(option->text, "= ");
-        if (is_long ? name_bytes == bytes && strncmp(word + 2, option->text, bytes) == 0
-                    : option->letter == word[1]) {
+        bool has_name = name_bytes == bytes && strncmp(word + 2, option->text, bytes) == 0;
+        if (is_long ? has_name : option->letter == word[1]) {
             return true;
         }
     }
@@ -96,17 +96,17 @@ static bool add_option(struct raft_story *story, const struct option *option, co
 static bool read_option(struct raft_story *story, const struct option *option, unsigned *at)
 {
     const char *word = story->words[*at];
-    /* Points one character before the value: at the n of "-n3", or the = of "--count=3". */
-    const char *value = word[2] != '\0' ? word + 1 : NULL;
+    /* The n of "-n3", or the = of "--count=3"; NULL = the word has no value. */
+    const char *before_value = word[2] != '\0' ? word + 1 : NULL;
     if (word[1] == '-') {
-        value = strchr(word, '=');
+        before_value = strchr(word, '=');
     }
     if (!takes_value(option)) {
-        return value == NULL ? add_option(story, option, "")
-                             : raft_story_fail(story, "%s takes no value", word);
+        return before_value == NULL ? add_option(story, option, "")
+                                    : raft_story_fail(story, "%s takes no value", word);
     }
-    if (value != NULL) {
-        return add_option(story, option, value + 1);
+    if (before_value != NULL) {
+        return add_option(story, option, before_value + 1);
     }
     return *at + 1 < story->words_count ? add_option(story, option, story->words[++*at])
                                         : raft_story_fail(story, "%s needs a value", word);
@@ -120,7 +120,7 @@ bool raft_story_arrange(struct raft_story *story, const char *options, const cha
     unsigned plain = 0;
     story->options_count = 0;
     story->options_used = 0;
-    if (strcmp(options, free_words) == 0) {
+    if (strcmp(options, any_words) == 0) {
         return true;
     }
     for (unsigned i = 0; i < story->words_count; i++) {
@@ -159,10 +159,11 @@ static size_t measure_option(const char *word, const char *options)
     return 0;
 }
 
+/* Fails the story if a word from `first` on is no option, or repeats one. */
 bool raft_story_options(struct raft_story *story, unsigned first, const char *options,
                         const char *usage)
 {
-    if (strncmp(options, free_words, strlen(free_words)) == 0) {
+    if (strncmp(options, any_words, strlen(any_words)) == 0) {
         return true;
     }
     for (unsigned i = first; i < story->words_count; i++) {

@@ -106,10 +106,11 @@ void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *c
         enum raft_service_event current = (enum raft_service_event)child->next_event;
         struct raft_service_edge edge = raft_service_edge(child->state, current);
         ASSERT(edge.legal);
-        child->next_event = -1;
+        child->next_event = -1; /* none */
         child->state = edge.next;
+        /* Tells the open requests that it was down: it may start again before they look. */
         for (int i = 0; edge.next == RAFT_SHM_PROCESS_DOWN && i < RAFT_CONTROL_CLIENTS_MAX; i++) {
-            supervisor->requests[i].ended |= UINT64_C(1) << child->slot; /* It may start at once. */
+            supervisor->requests[i].ended |= UINT64_C(1) << child->slot;
         }
         act(supervisor, child, edge.action); /* It may set next_event. */
         raft_child_publish(supervisor, child);
@@ -196,7 +197,7 @@ static void make_command_line(const struct raft_supervisor *supervisor,
     if (child->reserved[RAFT_RESERVE_UDP] >= 0) {
         snprintf(add_option(line, "--udp-fd"), PATH_MAX, "%d", RAFT_SPAWN_READY_FD + 1);
     }
-    raft_paths_node_new(paths, child->id, path, sizeof path);
+    raft_paths_node_new(paths, child->id, path, sizeof path); /* exists until it was ready once */
     if (access(path, F_OK) != 0) {
         return;
     }
@@ -228,7 +229,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
         child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
         return false;
     }
-    child->ours = true;
+    child->ours = true; /* not adopted from a former supervisor */
     child->ready_since = 0;
     child->started = raft_shm_wall(supervisor->shm);
     child->deadline = raft_clock_ms() + RAFT_CHILD_START_MS;
@@ -304,8 +305,8 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
 
 /* -- ending -----------------------------------------------------------------------------------*/
 
-/* Reads why the node ended from its record in the table. An adopted node is not our child, so its
- * exit code comes from there too; -1 = unknown. */
+/* Reads why the node ended from its record in the table. A node of a former supervisor is not our
+ * child, so its exit code comes from there too; -1 = unknown. */
 static void read_exit_reason(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     struct raft_shm_node record;
@@ -375,12 +376,11 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
     if (!was_asked && supervisor->spec.restart_crash && !is_permanent) {
         child->next_event = RAFT_SERVICE_CRASHED;
     } else if (child->end_asked && child->desired_up) {
-        child->next_event = RAFT_SERVICE_ASK_START;
+        child->next_event = RAFT_SERVICE_ASK_START; /* a restart */
     }
 }
 
-/* Sets the deadline at which a crashed node starts again. */
-static void arm_backoff(struct raft_supervisor *supervisor, struct raft_child *child)
+static void schedule_restart(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     uint64_t now = raft_clock_ms();
     bool was_healthy = child->ready_since != 0 && now - child->ready_since >= HEALTHY_MS;
@@ -397,7 +397,7 @@ static void arm_backoff(struct raft_supervisor *supervisor, struct raft_child *c
 static void terminate(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     child->end_asked = true;
-    if (child->deadline == 0 || child->process.ready >= 0) { /* Replaces that of a start. */
+    if (child->deadline == 0 || child->process.ready >= 0) { /* none, or that of its start */
         child->deadline = raft_clock_ms() + RAFT_STOP_MS;
     }
     /* SIGCONT comes first. After SIGTERM it would resume a node that LeakSanitizer or a debugger
@@ -434,7 +434,7 @@ static void act(struct raft_supervisor *supervisor, struct raft_child *child,
         note_exit(supervisor, child);
         break;
     case RAFT_SERVICE_DO_ARM:
-        arm_backoff(supervisor, child);
+        schedule_restart(supervisor, child);
         break;
     }
 }
@@ -466,7 +466,7 @@ void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *chil
     }
     bool is_stopped = state == 'T' || state == 't'; /* by a signal, or by a debugger */
     bool was_stopped = child->state == RAFT_SHM_PROCESS_PAUSED;
-    if (is_stopped != was_stopped && state != 'Z') {
+    if (is_stopped != was_stopped && state != 'Z') { /* Z: it has exited. */
         raft_child_deliver(supervisor, child,
                            is_stopped ? RAFT_SERVICE_PAUSED : RAFT_SERVICE_RESUMED);
     }

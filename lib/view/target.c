@@ -39,7 +39,7 @@ struct choice {
     const struct raft_view *view;
     struct raft_random *random;
     bool in[RAFT_NODES_MAX];
-    bool picked;
+    bool picked; /* some were chosen at random */
     char *message;
     size_t message_bytes;
 };
@@ -48,7 +48,7 @@ static bool read_item(const char **text, struct item *item);
 static enum raft_error resolve_item(struct choice *choice, const struct item *item,
                                     bool in[RAFT_NODES_MAX]);
 
-static bool is_name_of_one(const struct raft_view *view, const char *name)
+static bool has_node_named(const struct raft_view *view, const char *name)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (strcmp(view->nodes[i].service.name, name) == 0) {
@@ -62,7 +62,7 @@ bool raft_target_is_well_formed(const char *text, const struct raft_view *view)
 {
     struct item item;
     while (read_item(&text, &item)) {
-        if (item.word == WORD_NAME && view != NULL && !is_name_of_one(view, item.text)) {
+        if (item.word == WORD_NAME && view != NULL && !has_node_named(view, item.text)) {
             return false;
         }
         if (*text == 0) {
@@ -94,6 +94,12 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
     raft_text_mark_cut(text, bytes);
 }
 
+/* Applies an item to one node. A list that begins with a removal starts from all nodes. */
+static bool is_chosen_after(const struct item *item, bool is_first, bool was_chosen, bool matches)
+{
+    return item->removes ? (is_first || was_chosen) && !matches : was_chosen || matches;
+}
+
 enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
                                   struct raft_random *random, struct raft_target *target,
                                   char *message, size_t message_bytes)
@@ -115,11 +121,10 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
             target->lacks_node = item.word == WORD_RANGE;
             return error;
         }
-        bool is_all = item.word == WORD_ALL;
-        target->later =
-            item.removes ? (first || target->later) && !is_all : target->later || is_all;
+        /* Only "all" matches the nodes that are added later. */
+        target->later = is_chosen_after(&item, first, target->later, item.word == WORD_ALL);
         for (uint32_t i = 0; i < view->nodes_count; i++) {
-            choice.in[i] = item.removes ? (first || choice.in[i]) && !in[i] : choice.in[i] || in[i];
+            choice.in[i] = is_chosen_after(&item, first, choice.in[i], in[i]);
         }
         if (*text == 0) {
             break;
@@ -213,7 +218,7 @@ static void pick(struct choice *choice, bool in[RAFT_NODES_MAX], uint32_t left, 
     choice->picked = true;
 }
 
-static bool is_in(const struct raft_view *view, uint32_t i, const struct item *item)
+static bool matches_item(const struct raft_view *view, uint32_t i, const struct item *item)
 {
     const struct raft_view_node *node = &view->nodes[i];
     switch (item->word) {
@@ -287,9 +292,9 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
     if (item->word == WORD_RANGE && check_ids_exist(choice, item) != RAFT_OK) {
         return RAFT_NOT_FOUND;
     }
-    bool random =
+    bool is_random =
         item->word == WORD_FOLLOWER || item->word == WORD_MINORITY || item->word == WORD_MAJORITY;
-    if (random && choice->random == NULL) {
+    if (is_random && choice->random == NULL) {
         snprintf(choice->message, choice->message_bytes,
                  "\"%s\" is a random choice, which makes no sense here", item->text);
         return RAFT_INVALID;
@@ -298,20 +303,21 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
                    item->word == WORD_FOLLOWER || item->word == WORD_CANDIDATE;
     uint32_t count = 0;
     for (uint32_t i = 0; i < choice->view->nodes_count; i++) {
-        in[i] = is_in(choice->view, i, item);
+        in[i] = matches_item(choice->view, i, item);
         count += in[i] ? 1 : 0;
     }
+    /* How many a random choice takes: the largest minority, the smallest majority, or one. */
     uint32_t wanted = item->word == WORD_MINORITY   ? (count - (count > 0 ? 1 : 0)) / 2
                       : item->word == WORD_MAJORITY ? count / 2 + 1
                                                     : 1;
     if (count == 0 && is_role && choice->view->health == RAFT_HEALTH_UNKNOWN) {
         return refuse(choice, RAFT_NOT_FOUND, "the roles are not known");
     }
-    if (count == 0 || (random && wanted == 0)) {
+    if (count == 0 || (is_random && wanted == 0)) {
         memset(in, 0, RAFT_NODES_MAX * sizeof *in);
         return item->removes ? RAFT_OK : refuse(choice, RAFT_NOT_FOUND, explain_empty(item->word));
     }
-    if (random) {
+    if (is_random) {
         pick(choice, in, count, wanted);
     }
     return RAFT_OK;

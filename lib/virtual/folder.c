@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Temporary folders that are removed also after kill -9.
+ * Temporary folders that are removed also after kill -9: each has a "remover", a shell that waits
+ * for the end of this process.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -73,7 +74,7 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
 static int remove_entry(const char *path, const struct stat *about, int kind, struct FTW *place)
 {
     (void)about, (void)kind;
-    if (place->level > 0) {
+    if (place->level > 0) { /* Level 0 is the folder itself. */
         (void)remove(path); /* After an error the other entries are still removed. */
     }
     return 0;
@@ -89,7 +90,8 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder)
     if (folder->remover == 0) {
         return;
     }
-    if (folder->owner == getpid()) { /* Forks may keep the pipe open, so remove it here. */
+    /* Forks may keep the pipe open, so the owner removes the folder itself and ends the remover. */
+    if (folder->owner == getpid()) {
         raft_virtual_empty_folder(folder->path);
         if (rmdir(folder->path) == 0 || errno == ENOENT) {
             kill(folder->remover, SIGKILL);

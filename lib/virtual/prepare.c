@@ -36,7 +36,7 @@ static void free_list(char **list)
     free((void *)list);
 }
 
-/* Copies an environment, with this folder for temporary files. */
+/* Copies an environment without PWD and OLDPWD, and with this folder as TMPDIR. */
 static char **copy_environment(char *const *from, const char *folder)
 {
     size_t count = 0;
@@ -70,6 +70,7 @@ static bool set_command(struct raft_virtual_program *program, char *const *argv,
     free_list(program->environment);
     program->environment = copy_environment(environment, RAFT_VIRTUAL_FOLDER);
     raft_words_finish(&program->words);
+    /* The error in case this function fails; the calls below may replace its text. */
     *end =
         (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM, .text = "no program is given"};
     return count > 0 &&
@@ -78,6 +79,7 @@ static bool set_command(struct raft_virtual_program *program, char *const *argv,
            raft_words_split(line, &rules, &program->words, end->text, sizeof end->text);
 }
 
+/* Sets program->path, or "" if there is no such file. A name without / is searched in PATH. */
 static void find_executable(struct raft_virtual_program *program)
 {
     const char *name = program->words.words[0];
@@ -107,7 +109,7 @@ static bool file_contains(const char *path, const char *text)
     return has;
 }
 
-/* Runs the program without input for a moment of virtual time. */
+/* Runs the program without input for TRIAL_NS of virtual time. Returns whether it still lives. */
 static bool try_program(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
     /* C++'s std::random_device takes the instruction RDRAND if cpuid offers it. Only such programs
@@ -126,7 +128,7 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
             raft_text_append(tail, sizeof tail, "\n%.*s", TAIL_BYTES,
                              (const char *)output.line.data);
             size_t bytes = strlen(tail);
-            if (bytes > TAIL_BYTES) {
+            if (bytes > TAIL_BYTES) { /* Keeps the first newline and the end of the output. */
                 memmove(tail + 1, tail + bytes - TAIL_BYTES + 1, TAIL_BYTES);
             }
         }
@@ -150,10 +152,10 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
  * processors. If it then runs, *end names these limits as the cause. */
 static void blame_limits(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
-    struct raft_virtual_end shown;
+    struct raft_virtual_end ignored;
     program->has_no_limits = true;
     if ((end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED) &&
-        try_program(program, &shown)) {
+        try_program(program, &ignored)) {
         raft_virtual_fail(end, RAFT_VIRTUAL_DENIED, RAFT_VIRTUAL_NEEDS_MORE);
     }
 }
@@ -210,8 +212,8 @@ static char **read_list(pid_t pid, const char *name)
 }
 
 /* Takes the file, the arguments and the environment of this process as the real program. */
-static bool take_command(struct raft_virtual_program *program, pid_t pid,
-                         struct raft_virtual_end *end)
+static bool copy_command_of(struct raft_virtual_program *program, pid_t pid,
+                            struct raft_virtual_end *end)
 {
     char path[64];
     char **argv = read_list(pid, "cmdline");
@@ -233,14 +235,15 @@ static bool take_command(struct raft_virtual_program *program, pid_t pid,
     return is_taken;
 }
 
-/* Takes the command of the process that reads. A child that was just forked has its parent's stdin
- * and stdout until it redirects them, so this looks again if the reader has changed meanwhile. */
-static bool take_reader(struct raft_virtual_program *program, pid_t first,
-                        const struct raft_program_options *options, struct raft_virtual_end *end)
+/* A child that was just forked has its parent's stdin and stdout until it redirects them, so
+ * this looks again if the reader has changed meanwhile. */
+static bool copy_command_of_reader(struct raft_virtual_program *program, pid_t first,
+                                   const struct raft_program_options *options,
+                                   struct raft_virtual_end *end)
 {
     pid_t reader = find_reader(first, options);
     for (int tries = 1;; tries++) {
-        bool is_taken = take_command(program, reader, end);
+        bool is_taken = copy_command_of(program, reader, end);
         pid_t taken = reader;
         reader = find_reader(first, options);
         if (reader == taken || tries == READER_TRIES) {
@@ -258,13 +261,15 @@ static bool await_read(const struct raft_program *running,
     int code = 0;
     int signal = 0;
     uint64_t work = 0;
+    /* Gives up after SLEEP_MS in which all its processes only slept, or after BUILD_MS in all. */
     for (int slept_ms = 0, ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS; ms += POLL_MS) {
         if (raft_program_has_ended(running, &code, &signal)) {
             char tail[TAIL_BYTES + 1] = "";
             off_t bytes = lseek(options->errors, 0, SEEK_END);
             ssize_t got = pread(options->errors, tail, TAIL_BYTES,
                                 bytes > TAIL_BYTES ? bytes - TAIL_BYTES : 0);
-            tail[got > 0 && tail[got - 1] == '\n' ? got - 1 : TAIL_BYTES] = 0;
+            bool ends_with_newline = got > 0 && tail[got - 1] == '\n';
+            tail[ends_with_newline ? got - 1 : TAIL_BYTES] = 0;
             return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM,
                                      "the program ended %s %d before it got any input%s%s",
                                      signal != 0 ? "by signal" : "with exit code",
@@ -301,7 +306,7 @@ static bool unwrap_command(struct raft_virtual_program *program, const char *fol
     is_found = is_found &&
                raft_program_start(&options, &running, end->text, sizeof end->text) == RAFT_OK &&
                await_read(running, &options, end) &&
-               take_reader(program, (pid_t)raft_program_pid(running), &options, end);
+               copy_command_of_reader(program, (pid_t)raft_program_pid(running), &options, end);
     raft_program_end(&running);
     raft_file_close(&input[0]);
     raft_file_close(&input[1]);
@@ -321,6 +326,7 @@ static bool prepare(struct raft_virtual_program *program,
 #endif
     char self[PATH_MAX] = "";
     const char *slash = raft_process_program(self, sizeof self) ? strrchr(self, '/') : NULL;
+    /* raftshim is at the given path, or else beside our own executable. */
     raft_text_append(program->shim, PATH_MAX, "%.*s%s",
                      options->shim == NULL && slash != NULL ? (int)(slash - self) : 0, self,
                      options->shim != NULL ? options->shim : "/raftshim");
