@@ -22,8 +22,8 @@ static void check_arguments(const struct call *call);
 static void join_targets(struct call *call);
 static void choose_cluster(struct call *call);
 
-/* A file must not be opened as a standard descriptor that the caller has closed: messages would be
- * written into it. */
+/* Opens /dev/null for each standard descriptor that the caller has closed. Otherwise a file could
+ * get that number, and messages would be written into it. */
 static void open_standard_descriptors(void)
 {
     int fd = open("/dev/null", O_RDWR);
@@ -37,12 +37,13 @@ static void open_standard_descriptors(void)
 
 int main(int argc, char **argv)
 {
-    static struct call call; /* It owns what a command leaves at its end. */
+    static struct call call; /* static: it still holds a command's memory when the program ends */
     open_standard_descriptors();
     (void)raft_assert_set_hook(end_by_assert);
-    raft_spawn_below_init();
+    raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
     ending_prepare(&call, argc - 1, argv + 1);
-    umask(umask(077) & 077); /* Clears the owner's bits: new files must be usable by this user. */
+    /* Removes the owner's bits from the umask: new files must be usable by this user. */
+    umask(umask(077) & 077);
     /* A closed pipe or a file size limit makes a write fail instead of ending the program. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
@@ -67,8 +68,8 @@ static int run(struct call *call, int argc, char **argv)
     call->argv = call->options.argv;
     check_json(call);
     if (options_given(&call->options, "help")) {
-        bool is_named = call->typed[0] != 0; /* not in `raftctl --help` */
-        call->argv = &call->command->name;
+        bool is_named = call->typed[0] != 0; /* false for a bare `raftctl --help` */
+        call->argv = &call->command->name;   /* `raftctl X --help` runs as `raftctl help X` */
         call->argc = is_named ? 1 : 0;
         return command_help.run(call);
     }
@@ -149,13 +150,13 @@ static void parse_command_line(struct call *call, int argc, char **argv)
         return;
     }
     if ((call->command->flags & COMMAND_SIGNALS) != 0) {
-        translate_signal(argc - used, argv + used);
+        translate_signal(argc - used, argv + used); /* accepts -9 and the like */
     }
     if (options_parse(&call->options, argc - used, argv + used, false, message, sizeof message) &&
         options_environment(&call->options, message, sizeof message)) {
         return;
     }
-    if (call->options.has_unknown && call->command->app != NULL) {
+    if (call->options.has_unknown && call->command->app != NULL) { /* It may be a key or a value. */
         fatal(call, EXIT_USAGE,
               "%s; for a word that begins with - write -- before it: raftctl %s -- %s", message,
               call->command->name, call->command->usage);
@@ -202,6 +203,8 @@ static void join_targets(struct call *call)
     call->options.argc = call->argc = 1;
 }
 
+/* The name comes from --cluster, else from the cluster file in the working directory, else from
+ * raft_paths_choose(). */
 static void choose_cluster(struct call *call)
 {
     char message[256] = "";

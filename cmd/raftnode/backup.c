@@ -27,8 +27,9 @@
 #include "parts.h"
 #include "server/errors.h"
 
-/* REFUSE(copy, error, format, ..) writes the message and returns the error, which may be OK. */
-#define REFUSE(copy, ...) raft_text_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
+/* WITH_MESSAGE(copy, error, format, ..) writes copy->message and returns `error`. The message is
+ * shown only if that is not RAFT_OK. */
+#define WITH_MESSAGE(copy, ...) raft_text_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
 
 static int finish_job(struct copy *copy, const char *name, enum raft_error error)
 {
@@ -36,7 +37,8 @@ static int finish_job(struct copy *copy, const char *name, enum raft_error error
     return error == RAFT_OK ? 0 : fail_job(name, error, copy->message);
 }
 
-/* Finds a marker such as state_differs. A program that embeds a node has it beside "log". */
+/* Finds a marker file such as state_differs in the data folder. A program that embeds a node has
+ * its data in a folder "log", and its markers in the parent folder. */
 static bool find_marker(const char *folder, const char *name, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s", folder);
@@ -75,10 +77,10 @@ static enum raft_error check_cluster(struct copy *copy, const char *source, cons
     if (copy->identity.cluster == raft_spec_stores(spec)) {
         return RAFT_OK;
     }
-    return REFUSE(copy, RAFT_FOREIGN,
-                  "%s is of cluster %016" PRIx64 ", and %s of cluster %016" PRIx64
-                  ": use the cluster.json that the data was made with",
-                  source, copy->identity.cluster, spec_file, raft_spec_stores(spec));
+    return WITH_MESSAGE(copy, RAFT_FOREIGN,
+                        "%s is of cluster %016" PRIx64 ", and %s of cluster %016" PRIx64
+                        ": use the cluster.json that the data was made with",
+                        source, copy->identity.cluster, spec_file, raft_spec_stores(spec));
 }
 
 /* --backup needs neither --id nor --spec. If they are given, the data must belong to them. */
@@ -86,9 +88,9 @@ static enum raft_error check_identity(const struct node_options *options, struct
 {
     static struct parts parts; /* large */
     if (options->id != 0 && options->id != copy->identity.node) {
-        return REFUSE(copy, RAFT_FOREIGN,
-                      "%s has the data of n%u, not of n%u: check --data and --id", options->data,
-                      copy->identity.node, options->id);
+        return WITH_MESSAGE(copy, RAFT_FOREIGN,
+                            "%s has the data of n%u, not of n%u: check --data and --id",
+                            options->data, copy->identity.node, options->id);
     }
     if (options->spec == NULL) {
         return RAFT_OK;
@@ -123,14 +125,15 @@ static int back_up(const struct node_options *options)
     bool is_special = !is_stdout && lstat(file, &status) == 0 && !S_ISREG(status.st_mode);
     if (is_special || (is_stdout && isatty(STDOUT_FILENO))) {
         return finish_job(&copy, "backup",
-                          REFUSE(&copy, RAFT_INVALID, "%s is %s: give a file, or - and a pipe",
-                                 file, is_stdout ? "a terminal" : "no regular file"));
+                          WITH_MESSAGE(&copy, RAFT_INVALID,
+                                       "%s is %s: give a file, or - and a pipe", file,
+                                       is_stdout ? "a terminal" : "no regular file"));
     }
     if (!is_stdout && is_in_store(file)) {
         return finish_job(&copy, "backup",
-                          REFUSE(&copy, RAFT_INVALID,
-                                 "%s is in the data folder of a node: give a file elsewhere",
-                                 file));
+                          WITH_MESSAGE(&copy, RAFT_INVALID,
+                                       "%s is in the data folder of a node: give a file elsewhere",
+                                       file));
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
@@ -170,9 +173,10 @@ static enum raft_error check_empty(struct copy *copy, const char *data)
 {
     enum raft_error error = copy_open_folder(copy, data);
     copy_close(copy);
-    if (error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN) {
-        return REFUSE(copy, RAFT_INVALID, "%s has data: stop its node, and move the folder away",
-                      data);
+    bool has_data = error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN;
+    if (has_data) {
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s has data: stop its node, and move the folder away", data);
     }
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
@@ -194,12 +198,12 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
     int fd = mkdir(data, 0700) == 0 || errno == EEXIST
                  ? open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)
                  : -1;
-    bool is_made = fd >= 0 && ((fchown(fd, owner, group) == 0 && chown(data, owner, group) == 0) ||
-                               errno == EPERM);
+    bool is_owned = fd >= 0 && fchown(fd, owner, group) == 0 && chown(data, owner, group) == 0;
+    bool is_made = is_owned || (fd >= 0 && errno == EPERM); /* chown may be forbidden */
     enum raft_error error = is_made ? RAFT_OK : copy_fail(copy, "write in", data);
     (void)close(fd); /* Nothing was written. */
     (void)snprintf(path, sizeof path, "%s/..", data);
-    return is_made ? REFUSE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
+    return is_made ? WITH_MESSAGE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
 
 static enum raft_error open_source(const struct node_options *options, const struct raft_spec *spec,
@@ -218,8 +222,9 @@ static enum raft_error open_source(const struct node_options *options, const str
         return error;
     }
     if (copy->identity.records != 0) {
-        return REFUSE(copy, RAFT_INVALID,
-                      "%s was written with a log_serializer, which raftnode does not have", source);
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s was written with a log_serializer, which raftnode does not have",
+                            source);
     }
     return check_source(options, copy);
 }
@@ -231,9 +236,8 @@ static void use_members_of_file(struct copy *copy, const struct raft_spec *spec)
     copy->places_count = spec->nodes_count;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
-        uint32_t flags = node->member == RAFT_SPEC_LEARNER ? RAFT_MEMBER_LEARNER
-                         : node->member == RAFT_SPEC_GONE  ? 0
-                                                           : RAFT_MEMBER_VOTER;
+        uint32_t kind = node->member == RAFT_SPEC_LEARNER ? RAFT_MEMBER_LEARNER : RAFT_MEMBER_VOTER;
+        uint32_t flags = node->member == RAFT_SPEC_GONE ? 0 : kind; /* 0 = no member */
         copy->places[i] = (struct raft_member_place){
             .id = node->id, .endpoint = node->endpoint, .http = node->http};
         (void)raft_config_set(&copy->config, node->id, flags); /* All nodes fit. */
@@ -253,9 +257,9 @@ static enum raft_error append_new_config(struct copy *copy)
         .voters = {{copy->identity.node, copy->label.folder}}};
     struct raft_config config = copy->config;
     if (config.count > 0 && raft_config_flags(&config, copy->identity.node) == 0) {
-        return REFUSE(copy, RAFT_INVALID,
-                      "n%u is no member of the copy: give the --id of one, such as %u",
-                      copy->identity.node, config.members[0].id);
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "n%u is no member of the copy: give the --id of one, such as %u",
+                            copy->identity.node, config.members[0].id);
     }
     for (uint32_t i = 0; i < config.count; i++) {
         if (config.members[i].flags != RAFT_MEMBER_LEARNER) {
@@ -274,7 +278,7 @@ static enum raft_error append_new_config(struct copy *copy)
     const struct raft_log_write write = {
         .term = entry.term, .commit = entry.index, .entries = &entry, .count = 1};
     enum raft_error error = raft_log_write(copy->to, &write, 1);
-    return REFUSE(copy, error, "cannot write the new members: %s", raft_error_text(error));
+    return WITH_MESSAGE(copy, error, "cannot write the new members: %s", raft_error_text(error));
 }
 
 /* Prints the addresses of the members, so that an outdated cluster.json or backup is noticed. */
@@ -306,17 +310,19 @@ static int recover(struct node_options *options)
     gid_t group;
     (void)snprintf(file, sizeof file, "%s", options->data);
     if (options->spec == NULL && strcmp(basename(file), "log") != 0) {
-        return finish_job(&copy, "recover",
-                          REFUSE(&copy, RAFT_INVALID,
-                                 "a program that embeds a node reads the folder log in its data "
-                                 "folder: give --data %s/log, or --spec for raftnode",
-                                 options->data));
+        return finish_job(
+            &copy, "recover",
+            WITH_MESSAGE(&copy, RAFT_INVALID,
+                         "a program that embeds a node reads the folder log in its data "
+                         "folder: give --data %s/log, or --spec for raftnode",
+                         options->data));
     }
+    /* Only parts.spec is needed, which stays valid after close_parts(). */
     enum raft_error error = options->spec != NULL ? open_table(options, &parts) : RAFT_OK;
     close_parts(&parts);
     find_owner(options, &owner, &group);
     error = error == RAFT_OK ? check_empty(&copy, options->data)
-                             : REFUSE(&copy, error, "%s", parts.message);
+                             : WITH_MESSAGE(&copy, error, "%s", parts.message);
     error = error == RAFT_OK ? make_data_folder(&copy, options->data, owner, group) : error;
     error = error == RAFT_OK ? open_source(options, &parts.spec, &copy) : error;
     raft_id source = copy.identity.node;
@@ -328,7 +334,7 @@ static int recover(struct node_options *options)
         use_members_of_file(&copy, &parts.spec);
     }
     error = error == RAFT_OK ? append_new_config(&copy) : error;
-    if (error == RAFT_OK) { /* An empty node may have got entries meanwhile. */
+    if (error == RAFT_OK) { /* Checks again: a running node may have stored entries meanwhile. */
         static struct copy present;
         error = check_empty(&present, options->data);
         memcpy(copy.message, present.message, sizeof copy.message);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* raftnode --dump: prints the log of a node that does not run. */
+/* raftnode --dump: prints the log of a node that does not run. A negative --first or --last counts
+ * from the end. With --lost it prints only which entries the disk has lost. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -69,7 +70,8 @@ int dump_log(const struct node_options *options)
     struct raft_log *log = NULL;
     char message[512] = "";
     enum raft_error error = raft_log_lmdb_open(&store, &log, message, sizeof message);
-    /* For people, a log that has lost entries is printed too, with a warning at the end. */
+    /* A log that has lost entries opens only with `repairable`. Without --json it is printed too,
+     * with a warning at the end. */
     if (error != RAFT_OK && !options->json) {
         store.repairable = true;
         error = raft_log_lmdb_open(&store, &log, message, sizeof message);
@@ -78,11 +80,11 @@ int dump_log(const struct node_options *options)
         return fail_job("dump", error, message);
     }
     error = raft_log_load(log, &state);
+    bool has_only_snapshot = error == RAFT_OK && state.last > 0 && state.first > state.last;
     if (error == RAFT_OK && options->lost) {
         print_lost(&state);
-    } else if (error == RAFT_OK && state.last > 0 && state.first > state.last &&
-               options->first < 0 && !options->json) {
-        /* The log has only a snapshot. People need its index to choose a folder to restore from. */
+    } else if (has_only_snapshot && options->first < 0 && !options->json) {
+        /* Users need the snapshot's index to choose a folder to restore from. */
         (void)printf("%10" PRIu64 " %6" PRIu64 " snapshot\n", state.snapshot.index,
                      state.snapshot.term);
     } else if (error == RAFT_OK && state.last > 0) {

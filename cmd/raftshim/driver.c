@@ -13,10 +13,10 @@
 #include "shim.h"
 
 enum {
-    START_NS = 50 * MS, /* A template may sleep so long while it starts. */
+    START_NS = 50 * MS, /* A template may sleep this long while it starts. */
     SKEW_NS = 10 * MS,  /* Dates differ by up to this, because programs seed from the date. */
     PIECE_BYTES = 1 << 16,
-    RESTORED_FDS = 64
+    RESTORED_FDS = 64 /* After each life, so many descriptors get their positions back. */
 };
 
 struct raft_channel *channel;
@@ -28,7 +28,7 @@ long own_pid;
 
 static char output[RAFT_CHANNEL_OUTPUT]; /* Each life inherits what the template has written. */
 static size_t output_bytes;
-static uint32_t turns;
+static uint32_t turns;                      /* the last value seen of channel->turns */
 static char denied[sizeof channel->denied]; /* the last refused file or call; see deny() */
 static char optional_denied[sizeof denied]; /* the last one with is_optional */
 
@@ -39,7 +39,8 @@ void copy_text(char *to, size_t room, const char *text)
     to[bytes] = 0;
 }
 
-/* The driver shows the name if the program fails. is_optional: programs usually work without it. */
+/* Stores the name of a refused file or call, and returns -error. The driver shows the name if the
+ * program fails. is_optional: programs usually work without it; see write_output(). */
 long deny(int error, const char *what, bool is_optional)
 {
     copy_text(is_optional ? optional_denied : denied, sizeof denied, what);
@@ -78,7 +79,7 @@ void driver_begin(void)
     REAL(setrlimit, RLIMIT_CORE, &(struct rlimit){0});
     seed_random();
     epoch += (long)(next_random(&data_random) % SKEW_NS);
-    own_pid = 1000 + (long)(next_random(&data_random) % 30000);
+    own_pid = 1000 + (long)(next_random(&data_random) % 30000); /* what the program sees */
     horizon = now + START_NS;
 }
 
@@ -113,7 +114,7 @@ void end_life(enum raft_virtual_cause cause, int number, const char *detail)
     channel->cause = cause;
     channel->number = number;
     hand_over_output();
-    if (!is_life) {
+    if (!is_life) { /* The end of a life is reported by its template. */
         reply(RAFT_CHANNEL_ENDED);
     }
     for (;;) {
@@ -160,6 +161,7 @@ static void serve_as_template(void)
     }
 }
 
+/* Ends this turn and waits for the next one. `due` is when the program wants to run again. */
 void yield_to_driver(long due)
 {
     bool had_line = has_line;
@@ -195,6 +197,7 @@ void before_file_change(void)
 
 void write_output(bool is_stderr, const char *from, long bytes)
 {
+    /* If the program complains about an optional name, the driver shows that name too. */
     if (is_stderr && optional_denied[0] != 0 && contains(from, bytes, optional_denied)) {
         deny(0, optional_denied, false);
     }
@@ -202,7 +205,7 @@ void write_output(bool is_stderr, const char *from, long bytes)
         struct raft_channel_write head = {now, bytes < PIECE_BYTES ? (uint32_t)bytes : PIECE_BYTES,
                                           is_stderr};
         if (output_bytes + sizeof head + head.bytes > sizeof output) {
-            yield_to_driver(now);
+            yield_to_driver(now); /* empties the buffer */
             continue;
         }
         memcpy(output + output_bytes, &head, sizeof head);

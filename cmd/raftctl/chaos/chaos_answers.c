@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Chooses the requests of chaos's clients, records the answers, and checks them key by key. */
+/* Chooses the requests of chaos's clients, records the answers, and checks them key by key. A
+ * "moment" counts calls and answers. A write uses the moment of its call as its value, which is
+ * unique; the value 0 means none. */
 #include "chaos/chaos_answers.h"
 
 #include <inttypes.h>
@@ -14,8 +16,8 @@ enum {
     KEYS_AT_ONCE = 3,
     REQUESTS_PER_KEY_SET = 100 * KEYS_AT_ONCE, /* then the next keys are written */
     LINES_BYTES = 3000,
-    REFUSED_MAX = 1000, /* a key with so many requests keeps no more refused ones */
-    STATES_MAX = 200000 /* of a search; the clients wait meanwhile */
+    REFUSED_MAX = 1000, /* a key with this many requests stores no more refused ones */
+    STATES_MAX = 200000 /* limits the search for a valid order; the clients wait meanwhile */
 };
 
 const struct raft_view_rule chaos_wrong_answers = {
@@ -38,8 +40,8 @@ static struct chaos_key *pick_old_key(struct chaos_answers *answers, bool is_due
     struct chaos_key *found = NULL;
     uint64_t count = 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
-        if ((is_due ? key->reread_after : key->value) != 0 &&
-            raft_random_below(&answers->random, ++count) == 0) {
+        bool fits = is_due ? key->reread_after != 0 : key->value != 0;
+        if (fits && raft_random_below(&answers->random, ++count) == 0) { /* a uniform choice */
             found = key;
         }
     }
@@ -106,7 +108,7 @@ bool chaos_answers_read(struct chaos_request *request, const struct raft_client_
     const char *word = "ok";
     if (answer->outcome == RAFT_CLIENT_UNKNOWN ||
         (answer->outcome == RAFT_CLIENT_OK && !raft_kv_result(answer->result, &result))) {
-        request->is_refused = is_read;
+        request->is_refused = is_read; /* A read has no effect, but a write may have had one. */
         word = "outcome unknown";
     } else if (is_read && result.status == RAFT_KV_NOT_FOUND) {
         facts->status = RAFT_HISTORY_ABSENT;
@@ -125,7 +127,8 @@ bool chaos_answers_read(struct chaos_request *request, const struct raft_client_
     return result.status == RAFT_KV_OK || facts->status == RAFT_HISTORY_ABSENT;
 }
 
-/* Notes what an executed request has shown. */
+/* Stores the value that an executed request has shown, and clears the demands that it meets. A
+ * demanded put then demands a read of its key. */
 static void note_success(struct chaos_answers *answers, struct chaos_key *key,
                          const struct raft_history_operation *facts)
 {
@@ -160,7 +163,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     struct chaos_request request = answers->open[client];
     struct raft_history_operation *facts = &request.facts;
     struct chaos_key *key = &answers->keys[facts->object % CHAOS_KEYS];
-    answers->open[client].facts.object = 0;
+    answers->open[client].facts.object = 0; /* The client has no open request any more. */
     request.end_ms = ms;
     bool is_done = chaos_answers_read(&request, answer);
     facts->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
@@ -182,6 +185,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                                            sizeof request);
         key->requests[key->count++] = request;
     }
+    /* This count moves the writes on to new keys; it stands still while that would evict one. */
     answers->recorded += !request.is_refused && !would_evict_due_key(answers);
     key->is_changed = true;
     return is_done;
@@ -189,6 +193,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
 
 void chaos_answers_seal(struct chaos_answers *answers)
 {
+    /* Skips to the next set of keys, so that the present ones are not written again. */
     answers->recorded += REQUESTS_PER_KEY_SET - answers->recorded % REQUESTS_PER_KEY_SET;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         key->sealed = key->value;
@@ -230,7 +235,7 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     raft_json_add_string(json, "answer", request->result);
     append(lines, LINES_BYTES, "\n%.3f s to %.3f s  %s", (double)request->begin_ms / 1000,
            (double)request->end_ms / 1000, verb);
-    /* The precision 0 prints nothing for an argument that is 0. */
+    /* "%.0" prints nothing for the number 0. */
     append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->expected != 0 ? " " : "", facts->expected);
     append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->argument != 0 ? " " : "", facts->argument);
     append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
+ * Tests that the cluster works after `chaos` has healed its faults. It also forces nodes to lead in
+ * turn, so that the data of each one is read.
+ *
  * A set of nodes is a mask here: bit i is chaos->before.nodes.ids[i]. "Clients" are the threads of
  * chaos_clients.h; only a user's program, or a server with put and get, has them.
  */
@@ -14,11 +17,11 @@
 
 /* Limits of chaos_try_leaders(). A name with _TIMEOUTS counts election timeouts. */
 enum {
-    ROUNDS = 4,           /* attempts in all */
-    TRIES = 2,            /* attempts for one node */
-    ROUNDS_TIMEOUTS = 30, /* after this time no attempt begins */
-    STEP_TIMEOUTS = 6,    /* how long a step may make no progress */
-    STEP_MS = 2000        /* added to both times */
+    ATTEMPTS_MAX = 4,       /* attempts in all */
+    NODE_ATTEMPTS_MAX = 2,  /* attempts for one node */
+    ATTEMPTS_TIMEOUTS = 30, /* after this time no attempt begins */
+    STEP_TIMEOUTS = 6,      /* how long a step may make no progress */
+    EXTRA_MS = 2000         /* added to the two times above */
 };
 
 enum { TEXT_BYTES = 512, FLOOD_PER_S = 1000 };
@@ -30,7 +33,7 @@ static void explain_flood(const struct chaos *chaos)
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
         uint64_t sent = node != NULL ? node->node.sent : 0;
-        uint64_t ms = chaos_now_ms(chaos) - chaos->counted_ms + 1;
+        uint64_t ms = chaos_now_ms(chaos) - chaos->counted_ms + 1; /* never 0 */
         uint64_t rate = sent > chaos->nodes[i].sent ? (sent - chaos->nodes[i].sent) * 1000 / ms : 0;
         if (rate >= FLOOD_PER_S) {
             fprintf(stderr,
@@ -49,18 +52,18 @@ static int explain_no_progress(struct chaos *chaos)
              chaos_patience_ms(chaos) < CHAOS_PATIENCE_MS ? ", or needs a longer --timeout" : "",
              (double)chaos_patience_ms(chaos) / 1000);
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
-    bool has_answer = false;
+    bool has_unclear_answer = false;
     pthread_mutex_lock(&chaos->clients->lock);
-    for (int i = 0; i <= RAFT_HISTORY_CAS; i++) {
+    for (int i = 0; i <= RAFT_HISTORY_CAS; i++) { /* each kind of request */
         if (chaos->clients->unclear[i][0] != 0) {
-            has_answer = true;
+            has_unclear_answer = true;
             fputs("  ", stderr);
             raft_text_print(stderr, chaos->clients->unclear[i]);
             fputc('\n', stderr);
         }
     }
     pthread_mutex_unlock(&chaos->clients->lock);
-    if (leader != NULL && !has_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
+    if (leader != NULL && !has_unclear_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
         leader->node.commit > 1 && leader->node.commit == leader->node.last) {
         fprintf(stderr,
                 "  n%u leads and has committed its whole log: are these entries applied "
@@ -95,15 +98,15 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
 {
     pthread_mutex_lock(&chaos->clients->lock);
     chaos_answers_demand(&chaos->clients->answers);
-    uint32_t fewest = chaos_answers_missing(&chaos->clients->answers);
+    uint32_t fewest_missing = chaos_answers_missing(&chaos->clients->answers);
     pthread_mutex_unlock(&chaos->clients->lock);
     uint64_t progress_ms = chaos_now_ms(chaos);
-    uint64_t sole_leader = UINT64_MAX; /* the node that has led at each answer; 0 = none */
+    uint64_t sole_leader = UINT64_MAX; /* mask of the node that has led at all answers so far */
     int code = EXIT_DONE;
-    while (can_continue(chaos, code) && fewest > 0) {
+    while (can_continue(chaos, code) && fewest_missing > 0) {
         code = chaos_watch(chaos);
-        if (chaos->missing < fewest) {
-            fewest = chaos->missing;
+        if (chaos->missing < fewest_missing) {
+            fewest_missing = chaos->missing;
             progress_ms = chaos_now_ms(chaos);
             sole_leader &= leader_bit(chaos);
         } else if (code == EXIT_DONE && atomic_load(&chaos->clients->has_healed_outcome) &&
@@ -111,7 +114,8 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
             code = EXIT_NOT_LIVE;
         }
     }
-    chaos->readers |= fewest == 0 ? sole_leader : 0;
+    /* If one node led all the time, its data is tested now. */
+    chaos->readers |= fewest_missing == 0 ? sole_leader : 0;
     return code;
 }
 
@@ -187,15 +191,16 @@ static raft_id find_frozen_leader(const struct raft_view *view)
 static int await_stable(struct chaos *chaos)
 {
     char wait[128];
-    uint64_t hold_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0; /* of stable */
+    /* For servers, the condition `stable` needs this extra time. */
+    uint64_t stable_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0;
     (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
-                   chaos_patience_ms(chaos) + hold_ms,
+                   chaos_patience_ms(chaos) + stable_ms,
                    chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
     if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
         say(chaos->call, "waiting up to %g s for a stable leader",
-            (double)(chaos_patience_ms(chaos) + hold_ms) / 1000);
+            (double)(chaos_patience_ms(chaos) + stable_ms) / 1000);
     }
-    uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + hold_ms;
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + stable_ms;
     bool works = chaos_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
     int code = chaos_watch(chaos);
     while (works && can_continue(chaos, code) && has_several_leaders(chaos) &&
@@ -289,14 +294,14 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     return chaos_make(chaos, kind, text);
 }
 
-/* Extends `nodes` (none or one) to the largest set that can be absent without loss of the quorum.
- * Adds no node of `others`. */
-static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_t others)
+/* Extends `nodes` (no node or one) to the largest set that can be absent without loss of the
+ * quorum. Adds no node of `excluded`. */
+static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_t excluded)
 {
     uint32_t count = chaos->before.nodes.count;
     uint32_t left = count - chaos->call->view->quorum - (nodes != 0);
     for (uint32_t i = 0; i < count && left > 0; i++) {
-        if (((nodes | others) >> i & 1) == 0) {
+        if (((nodes | excluded) >> i & 1) == 0) {
             nodes |= UINT64_C(1) << i;
             left--;
         }
@@ -333,7 +338,7 @@ static uint32_t find_oldest(const struct chaos *chaos, const uint8_t *tries)
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-        if (node != NULL && (chaos->readers >> i & 1) == 0 && tries[i] < TRIES &&
+        if (node != NULL && (chaos->readers >> i & 1) == 0 && tries[i] < NODE_ATTEMPTS_MAX &&
             node->service.start_ticks < oldest) {
             oldest = node->service.start_ticks;
             found = i;
@@ -354,7 +359,7 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
         code = force_leader(chaos, wanted, stall_ms, undo);
     }
     if (code == EXIT_NOT_LIVE) { /* No failure, but this node is not tried again. */
-        tries[node_index] = TRIES;
+        tries[node_index] = NODE_ATTEMPTS_MAX;
         return EXIT_DONE;
     }
     bool is_unread = (leader_bit(chaos) & ~chaos->readers) != 0;
@@ -364,8 +369,8 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
 int chaos_try_leaders(struct chaos *chaos)
 {
     const uint64_t usable_faults = CHAOS_BIT(PARTITION) | CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH);
-    uint64_t stall_ms = STEP_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
-    uint64_t end_ms = chaos_now_ms(chaos) + STEP_MS + ROUNDS_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint64_t stall_ms = EXTRA_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint64_t end_ms = chaos_now_ms(chaos) + EXTRA_MS + ATTEMPTS_TIMEOUTS * chaos_timeout_ms(chaos);
     uint8_t tries[RAFT_NODES_MAX] = {0};
     int code = EXIT_DONE;
     if (chaos->clients == NULL || chaos->recipe != NULL || chaos->call->view->leader == 0 ||
@@ -374,16 +379,16 @@ int chaos_try_leaders(struct chaos *chaos)
         return EXIT_DONE;
     }
     chaos->asks_leader = true;
-    for (uint32_t i = 0; i < ROUNDS && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms;
-         i++) {
+    for (uint32_t i = 0;
+         i < ATTEMPTS_MAX && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms; i++) {
         char undo[TEXT_BYTES] = "";
         uint32_t node_index = find_oldest(chaos, tries);
         if (node_index == chaos->before.nodes.count) {
             break;
         }
         code = try_leader(chaos, node_index, tries, stall_ms, undo);
-        if (code == EXIT_NOT_LIVE) { /* Ends the loop. The last test gives this leader more time. */
-            end_ms = 0;
+        if (code == EXIT_NOT_LIVE) { /* chaos_demand_work() below gives this leader more time. */
+            end_ms = 0;              /* ends the loop */
             code = EXIT_DONE;
         }
         code = code == EXIT_DONE && undo[0] != 0 ? chaos_act(chaos, undo) : code;

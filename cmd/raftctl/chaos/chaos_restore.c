@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Undoes the faults of `chaos`, at its end or from its guard process. */
+/* Undoes the faults of `chaos`, at its end. If `chaos` is killed, a guard process does that. Also
+ * runs the raftctl commands that `chaos` needs. */
 #include "chaos/chaos_restore.h"
 
 #include <errno.h>
@@ -16,8 +17,9 @@ enum { TARGET_BYTES = 512, LINE_BYTES = 1024 };
 
 static int run_restore(struct call *call);
 
-/* restore NODES FAULT: the guard process. `chaos` and its last command hold the other end of the
- * guard's standard output. The guard waits until that end is closed, and then restores. */
+/* restore NODES FAULT: the guard process. NODES ran before `chaos`, and FAULT is the id of its
+ * first fault. `chaos` and its last command hold the other end of the guard's stdout. The guard
+ * waits until both have closed it, and then restores. */
 const struct command command_restore = {
     .name = "restore",
     .summary = "undo chaos after its end",
@@ -34,7 +36,7 @@ int chaos_command(struct call *call, struct script_child *child, const char *tex
     const struct raft_words_rules rules = {.words_max = 0};
     struct raft_words words;
     char message[256] = "";
-    int code = -1;
+    int code = -1; /* negative: it did not run, and `message` says why */
     if (raft_words_split(text, &rules, &words, message, sizeof message)) {
         for (size_t i = 0; i < words.count; i++) {
             argv[FIXED_WORDS + i] = words.words[i];
@@ -70,7 +72,7 @@ void chaos_write_nodes(const struct chaos_before *before, uint64_t nodes, char *
     }
 }
 
-/* Runs `verb` for the nodes that ran at the start and are in this state now, if there are any. */
+/* Runs `verb` for the nodes that ran at the start and now have the state `process`, if any. */
 static int revive(struct call *call, struct script_child *child, const struct chaos_before *before,
                   enum raft_shm_process process, const char *verb)
 {
@@ -88,7 +90,7 @@ static int revive(struct call *call, struct script_child *child, const struct ch
 int chaos_restore(struct call *call, struct script_child *child, const struct chaos_before *before)
 {
     char line[LINE_BYTES] = "heal";
-    bool is_faulty = false;
+    bool has_new_faults = false;
     call_refresh(call);
     if (!view_runs(call->view) || call->view->cluster.going_down != 0) {
         return EXIT_DONE;
@@ -97,10 +99,10 @@ int chaos_restore(struct call *call, struct script_child *child, const struct ch
         uint64_t id = call->view->faults.list[i].id;
         if (id >= before->fault) {
             append(line, sizeof line, " f%" PRIu64, id);
-            is_faulty = true;
+            has_new_faults = true;
         }
     }
-    int code = is_faulty ? chaos_command(call, child, line) : EXIT_DONE;
+    int code = has_new_faults ? chaos_command(call, child, line) : EXIT_DONE;
     code =
         code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume") : code;
     return code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start") : code;
@@ -112,7 +114,7 @@ void chaos_guard_start(struct call *call, const struct chaos_before *before,
     char nodes[TARGET_BYTES] = "";
     char fault[24];
     char message[256] = "";
-    chaos_write_nodes(before, UINT64_MAX, nodes, sizeof nodes);
+    chaos_write_nodes(before, UINT64_MAX, nodes, sizeof nodes); /* all of them */
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
     char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
     const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
@@ -138,7 +140,7 @@ static int run_restore(struct call *call)
     if (code != EXIT_DONE || !raft_text_number(call->argv[1], &before.fault)) {
         fatal(call, EXIT_USAGE, "raftctl chaos runs this command itself");
     }
-    while (poll(&reader, 1, -1) < 0 && errno == EINTR) {
+    while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
     script_child_open(call, &child);
     code = chaos_restore(call, &child, &before);

@@ -9,10 +9,10 @@
 #include "cluster/node_program.h"
 #include "program/names.h"
 
-static struct raft_spec_file file; /* the one that was read last */
+static struct raft_spec_file last_file; /* the file that was read last */
 
-/* Returns the cluster file in the working directory, or NULL. A broken symbolic link counts as an
- * unreadable file. */
+/* Returns the cluster file in the working directory, or NULL. It also returns a broken symbolic
+ * link, so that the user gets an error about it. */
 static const char *find_default(void)
 {
     static const char *const names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml"};
@@ -27,7 +27,7 @@ static const char *find_default(void)
 
 const char *cluster_file_like(const struct call *call)
 {
-    static char whole[PATH_MAX];
+    static char real_path[PATH_MAX];
     char name[96];
     char path[PATH_MAX];
     const char *like = options_text(&call->options, "like", NULL);
@@ -37,29 +37,33 @@ const char *cluster_file_like(const struct call *call)
     if (options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--like names a cluster file too: give it or --file, not both");
     }
+    /* `--like etcd` names an installed recipe. It is found relative to the installed programs. */
     snprintf(name, sizeof name, "../share/raftctl/recipes/%.32s.yaml", like);
     if (!raft_paths_is_name(like) || !find_node_program(name, path, sizeof path) ||
-        realpath(path, whole) == NULL) {
+        realpath(path, real_path) == NULL) {
         fatal(call, EXIT_USAGE,
               "no recipe \"%s\" is installed: raftctl comes with etcd, consul, nats and zookeeper, "
               "and -f FILE reads yours (man raftctl-servers)",
               like);
     }
-    return whole;
+    return real_path;
 }
 
+/* Reads a file into last_file, and checks its setting program_fields. With has_hosts, its nodes may
+ * be on other hosts. Returns an exit code. */
 static int load(const struct call *call, const char *path, bool has_hosts)
 {
     char message[1024] = "";
     struct raft_program_names names = {0};
-    raft_spec_file_finish(&file);
-    enum raft_error error = has_hosts ? raft_spec_load_hosts(path, &file, message, sizeof message)
-                                      : raft_spec_load(path, &file, message, sizeof message);
+    raft_spec_file_finish(&last_file);
+    enum raft_error error = has_hosts
+                                ? raft_spec_load_hosts(path, &last_file, message, sizeof message)
+                                : raft_spec_load(path, &last_file, message, sizeof message);
     if (error != RAFT_OK) {
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s",
                         message);
     }
-    return raft_program_names_add(&names, file.spec.program_fields, message, sizeof message)
+    return raft_program_names_add(&names, last_file.spec.program_fields, message, sizeof message)
                ? EXIT_DONE
                : complain(call, EXIT_USAGE, "%s: program_fields: %s", path, message);
 }
@@ -68,17 +72,19 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
                                                bool has_hosts)
 {
     must(load(call, path, has_hosts));
-    for (const char *at = file.notices; *at != 0; at += strcspn(at, "\n") + 1) {
+    for (const char *at = last_file.notices; *at != 0; at += strcspn(at, "\n") + 1) {
         say(call, "%.*s", (int)strcspn(at, "\n"), at); /* Each notice has a line end. */
     }
-    return &file;
+    return &last_file;
 }
 
+/* Gets the cluster's name from the file in the working directory; "" = there is none. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes)
 {
     const char *path = find_default();
-    int code = path != NULL ? load(call, path, true) : EXIT_DONE; /* accepts files for export too */
-    bool has_name = path != NULL && code == EXIT_DONE && (file.given & RAFT_SPEC_GIVEN_NAME) != 0;
-    snprintf(name, bytes, "%s", has_name ? file.spec.name : "");
+    int code = path != NULL ? load(call, path, true) : EXIT_DONE; /* Any hosts are fine here. */
+    bool has_name =
+        path != NULL && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
+    snprintf(name, bytes, "%s", has_name ? last_file.spec.name : "");
     return code;
 }

@@ -63,12 +63,13 @@ static void describe_watchers(const struct call *call, const struct raft_spec *e
     struct raft_spec *spec = &file->spec;
     *spec = *exported;
     file->given = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_NODES;
-    /* `connect` compares this to recognize the same cluster. It must not be 0. */
+    /* A later `connect` compares this with spec.file to recognize the cluster. It is never 0. */
     file->digest =
         raft_hash_bytes(exported->cluster, exported->http_token, strlen(exported->http_token)) | 1;
     snprintf(spec->recipe, sizeof spec->recipe,
              "{\"identity\":\"%016" PRIx64 "\"," RECIPE_STATE "%s}", exported->cluster,
              strcmp(exported->app, "kv") == 0 ? RECIPE_PUT_GET : "");
+    /* These settings of the exported cluster do not apply to its watchers. */
     spec->transport = RAFT_TRANSPORT_UDP;
     spec->lease_reads = false;
     spec->faults_count = 0;
@@ -113,14 +114,15 @@ static void require_cluster_rule(const struct call *call, const char *path,
 static const struct raft_spec_file *read_file(const struct call *call, const char *path)
 {
     static struct raft_spec exported;
-    static struct raft_spec_file made;
+    static struct raft_spec_file watchers;
     char message[PATH_MAX + 256];
     const char *slash = strrchr(path, '/');
     enum raft_error error = raft_spec_read(path, &exported, message, sizeof message);
-    if (error == RAFT_OK || strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0) {
+    bool has_export_name = strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0;
+    if (error == RAFT_OK || has_export_name) {
         must_succeed(call, error, message);
-        describe_watchers(call, &exported, &made);
-        return &made;
+        describe_watchers(call, &exported, &watchers);
+        return &watchers;
     }
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
     if (!raft_spec_is_watched(&file->spec) || (file->given & RAFT_SPEC_GIVEN_NODES) == 0) {
@@ -168,7 +170,8 @@ static bool reuse_or_remove_former(struct call *call, const struct raft_spec_fil
               name, name);
     }
     if (view_runs(call->view)) {
-        if (file->spec.cluster != 0) { /* An export. The digest of a recipe covers its addresses. */
+        /* Only an export has a cluster id, and can have new addresses under the same digest. */
+        if (file->spec.cluster != 0) {
             warn_of_addresses(call, &former, &file->spec);
         }
         return true;
@@ -200,16 +203,16 @@ static void start_watchers(struct up *up)
 static int run_connect(struct call *call)
 {
     struct up up = {.call = call, .lock = -1, .file = read_file(call, call->argv[0])};
-    bool is_other_name = (up.file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
-                         !options_given(&call->options, "cluster") &&
-                         strcmp(up.file->spec.name, call->paths.name) != 0;
-    if (is_other_name) {
+    bool uses_name_of_file = (up.file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
+                             !options_given(&call->options, "cluster") &&
+                             strcmp(up.file->spec.name, call->paths.name) != 0;
+    if (uses_name_of_file) {
         must(call_choose(call, up.file->spec.name));
     }
     if (!call_exists(call) || !reuse_or_remove_former(call, up.file)) {
         start_watchers(&up);
     }
-    if (is_other_name) {
+    if (uses_name_of_file) {
         clusters_use(call);
         say(call, "%s is the current cluster now (raftctl use chooses another)", call->paths.name);
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* member ls: prints the members from the status table, or of a stopped cluster from its file. */
+/* member ls: prints the members from the status table, or of a stopped cluster from its file.
+ * call->view is NULL for a stopped cluster. A "watched" cluster runs elsewhere (`connect`). */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +11,8 @@
 #include "print.h"
 #include "status/status_json.h"
 
-/* Returns the member state of the configuration, else that of cluster.json (new, gone). */
+/* Returns the kind of member (voter, learner) by the running cluster's configuration. If the node
+ * is not in it, returns the kind in cluster.json, which may also be "new" or "gone". */
 static const char *name_member(const struct call *call, const struct raft_spec_node *stored)
 {
     const struct raft_view_node *node =
@@ -28,7 +30,7 @@ static const char *name_process(const struct call *call, const struct raft_spec 
     return raft_spec_is_watched(spec) ? "unknown" : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
 }
 
-static struct raft_json *render(const struct call *call, const struct raft_spec *spec)
+static struct raft_json *render_json(const struct call *call, const struct raft_spec *spec)
 {
     struct raft_json *json = new_object("raftctl.members/1", spec->name);
     struct raft_json *members = raft_json_array();
@@ -93,12 +95,13 @@ static void add_row(struct table *table, const struct call *call, const struct r
     char endpoint[80];
     table_add(table, PLAIN, "n%u", node->id);
     table_add(table, PLAIN, "%s", node->name[0] != 0 ? node->name : "-");
-    const struct raft_view_node *seen =
+    const struct raft_view_node *shown_node =
         call->view != NULL ? raft_view_find(call->view, node->id) : NULL;
-    bool lacks_vote = seen != NULL && raft_view_is_voter(seen) && raft_view_lacks_vote(seen);
-    const char *remark = lacks_vote ? ", no vote" : "";
+    bool lacks_vote =
+        shown_node != NULL && raft_view_is_voter(shown_node) && raft_view_lacks_vote(shown_node);
+    const char *vote_remark = lacks_vote ? ", no vote" : "";
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
-              leads ? ", leader" : remark);
+              leads ? ", leader" : vote_remark);
     table_add(table, PLAIN, "%s", name_process(call, spec, node->id));
     table_add(table, PLAIN, "%u", node->slot);
     raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
@@ -133,7 +136,7 @@ void member_list(struct call *call)
         node->endpoint.port = node->server.ports[0];
     }
     if (call->json) {
-        print_object(render(call, &spec));
+        print_object(render_json(call, &spec));
     } else {
         print_members(call, &spec);
     }

@@ -19,7 +19,8 @@ static const char *skip_node_name(const char *name)
     return digits > 0 ? name + 1 + digits : NULL;
 }
 
-/* Is this a name that raftctl or raftnode gives in a cluster's directories? */
+/* Does raftctl or raftnode create a file of this name? It is a node's name or one of `names`,
+ * followed by one of `endings`. */
 static bool is_raftctl_file(const char *name)
 {
     static const char *const names[] = {"cluster.json", "unchecked", "start.json", "key",
@@ -56,7 +57,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
         bool is_table = is_run_folder && strncmp(entry->fts_name, "table", strlen("table")) == 0;
         if (entry->fts_level == 1 && !is_table && !is_raftctl_file(entry->fts_name)) {
-            if (entry->fts_info != FTS_DP) {
+            if (entry->fts_info != FTS_DP) { /* not the second visit of a directory */
                 say(call, "%s stays: it is not a file of raftctl", entry->fts_path);
                 (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
             }
@@ -64,14 +65,15 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
             continue;
         }
         /* A directory is visited before its content (FTS_D), and removed after it (FTS_DP). */
-        if (entry->fts_info == FTS_D || (entry->fts_level == 0 && has_user_files)) {
+        bool is_root = entry->fts_level == 0;
+        if (entry->fts_info == FTS_D || (is_root && has_user_files)) {
             continue;
         }
-        if (entry->fts_level == 0 && entry->fts_info == FTS_NS) {
+        if (is_root && entry->fts_info == FTS_NS) {
             continue; /* it was never there */
         }
-        bool directory = entry->fts_info == FTS_DP;
-        if ((directory ? rmdir(entry->fts_path) : unlink(entry->fts_path)) != 0 &&
+        bool is_directory = entry->fts_info == FTS_DP;
+        if ((is_directory ? rmdir(entry->fts_path) : unlink(entry->fts_path)) != 0 &&
             errno != ENOENT) {
             code = complain(call, exit_of_errno(errno), "cannot remove %s: %s", entry->fts_path,
                             strerror(errno));
@@ -139,12 +141,12 @@ int remove_cluster(const struct call *call)
     }
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);
-    /* This comes first: after an interruption the remaining files are no cluster. */
+    /* Removes cluster.json first. After an interruption, the rest does not count as a cluster. */
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
     code = has_run_files ? remove_tree(call, running.run, true) : EXIT_DONE;
     (void)rmdir(call->paths.runs); /* fails if other clusters run */
-    int data = remove_data(call);
+    int data_code = remove_data(call);
     raft_file_close(&lock);
-    return code == EXIT_DONE ? data : code;
+    return code == EXIT_DONE ? data_code : code;
 }

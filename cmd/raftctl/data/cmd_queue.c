@@ -29,6 +29,7 @@ const struct command command_queue = {
     .run = run_queue,
 };
 
+/* Name, operation, number of arguments, their description, and whether it only reads. */
 static const struct ask_verb verbs[] = {
     {"topics", RAFT_QUEUE_TOPICS, 0, "nothing more", true},
     {"create", RAFT_QUEUE_CREATE, 1, "a topic", false},
@@ -39,8 +40,8 @@ static const struct ask_verb verbs[] = {
 };
 
 struct queue_listing {
-    bool has_topic;             /* one was listed */
-    bool has_messages;          /* true for `view`, false for `topics` */
+    bool has_topic;             /* a topic was listed so far */
+    bool is_view;               /* the verb is `view`, which lists the messages too */
     uint32_t inexact_count;     /* --json: strings whose bytes are no UTF-8 */
     struct raft_json *json;     /* the answer so far; NULL without --json */
     struct raft_json *topics;   /* in it; not owned */
@@ -92,8 +93,8 @@ static int print_result(const struct call *call, enum raft_queue_op op,
 {
     static const char *const names[] = {"ok", "exists", "no_topic", "empty", "bad"};
     const uint8_t *bytes = answer->result.data;
-    enum raft_queue_status status =
-        bytes[0] <= RAFT_QUEUE_BAD ? (enum raft_queue_status)bytes[0] : RAFT_QUEUE_BAD;
+    bool is_known = bytes[0] <= RAFT_QUEUE_BAD; /* the last status */
+    enum raft_queue_status status = is_known ? (enum raft_queue_status)bytes[0] : RAFT_QUEUE_BAD;
     struct raft_span message = {bytes + 1, answer->result.bytes - 1};
     bool has_message = status == RAFT_QUEUE_OK && op == RAFT_QUEUE_GET;
     if (status == RAFT_QUEUE_OK && !has_message) {
@@ -116,7 +117,7 @@ static void add_json(struct queue_listing *listing, const struct raft_queue_reco
     listing->inexact_count += ask_is_text(bytes) ? 0 : 1;
     if (!record->is_topic) {
         raft_json_add_bytes(listing->messages, NULL, bytes.data, bytes.bytes);
-    } else if (!listing->has_messages) {
+    } else if (!listing->is_view) {
         raft_json_add_bytes(listing->topics, NULL, bytes.data, bytes.bytes);
     } else {
         struct raft_json *topic = raft_json_add_object(listing->topics, NULL);
@@ -132,9 +133,11 @@ static void print_record(const struct raft_queue_record *record)
     char *text = raft_malloc(room);
     raft_text_escape(record->bytes, text, room);
     /* A message is indented: a topic whose name begins with a blank must not look like one. */
-    bool escapes_blank = record->is_topic && text[0] == ' ';
-    printf(record->is_topic ? "%s%s\n" : "%s  \"%s\"\n", escapes_blank ? "\\x20" : "",
-           text + (escapes_blank ? 1 : 0));
+    if (record->is_topic && text[0] == ' ') {
+        printf("\\x20%s\n", text + 1);
+    } else {
+        printf(record->is_topic ? "%s\n" : "  \"%s\"\n", text);
+    }
     free(text);
 }
 
@@ -146,7 +149,7 @@ static bool add_page(struct queue_listing *listing, struct raft_queue_page *page
     while (is_good && raft_queue_page_next(page, &record)) {
         /* A message belongs to a topic that was named, on this page or on an earlier one. */
         listing->has_topic = listing->has_topic || record.is_topic;
-        is_good = record.is_topic || (listing->has_messages && listing->has_topic);
+        is_good = record.is_topic || (listing->is_view && listing->has_topic);
         if (is_good && listing->topics != NULL) {
             add_json(listing, &record);
         } else if (is_good) {
@@ -195,7 +198,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
 {
     struct raft_client_answer answer;
     struct raft_queue_page page;
-    struct queue_listing listing = {.has_messages = command->op == RAFT_QUEUE_VIEW};
+    struct queue_listing listing = {.is_view = command->op == RAFT_QUEUE_VIEW};
     if (call->json) {
         listing.json = make_json(call);
         listing.topics = raft_json_add_array(listing.json, "topics");
@@ -206,7 +209,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
             fatal(call, EXIT_FALSE, "n%u sent an invalid answer", answer.node);
         }
         command->from = page.next;
-    } while (page.next.topic != 0 || page.next.message != 0);
+    } while (page.next.topic != 0 || page.next.message != 0); /* both 0: the last page */
     if (call->json) {
         if (listing.inexact_count > 0) {
             raft_json_add_integer(listing.json, "inexact", listing.inexact_count);
@@ -225,6 +228,7 @@ static int run_queue(struct call *call)
     check_options(call, verb);
     struct raft_queue_command command = read_command(call, verb);
     ask_open(call, !verb->reads, &asking);
+    /* For create and get, EXIT_FALSE tells about the data, so a refusal needs another code. */
     asking.is_never_false = verb->reads || command.op == RAFT_QUEUE_PUT;
     if (verb->reads) {
         read_pages(call, &asking, &command);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * web: runs the raftctl command for a button of the page.
+ * web: runs the raftctl command for a button of the page. An "act" is one such command, in a child
+ * process. web->acts keeps the running acts, and the newest ones that have ended.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -38,7 +39,8 @@ static const struct {
     {"write_to", "put --at", NODE | VALUE},
 };
 
-/* Finds the name of a message that waits, "n2.7", by its number in the recording. */
+/* Finds the name of a held message, "n2.7", by its number in the recording. It asks the receiver
+ * for its held inputs, and compares their descriptions. */
 static bool find_message(struct web *web, uint64_t number, char *name, size_t bytes)
 {
     const struct raft_recording *recording = web->stream.table.recording;
@@ -73,7 +75,7 @@ static bool is_name(const char *text, const char *letters)
            text[1 + strspn(text + 1, letters)] == '\0' && strlen(text) < WEB_COMMAND_BYTES / 2;
 }
 
-/* Writes the command of a request. Returns NULL, or what is wrong. */
+/* Writes the command line for a request into act->command. Returns NULL, or what is wrong. */
 static const char *read_request(struct web *web, struct web_act *act,
                                 const struct raft_json *request)
 {
@@ -96,6 +98,7 @@ static const char *read_request(struct web *web, struct web_act *act,
         }
         append(act->command, sizeof act->command, " %s", node);
     }
+    /* The field "message" is a name such as "n2.7", or a number in the recording. */
     if (arguments == MESSAGE) {
         uint64_t number = (uint64_t)raft_json_integer(request, "message", 0);
         bool is_named = is_name(message, "0123456789.");
@@ -106,6 +109,7 @@ static const char *read_request(struct web *web, struct web_act *act,
     }
     act->is_write = (arguments & VALUE) != 0;
     if (act->is_write) {
+        /* The key is "written", and the value counts the writes. */
         append(act->command, sizeof act->command, " written %" PRIu64, ++web->writes);
     }
     return NULL;
@@ -197,7 +201,7 @@ void web_act_continue(struct web *web)
     for (struct web_act *act = web->acts; act < web->acts + WEB_ACTS_MAX; act++) {
         if (act->is_running && reap_command(act)) {
             act->is_running = false;
-            web->nodes_valid_ms = 0;
+            web->nodes_valid_ms = 0; /* The cached state of the nodes is out of date. */
             if (act->client != NULL) {
                 web_answer(act->client, "200 OK", render(act));
             }
@@ -223,6 +227,7 @@ void web_act_end(struct web *web)
     }
 }
 
+/* Forgets a closed connection. Its command goes on, and no answer is sent. */
 void web_act_leave(struct web *web, const struct web_connection *client)
 {
     for (uint32_t i = 0; i < WEB_ACTS_MAX; i++) {

@@ -11,7 +11,7 @@
 #include "print.h"
 #include "recorder/timeline.h"
 
-/* A terminal has 80 columns. */
+/* A name and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time. */
 enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
 
 static int run_timeline(struct call *call);
@@ -34,6 +34,7 @@ const struct command command_timeline = {
     .run = run_timeline,
 };
 
+/* How a state is drawn: its letter comes first, and `fill` in the other columns. */
 static const struct {
     char letter;
     char fill;
@@ -73,6 +74,7 @@ static void print_piece(const struct raft_timeline_span *span, uint32_t columns,
            print_colour(is_painted, PLAIN));
 }
 
+/* Prints a node's line. Adjacent columns with the same letter and term form one piece. */
 static void print_strip(const struct raft_timeline *timeline, const struct raft_timeline_node *node,
                         bool colour)
 {
@@ -139,7 +141,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
 static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
-    uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000;
+    uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
     if (options_given(&call->options, "last") && last_ns == 0) {
         fatal(call, EXIT_USAGE, "--last: 0 shows nothing: give a time (10s, 5m)");
     }
@@ -148,9 +150,10 @@ static int run_timeline(struct call *call)
         return call_stopped(call);
     }
     raft_timeline_read(&timeline, call->shm);
+    /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
-    if (timeline.forgotten > timeline.begin) {
+    if (timeline.forgotten > timeline.begin) { /* Nodes were dropped up to this time. */
         timeline.begin = timeline.forgotten;
         fprintf(stderr,
                 "more than %d nodes took part: the oldest ones and their time are left out\n",

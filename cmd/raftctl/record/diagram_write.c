@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws a diagram as SVG: sorts its items by time, packs them into rows, and writes the line of
- * each node, the arrows and the texts. diagram_internal.h has the sizes in pixels.
+ * each node, the arrows and the texts. A "lane" is the vertical line of a node.
+ * diagram_internal.h has the sizes in pixels.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -44,19 +45,19 @@ static const struct drawn_item **find_gap(const struct diagram *diagram, struct 
     return &row->gaps[item->lane + (is_left ? 0 : 1)];
 }
 
-/* Does the item fit into this row, whose number is `place`? A message must arrive in a later row
+/* Does the item fit into this row, whose number is row_number? A message must arrive in a later row
  * than that in which it was sent. */
-static bool has_room(const struct diagram *diagram, struct row *row, uint32_t place,
+static bool has_room(const struct diagram *diagram, struct row *row, uint32_t row_number,
                      const struct drawn_item *item)
 {
-    const struct drawn_item *lane = row->lanes[item->lane];
-    const struct drawn_item *gap = *find_gap(diagram, row, item);
-    bool is_free = lane == NULL || (diagram->is_tight && lane->kind == RECEIVED);
+    const struct drawn_item *on_lane = row->lanes[item->lane];
+    const struct drawn_item *in_gap = *find_gap(diagram, row, item);
+    bool is_free = on_lane == NULL || (diagram->is_tight && on_lane->kind == RECEIVED);
     if (item->kind == RECEIVED) {
-        return is_free && diagram->arrows[item->arrow].begin < place;
+        return is_free && diagram->arrows[item->arrow].begin < row_number;
     }
-    return (is_free || is_broadcast(diagram, lane, item)) &&
-           (gap == NULL || is_broadcast(diagram, gap, item));
+    return (is_free || is_broadcast(diagram, on_lane, item)) &&
+           (in_gap == NULL || is_broadcast(diagram, in_gap, item));
 }
 
 /* Items that follow each other share a row if they do not cover each other. Returns the number of
@@ -64,29 +65,29 @@ static bool has_room(const struct diagram *diagram, struct row *row, uint32_t pl
 static uint32_t place_items(struct diagram *diagram)
 {
     struct row row = {.lanes = {NULL}};
-    uint32_t place = 0;
+    uint32_t row_number = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
         struct drawn_item *item = &diagram->items[i];
         bool is_alone = item->kind == COMMENT || (i > 0 && item[-1].kind == COMMENT);
-        if (i > 0 && (is_alone || !has_room(diagram, &row, place, item))) {
+        if (i > 0 && (is_alone || !has_room(diagram, &row, row_number, item))) {
             row = (struct row){.lanes = {NULL}};
-            place++;
+            row_number++;
         }
-        item->row = place;
+        item->row = row_number;
         if (item->kind == COMMENT) {
             continue;
         }
         row.lanes[item->lane] = item;
         if (item->kind == RECEIVED) {
-            diagram->arrows[item->arrow].end = place;
+            diagram->arrows[item->arrow].end = row_number;
             continue;
         }
         *find_gap(diagram, &row, item) = item;
         if (item->kind == SENT) {
-            diagram->arrows[item->arrow].begin = place;
+            diagram->arrows[item->arrow].begin = row_number;
         }
     }
-    return place + 1;
+    return row_number + 1;
 }
 
 static uint32_t lane_x(uint32_t lane)
@@ -173,7 +174,8 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
 }
 
 /* Draws a node's line piece by piece, from one change of its role to the next. A restarted node may
- * send and receive before the supervisor tells that it is up. */
+ * send and receive before the supervisor reports that it is up. The last pass of the loop has no
+ * item, and draws the piece down to the bottom. */
 static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t rows, FILE *file)
 {
     enum raft_timeline_state state = diagram->states[lane];
@@ -208,11 +210,11 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
     const char *class = is_vote ? "vote" : is_reply ? "reply" : "append";
     int x1 = (int)lane_x(arrow->from);
     int x2 = (int)lane_x(arrow->to);
-    int side = x2 > x1 ? 1 : -1;
+    int direction = x2 > x1 ? 1 : -1;
     int y1 = (int)row_y(diagram, arrow->begin);
     int y2 = (int)row_y(diagram, arrow->end);
-    x1 += side * CROSS;
-    x2 -= side * CROSS;
+    x1 += direction * CROSS;
+    x2 -= direction * CROSS;
     if (arrow->is_lost) { /* It ends after 3/5 of the way. */
         x2 = x1 + (x2 - x1) * 3 / 5;
         y2 = y1 + ROW / 2;
@@ -245,8 +247,8 @@ static bool shares_label(const struct diagram *diagram, uint32_t i)
 
 static void write_label(const struct diagram *diagram, const struct arrow *arrow, FILE *file)
 {
-    int side = arrow->to > arrow->from ? 1 : -1;
-    int x = (int)lane_x(arrow->from) + side * (CROSS + LANE / 2);
+    int direction = arrow->to > arrow->from ? 1 : -1;
+    int x = (int)lane_x(arrow->from) + direction * (CROSS + LANE / 2);
     fprintf(file, "<text x=\"%d\" y=\"%d\" class=\"label\">%s: ", x,
             (int)row_y(diagram, arrow->begin) - 3, raft_message_type_name(arrow->type));
     write_text(file, arrow->text, "");
@@ -256,6 +258,7 @@ static void write_label(const struct diagram *diagram, const struct arrow *arrow
     fputs("</text>\n", file);
 }
 
+/* Writes a comment, or else the time of a new row and the text of a role or a commit. */
 static void write_item(const struct diagram *diagram, uint32_t i, FILE *file)
 {
     const struct drawn_item *item = &diagram->items[i];

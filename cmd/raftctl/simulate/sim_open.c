@@ -19,22 +19,23 @@
 #include "top/screen.h"
 
 /* For the message after a failed assertion. */
-static const struct raft_player *open_player;
+static const struct raft_player *current_player;
 
 /* Runs after a failed assertion in a node: restores the terminal, reports it and exits. */
-static void note_crash(const char *file, int line, const char *text)
+static void exit_after_crash(const char *file, int line, const char *text)
 {
     end_without_memory(text);
     top_screen_abandon();
     (void)fflush(stdout); /* Earlier output comes first. */
     fprintf(stderr, "raftctl: sim: crashed: %s:%d: %s\n", file, line, text);
-    if (open_player != NULL) {
+    if (current_player != NULL) {
         fprintf(stderr, "  look:    the same command with --at %" PRIu64 "   (just before it)\n",
-                raft_player_position(open_player));
+                raft_player_position(current_player));
     }
     _exit(EXIT_CRASHED);
 }
 
+/* Does an option ask to show the run: as a dashboard, a diagram or a page? */
 bool sim_is_opened(const struct call *call)
 {
     return options_given(&call->options, "top") || options_given(&call->options, "svg") ||
@@ -44,11 +45,12 @@ bool sim_is_opened(const struct call *call)
 int sim_check_opened(const struct call *call)
 {
     const struct options *options = &call->options;
-    bool is_drawn = options_given(options, "svg");
+    bool is_svg = options_given(options, "svg");
     bool is_top = options_given(options, "top");
-    if (is_drawn + is_top + options_given(options, "report") > 1 ||
-        (!is_drawn && !is_top && options_given(options, "at")) ||
-        (!is_drawn && (options_given(options, "count") || options_given(options, "part")))) {
+    bool has_several_views = is_svg + is_top + options_given(options, "report") > 1;
+    bool has_svg_option = options_given(options, "count") || options_given(options, "part");
+    if (has_several_views || (options_given(options, "at") && !is_svg && !is_top) ||
+        (has_svg_option && !is_svg)) {
         return complain(call, EXIT_USAGE,
                         "only one of --top, --svg and --report; --at needs --top or --svg, --count "
                         "needs --svg, and so does --part");
@@ -74,6 +76,7 @@ int sim_open_replay(const struct call *call, const char *path)
     if (realpath(path, full) == NULL) {
         return complain(call, EXIT_FALSE, "%s: cannot read it: %s", path, strerror(errno));
     }
+    /* Appends the path as one word, quoted if needed. */
     if (!raft_spec_program_append(story, sizeof story, full) || strlen(story) >= RAFT_PLAYER_TEXT) {
         return complain(call, EXIT_FALSE, "%s: its full path is too long: move the file", path);
     }
@@ -85,18 +88,18 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
                    const struct raft_guest *guest)
 {
     char message[500];
-    raft_assert_hook former = raft_assert_set_hook(note_crash);
+    raft_assert_hook former_hook = raft_assert_set_hook(exit_after_crash);
     uint64_t position = options_number(&call->options, "at", 0);
     struct raft_player *player =
         raft_player_open_guest(story, raft_guest_nodes(guest), message, sizeof message);
     if (player == NULL) {
-        (void)raft_assert_set_hook(former);
+        (void)raft_assert_set_hook(former_hook);
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
     if (message[0] != '\0') {
-        say(call, "%s:%s", name, message); /* The user can still inspect the run. */
+        say(call, "%s:%s", name, message); /* The story has failed, but can be shown. */
     }
-    open_player = player;
+    current_player = player;
     int code = EXIT_DONE;
     const char *slash = strrchr(name, '/');
     const char *title = slash != NULL ? slash + 1 : name;
@@ -118,7 +121,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
     }
     sim_warn_always(call, raft_player_unchecked(player));
     raft_player_close(&player);
-    open_player = NULL;
-    (void)raft_assert_set_hook(former);
+    current_player = NULL;
+    (void)raft_assert_set_hook(former_hook);
     return code;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Gets the log entries of a node as JSON: from the node, or from its files if it is down.
+ * Gets the log entries of a node as JSON: from the node, or from its files if it is down. In a
+ * range, a negative index counts from the end: -1 is the last entry.
  */
 #include "status/log_fetch.h"
 
@@ -8,20 +9,19 @@
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
-static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range,
-                                    int failure);
-static struct raft_json *dump_directory(const struct call *call, raft_id id,
-                                        const struct log_range *range, int failure);
+static struct raft_json *fetch_from_node(struct call *call, raft_id id,
+                                         const struct log_range *range, int failure_code);
+static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
+                                          const struct log_range *range, int failure_code);
 
-/* Reads the log from the node, or from its folder if it is down. Exits with `failure` instead of
- * the general exit code 1. */
+/* Ends the program if the log cannot be read; failure_code then takes the place of EXIT_FALSE. */
 static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
-                               int failure)
+                               int failure_code)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     bool is_down = node == NULL || node->process == RAFT_SHM_PROCESS_DOWN;
-    return is_down ? dump_directory(call, id, range, failure)
-                   : fetch_from(call, id, range, failure);
+    return is_down ? fetch_from_files(call, id, range, failure_code)
+                   : fetch_from_node(call, id, range, failure_code);
 }
 
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range)
@@ -54,14 +54,15 @@ static bool had_entries(const struct raft_json *answer, int64_t first, int64_t l
 {
     int64_t end = raft_json_integer(answer, "last", 0);
     int64_t from = first < 0 ? end + 1 + first : first;
-    int64_t to = last < 0 ? end + 1 + last : last < end ? last : end;
+    int64_t to = last < 0 ? end + 1 + last : last;
+    to = to < end ? to : end;
     return to > 0 && to >= from && to >= raft_json_integer(answer, "first", 0);
 }
 
-/* Requests one part. It is empty if the node removes its entries before it has read them; then the
- * request is repeated. Of a user's program, some entries are never known. */
+/* Requests one part. Repeats the request if the node has removed the entries before it could read
+ * them. A user's program is asked only once, because some of its entries are never known. */
 static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t first,
-                                          int64_t last, int failure)
+                                          int64_t last, int failure_code)
 {
     for (int i = 0; i < TRIES_MAX; i++) {
         struct raft_json *request = request_new(call, "log");
@@ -69,7 +70,7 @@ static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t
         raft_json_add_integer(request, "last", last);
         raft_json_free(&call->answer);
         int code = send_to_node(call, id, request, TIMEOUT_MS, &call->answer);
-        must(code == EXIT_FALSE ? failure : code);
+        must(code == EXIT_FALSE ? failure_code : code);
         const struct raft_json *answer = call->answer;
         if (raft_json_count(raft_json_get(answer, "entries")) > 0 ||
             !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)) {
@@ -81,16 +82,17 @@ static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t
 }
 
 /* Requests a long log part by part. */
-static struct raft_json *fetch_from(struct call *call, raft_id id, const struct log_range *range,
-                                    int failure)
+static struct raft_json *fetch_from_node(struct call *call, raft_id id,
+                                         const struct log_range *range, int failure_code)
 {
     int64_t first = range->first;
     int64_t last = range->last;
     struct raft_json *all = raft_json_array();
     bool more = true;
     while (more) {
-        const struct raft_json *answer = fetch_part(call, id, first, last, failure);
-        if (raft_json_integer(answer, "first", 0) > first) { /* A snapshot would leave a hole. */
+        const struct raft_json *answer = fetch_part(call, id, first, last, failure_code);
+        /* If a snapshot has replaced the next entries, drops the earlier parts to avoid a gap. */
+        if (raft_json_integer(answer, "first", 0) > first) {
             raft_json_free(&all);
             all = raft_json_array();
         }
@@ -108,8 +110,8 @@ static struct raft_json *fetch_from(struct call *call, raft_id id, const struct 
     return all;
 }
 
-static struct raft_json *dump_directory(const struct call *call, raft_id id,
-                                        const struct log_range *range, int failure)
+static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
+                                          const struct log_range *range, int failure_code)
 {
     char directory[PATH_MAX];
     char first[24];
@@ -117,9 +119,12 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     char what[PATH_MAX + 64];
     struct raft_json *lines = NULL;
     static struct raft_spec spec; /* too large for a stack */
-    if (call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
-                           : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec)) {
-        fatal(call, failure, "n%u is down, and raftctl cannot read the files of its program", id);
+    bool is_other_program =
+        call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
+                           : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec);
+    if (is_other_program) {
+        fatal(call, failure_code, "n%u is down, and raftctl cannot read the files of its program",
+              id);
     }
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(first, sizeof first, "%lld", (long long)range->first);
@@ -127,7 +132,7 @@ static struct raft_json *dump_directory(const struct call *call, raft_id id,
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--first", first,
                     "--last",   last,     "--json",  NULL};
-    must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : failure);
+    must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : failure_code);
     struct raft_json *entries = raft_json_array();
     for (size_t i = 0; i < raft_json_count(lines); i++) {
         add_entry(entries, id, raft_json_at(lines, i));

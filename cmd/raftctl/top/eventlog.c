@@ -13,7 +13,7 @@
 bool top_event_is_routine(const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_ROLE) {
-        return event->b != RAFT_ROLE_LEADER; /* Another event has the reason. */
+        return event->b != RAFT_ROLE_LEADER; /* b: the new role */
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS) { /* UP or DOWN follows. */
         return event->a == RAFT_SHM_PROCESS_STARTING || event->a == RAFT_SHM_PROCESS_STOPPING;
@@ -38,7 +38,7 @@ bool top_event_is_routine(const struct raft_shm_event *event)
     return true;
 }
 
-/* Adds an id to a set or removes it. Returns true if the set contained it before. */
+/* Adds an id to a set or removes it; 0 marks a free slot. Returns whether it was in the set. */
 static bool update_set(raft_id *set, raft_id id, bool add)
 {
     raft_id *free_slot = NULL;
@@ -56,20 +56,20 @@ static bool update_set(raft_id *set, raft_id id, bool add)
 }
 
 /* Returns true for a repeated timeout of a node that has found no leader since, and for the
- * step-down of a node that did not lead. Updates the two sets that this needs. */
+ * step-down of a node that did not lead. For that it updates the sets `waiting` and `leading`. */
 static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event *event)
 {
-    bool role = event->type == RAFT_SHM_EVENT_ROLE;
+    bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_TIMEOUT) {
         return update_set(log->waiting, event->node, true);
     }
     if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_STEPPED_DOWN) {
         return !update_set(log->leading, event->node, false);
     }
-    if (event->type == RAFT_SHM_EVENT_PROCESS || (role && event->b != RAFT_ROLE_CANDIDATE)) {
+    if (event->type == RAFT_SHM_EVENT_PROCESS || (is_role && event->b != RAFT_ROLE_CANDIDATE)) {
         (void)update_set(log->waiting, event->node, false);
     }
-    if (role && event->b == RAFT_ROLE_LEADER) {
+    if (is_role && event->b == RAFT_ROLE_LEADER) {
         (void)update_set(log->leading, event->node, true);
     }
     return false;
@@ -84,9 +84,9 @@ static uint8_t choose_style(const struct raft_shm_event *event)
     case RAFT_SHM_EVENT_PROCESS:
         return a == RAFT_SHM_PROCESS_DOWN || a == RAFT_SHM_PROCESS_BACKOFF ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_FAULT:
-        return event->b != 0 ? TOP_RED : TOP_PLAIN;
+        return event->b != 0 ? TOP_RED : TOP_PLAIN; /* 0: the fault has ended */
     case RAFT_SHM_EVENT_STORAGE:
-        return a != 0 ? TOP_RED : TOP_PLAIN;
+        return a != 0 ? TOP_RED : TOP_PLAIN; /* 0: there is room again */
     case RAFT_SHM_EVENT_TRACE:
         return a == RAFT_TRACE_SPACE_GONE || a == RAFT_TRACE_REPAIRING || a == RAFT_TRACE_DISK_HANGS
                    ? TOP_RED
@@ -115,7 +115,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         snprintf(kept->who, sizeof kept->who, "you");
     } else if (event->node) {
-        snprintf(kept->who, sizeof kept->who, "n%u", event->node % 1000000);
+        snprintf(kept->who, sizeof kept->who, "n%u", event->node % 1000000); /* so that it fits */
     }
     raft_shm_event_text(event, kept->text, sizeof kept->text);
 }
@@ -136,7 +136,8 @@ static bool matches_filter(const struct top_event *event, const char *filter)
            strcasestr(event->who, filter);
 }
 
-/* Returns the newest event that matches the filter, *back events or more before the newest one. */
+/* Searches from new to old for an event that matches the filter. *back is the number of newer
+ * events to skip, and grows to that of the result. Returns NULL if there is none. */
 static const struct top_event *find_next(const struct top_event_ring *ring, const char *filter,
                                          uint64_t *back)
 {
@@ -153,7 +154,8 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
                            const struct top_event **events, uint32_t max)
 {
     uint64_t notable_back = 0;
-    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT; /* Only a filter shows these. */
+    /* Without a filter, all routine events are skipped. The filter "." shows all. */
+    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT;
     uint32_t count = 0;
     while (count < max) {
         const struct top_event *notable = find_next(&log->notable, filter, &notable_back);

@@ -6,10 +6,13 @@
 
 #include "top/panes.h"
 
+enum { UPPER_BORDER = -1 }; /* as a row; row 0 is the first one inside the border */
+
 void top_pane_border(struct top_frame *frame, const struct top_box *box, const char *title,
                      bool has_focus)
 {
-    /* Left, middle and right of the upper row, of the inner rows and of the lower row. */
+    /* The characters ("runes") at the left, in the middle and at the right: of the upper row, the
+     * inner rows and the lower row. `round` has lines with round corners. */
     static const uint32_t ascii[3][3] = {{'+', '-', '+'}, {'|', ' ', '|'}, {'+', '-', '+'}};
     static const uint32_t round[3][3] = {
         {0x256d, 0x2500, 0x256e}, {0x2502, ' ', 0x2502}, {0x2570, 0x2500, 0x256f}};
@@ -22,7 +25,7 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
         top_pen_repeat(&pen, runes[1] == ' ' ? TOP_PLAIN : style, runes[1], box->width - 2);
         top_pen_rune(&pen, style, runes[2]);
     }
-    struct top_pen pen = top_pane_row(frame, box, -1);
+    struct top_pen pen = top_pane_row(frame, box, UPPER_BORDER);
     pen.x--; /* for the blank before the title */
     top_pen_format(&pen, has_focus ? style : TOP_BOLD, " %s ", title);
 }
@@ -30,9 +33,10 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
 void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
                    const char *text)
 {
-    struct top_pen pen = top_pane_row(frame, box, is_below ? box->rows - TOP_BORDER_ROWS : -1);
+    int lower_border = box->rows - TOP_BORDER_ROWS;
+    struct top_pen pen = top_pane_row(frame, box, is_below ? lower_border : UPPER_BORDER);
     const struct top_cell *border_cell = top_frame_at(frame, pen.end, pen.y);
-    pen.end++;
+    pen.end++;                               /* for the blank after the text */
     pen.x = pen.end - (int)strlen(text) - 2; /* with a blank on each side */
     /* The note may cover only the line of the border, not a title or another note. */
     bool is_free = text[0] != '\0' && border_cell != NULL && pen.x > box->x;
@@ -48,7 +52,7 @@ struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, 
 {
     struct top_pen pen = top_pen_at(frame, box->x + TOP_PANE_MARGIN, box->y + 1 + row);
     pen.end = box->x + box->width - TOP_PANE_MARGIN;
-    pen.marks = true;
+    pen.marks = true; /* Text that is cut off ends with an ellipsis. */
     return pen;
 }
 
@@ -56,8 +60,9 @@ const struct raft_view_node *top_pane_node(const struct top_model *model, const 
                                            int row)
 {
     uint32_t count = model->view.nodes_count;
-    raft_id marked = model->mode == TOP_MODE_CUT ? model->cut_to : model->selected;
-    uint32_t place = top_layout_first(box, count, top_model_place(model, marked)) + (uint32_t)row;
+    raft_id kept_visible = model->mode == TOP_MODE_CUT ? model->cut_to : model->selected;
+    uint32_t place =
+        top_layout_first(box, count, top_model_place(model, kept_visible)) + (uint32_t)row;
     bool is_shown = row >= 0 && row < box->rows - TOP_BORDER_ROWS && place < count;
     return is_shown ? &model->view.nodes[place] : NULL;
 }
@@ -68,6 +73,7 @@ void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pe
                    top_pane_name_width(model) - 1, id);
 }
 
+/* The last node has the highest id. The width includes one blank. */
 int top_pane_name_width(const struct top_model *model)
 {
     const struct raft_view *view = &model->view;
