@@ -4,7 +4,8 @@
  *
  * A snapshot (builtin.h) has the number of topics, then each topic: name bytes u16, messages taken
  * u64, messages u64, the name, and its messages, each after its length u32. Equal queues give equal
- * bytes.
+ * bytes. It is written in pieces while commands go on, so a topic is "frozen" before it changes:
+ * that keeps its messages as they were when the snapshot began. builtin.h describes the callbacks.
  */
 #include "app/builtin.h"
 #include "app/queue_topics.h"
@@ -34,7 +35,8 @@ static void freeze_if_needed(const struct queue *queue, struct raft_queue_topic 
 
 /* -- commands -----------------------------------------------------------------------------------*/
 
-static size_t answer(uint8_t *result, enum raft_queue_status status)
+/* A result begins with its status byte. Returns the size of that. */
+static size_t write_status(uint8_t *result, enum raft_queue_status status)
 {
     result[0] = (uint8_t)status;
     return 1;
@@ -46,7 +48,8 @@ static bool is_read(const struct raft_queue_command *command)
 }
 
 /* Runs create, put or get. */
-static size_t change(struct queue *queue, const struct raft_queue_command *command, uint8_t *result)
+static size_t run_change(struct queue *queue, const struct raft_queue_command *command,
+                         uint8_t *result)
 {
     struct raft_queue_topic *topic = raft_queue_topics_find(&queue->topics, command->topic);
     size_t bytes = 0;
@@ -54,18 +57,18 @@ static size_t change(struct queue *queue, const struct raft_queue_command *comma
         if (topic == NULL) {
             raft_queue_topics_add(&queue->topics, command->topic, 0);
         }
-        return answer(result, topic == NULL ? RAFT_QUEUE_OK : RAFT_QUEUE_EXISTS);
+        return write_status(result, topic == NULL ? RAFT_QUEUE_OK : RAFT_QUEUE_EXISTS);
     }
     if (topic == NULL) {
-        return answer(result, RAFT_QUEUE_NO_TOPIC);
+        return write_status(result, RAFT_QUEUE_NO_TOPIC);
     }
     freeze_if_needed(queue, topic);
     if (command->op == RAFT_QUEUE_PUT) {
         raft_queue_topics_put(&queue->topics, topic, command->message);
     } else if (!raft_queue_topics_take(&queue->topics, topic, result + 1, &bytes)) {
-        return answer(result, RAFT_QUEUE_EMPTY);
+        return write_status(result, RAFT_QUEUE_EMPTY);
     }
-    return answer(result, RAFT_QUEUE_OK) + bytes;
+    return write_status(result, RAFT_QUEUE_OK) + bytes;
 }
 
 static size_t apply(void *state, struct raft_span command, uint8_t *result)
@@ -73,10 +76,10 @@ static size_t apply(void *state, struct raft_span command, uint8_t *result)
     struct queue *queue = state;
     struct raft_queue_command decoded;
     if (!raft_queue_decode(command, &decoded)) {
-        return answer(result, RAFT_QUEUE_BAD);
+        return write_status(result, RAFT_QUEUE_BAD);
     }
     return is_read(&decoded) ? raft_queue_page_write(&queue->topics, &decoded, result)
-                             : change(queue, &decoded, result);
+                             : run_change(queue, &decoded, result);
 }
 
 static size_t query(const void *state, struct raft_span command, uint8_t *result)
@@ -84,7 +87,7 @@ static size_t query(const void *state, struct raft_span command, uint8_t *result
     const struct queue *queue = state;
     struct raft_queue_command decoded;
     if (!raft_queue_decode(command, &decoded) || !is_read(&decoded)) {
-        return answer(result, RAFT_QUEUE_BAD);
+        return write_status(result, RAFT_QUEUE_BAD);
     }
     return raft_queue_page_write(&queue->topics, &decoded, result);
 }
@@ -103,7 +106,8 @@ static void finish_topic(struct queue *queue)
     queue->is_name_written = false;
 }
 
-static uint64_t freeze(void *state)
+/* Returns the number of topics, for the header. The topics are frozen later, one by one. */
+static uint64_t begin_snapshot(void *state)
 {
     struct queue *queue = state;
     while (queue->next_topic < queue->topics_end) { /* ends an unfinished snapshot */
@@ -114,6 +118,7 @@ static uint64_t freeze(void *state)
     return queue->topics_end;
 }
 
+/* Writes the next piece of the snapshot, of about bytes_max. Returns false after the last one. */
 static bool write_topics(void *state, size_t bytes_max, struct raft_app_sink *sink)
 {
     struct queue *queue = state;
@@ -157,6 +162,7 @@ static void read_topic(struct queue *queue, struct raft_reader *reader)
     }
 }
 
+/* Reads the next record of a snapshot: the head of a topic, or one of its messages. */
 static void read_record(void *state, struct raft_reader *reader)
 {
     struct queue *queue = state;
@@ -191,7 +197,7 @@ struct raft_app *raft_app_queue_create(void)
                                                   .apply = apply,
                                                   .query = query,
                                                   .digest = digest,
-                                                  .freeze = freeze,
+                                                  .freeze = begin_snapshot,
                                                   .is_whole = is_whole,
                                                   .write = write_topics,
                                                   .read = read_record,

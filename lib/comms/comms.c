@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Dispatches the calls of the comms port to an adapter. */
+/* Dispatches the calls of the comms port to an adapter; comms.h describes them. Also names the
+ * values of its enums, and checks that an adapter has all required functions. */
 #include "comms/comms.h"
 
 #include "base/assert.h"
@@ -59,9 +60,10 @@ void raft_comms_run(struct raft_comms *comms, raft_time now)
     }
 }
 
+/* An adapter with run() has due() too. */
 raft_time raft_comms_due(const struct raft_comms *comms)
 {
-    return comms->ops->run != NULL ? comms->ops->due(comms) : UINT64_MAX;
+    return comms->ops->run != NULL ? comms->ops->due(comms) : UINT64_MAX; /* never */
 }
 
 enum raft_error raft_comms_change_keys(struct raft_comms *comms, const struct raft_keys *keys)
@@ -108,11 +110,11 @@ enum raft_error raft_comms_check(const struct raft_comms *comms, char *message,
                                  size_t message_bytes)
 {
 #define X(op) {#op, offsetof(struct raft_comms_ops, op)},
-    static const struct raft_port_op ops[] = {
+    static const struct raft_port_op required[] = {
         X(start) X(send) X(introduce) X(forget) X(counters) X(fd) X(read) X(stop) X(destroy)
     };
 #undef X
-    static const struct raft_port port = {"comms", RAFT_COMMS_VERSION, sizeof ops / sizeof ops[0],
-                                          ops};
+    static const struct raft_port port = {"comms", RAFT_COMMS_VERSION,
+                                          sizeof required / sizeof required[0], required};
     return raft_port_check(&port, comms->ops, message, message_bytes);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A comms wrapper that drops, delays, duplicates, reorders and corrupts packets. See
- * raft_comms_fault_create() in comms.h. Delayed packets wait, encoded, in a queue (delayed.h). */
+ * raft_comms_fault_create() in comms.h. Delayed packets wait, encoded, in a queue (delayed.h).
+ * In a simulation, options.carry is set: the simulated network then delays and corrupts them. */
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -31,11 +32,11 @@ struct fault_comms {
     raft_comms_receiver receiver;
     void *receiver_context;
     uint64_t dropped[RAFT_DROP_COUNT]; /* by faults */
-    uint64_t shaped[RAFT_SHAPE_COUNT];
-    uint64_t order;     /* counts the packets sent on bad links */
-    uint64_t seen_used; /* faults->used and next_id at the last check */
+    uint64_t shaped[RAFT_SHAPE_COUNT]; /* delayed, duplicated, reordered or corrupted */
+    uint64_t order;                    /* counts the packets sent on bad links */
+    uint64_t seen_used;                /* faults->used and next_id at the last release_healed() */
     uint64_t seen_next;
-    raft_time seen_time; /* of the last check */
+    raft_time seen_time; /* the time of that call */
     struct store *store; /* NULL = not needed yet */
 };
 
@@ -78,7 +79,7 @@ static uint64_t draw(struct fault_comms *self, uint64_t below)
 }
 
 /* Returns true with the probability share / RAFT_LINK_SHARE_MAX. */
-static bool draw_share(struct fault_comms *self, uint32_t share)
+static bool draw_chance(struct fault_comms *self, uint32_t share)
 {
     return share > 0 && draw(self, RAFT_LINK_SHARE_MAX) + share >= RAFT_LINK_SHARE_MAX;
 }
@@ -95,6 +96,7 @@ static raft_time draw_wait(struct fault_comms *self, const struct raft_link *lin
     return drawn > jitter ? drawn - jitter : 0;
 }
 
+/* Returns false if the adapter cannot corrupt a packet. */
 static bool send_corrupted(struct fault_comms *self, const struct raft_packet *packet)
 {
     uint64_t random_bits = draw(self, UINT64_MAX);
@@ -138,11 +140,13 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
 {
     raft_time wait = draw_wait(self, link) + extra_delay;
     struct raft_delayed_item item = {.order = self->order, .to = packet->to};
-    item.is_damaged = draw_share(self, link->quality[RAFT_LINK_CORRUPT]);
+    item.is_damaged = draw_chance(self, link->quality[RAFT_LINK_CORRUPT]);
+    /* To reorder a packet, it waits until the next one has overtaken it: one per link at a time. */
     item.waits_for_next =
-        draw_share(self, link->quality[RAFT_LINK_REORDER]) &&
+        draw_chance(self, link->quality[RAFT_LINK_REORDER]) &&
         (self->store == NULL || !raft_delayed_is_waiting(&self->store->delayed, packet->to));
-    if (self->options.carry != NULL && wait > 0 && !item.waits_for_next && !item.is_damaged) {
+    bool is_only_delayed = wait > 0 && !item.waits_for_next && !item.is_damaged;
+    if (self->options.carry != NULL && is_only_delayed) {
         self->shaped[RAFT_SHAPE_DELAYED]++;
         self->options.carry(self->options.context, packet, wait, 0);
         return;
@@ -164,11 +168,11 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
                              const struct raft_link *link)
 {
     self->order++;
-    if (draw_share(self, link->quality[RAFT_LINK_LOSS])) {
+    if (draw_chance(self, link->quality[RAFT_LINK_LOSS])) {
         self->dropped[RAFT_DROP_LOST]++;
         return;
     }
-    bool is_duplicated = draw_share(self, link->quality[RAFT_LINK_DUP]);
+    bool is_duplicated = draw_chance(self, link->quality[RAFT_LINK_DUP]);
     self->shaped[RAFT_SHAPE_DUPLICATED] += is_duplicated;
     send_copy(self, packet, link, 0);
     if (is_duplicated) {
@@ -180,14 +184,15 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
 
 /* -- what is delayed ----------------------------------------------------------------------------*/
 
-/* Returns the first deadline of a bad link after the last check, or UINT64_MAX. An expired fault
- * stays in the list if no supervisor runs. A simulated network keeps its delays. */
+/* Returns when the next fault of a bad link expires after seen_time, or UINT64_MAX. The time is
+ * needed because an expired fault stays in the list if no supervisor runs. In a simulation, packets
+ * keep their delays, so there is no such time. */
 static raft_time find_next_expiry(const struct fault_comms *self)
 {
     const struct raft_faults *faults = self->options.faults;
     raft_time next = UINT64_MAX;
     uint64_t positions = self->options.carry == NULL ? faults->used & faults->shaping : 0;
-    for (; positions != 0; positions &= positions - 1) {
+    for (; positions != 0; positions &= positions - 1) { /* for each set bit */
         raft_time until = faults->list[__builtin_ctzll(positions)].until;
         next = until > self->seen_time && until < next ? until : next;
     }

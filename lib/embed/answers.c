@@ -46,6 +46,7 @@ static bool is_refusal(enum raftctl_error error)
     return error == RAFTCTL_BUSY || error == RAFTCTL_NO_LEADER || error == RAFTCTL_DISK_FULL;
 }
 
+/* Queues a result if the program has called raftctl_fd(). Otherwise calls its callback at once. */
 void raft_embed_answers_give(const struct raft_embed_request *request, enum raftctl_error error,
                              struct raft_span result)
 {
@@ -88,9 +89,9 @@ static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
     return answer;
 }
 
-/* Delivers the answers that wait at its start. Each stays in the queue until its turn, so that a
- * callback which closes the node lets raftctl_close deliver the rest. The last dispatch of a closed
- * node frees it. */
+/* Delivers the answers that wait at its start. It pops them one by one: if a callback closes the
+ * node, raftctl_close() delivers the rest. Dispatches can overlap, and the last one frees a closed
+ * node. */
 void raftctl_dispatch(struct raftctl_node *node)
 {
     struct raft_embed_answers *answers = &node->answers;
@@ -101,10 +102,10 @@ void raftctl_dispatch(struct raftctl_node *node)
     for (answer = answers->first; answer != NULL; answer = answer->next) {
         count++;
     }
-    answers->blocked = 0;
+    answers->blocked = 0; /* A refusal that is queued from here on blocks its thread anew. */
     answers->dispatches++;
     if (answers->fd >= 0) {
-        (void)!read(answers->fd, &ignored, sizeof ignored);
+        (void)!read(answers->fd, &ignored, sizeof ignored); /* resets the eventfd */
     }
     raft_unlock(&answers->lock);
     for (; count > 0 && (answer = pop_answer(answers)) != NULL; count--) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Distinguishes a damaged journal from a journal whose last write was interrupted. A frame (one
- * write) that cannot be read was lost if a later one is valid, or if the file last_write names it.
+ * batch of writes) that cannot be read was lost if a later one is valid, or if the file last_write
+ * names it. The functions that read frames return RAFT_NOT_FOUND when there are no more.
  */
 #include "log/damage.h"
 
@@ -47,15 +48,17 @@ enum raft_error raft_damage_find(const struct raft_store *store, struct raft_jou
     const uint64_t missing_seq = reader->next.seq;
     struct raft_frame_end end = {.term = 0};
     enum raft_error error = read_later_frames(reader, &end);
-    *damage = reader->next.seq != missing_seq ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
-    if (error == RAFT_OK && last_write->salt == reader->journal->salt &&
-        last_write->seq >= reader->next.seq) {
+    bool has_later_frames = reader->next.seq != missing_seq;
+    *damage = has_later_frames ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
+    bool is_of_this_journal = last_write->salt == reader->journal->salt;
+    if (error == RAFT_OK && is_of_this_journal && last_write->seq >= reader->next.seq) {
         /* last_write names a frame that is missing. After a reboot, even later ones may be lost. */
         *damage = store->last_write.is_same_boot ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_UNKNOWN;
         end = last_write->end;
     }
     if (error == RAFT_OK && *damage == RAFT_DAMAGE_NONE && missing_seq > 1) {
-        /* Frames stay in the ring after they were copied to the store, so some must be there. */
+        /* Earlier frames stay in the file after they were copied to the store. If none is there,
+         * the journal was wiped. */
         error = raft_journal_find_any(reader);
         *damage = error == RAFT_NOT_FOUND ? RAFT_DAMAGE_UNKNOWN : RAFT_DAMAGE_NONE;
         return error == RAFT_NOT_FOUND ? RAFT_OK : error;
@@ -64,7 +67,7 @@ enum raft_error raft_damage_find(const struct raft_store *store, struct raft_jou
         return error;
     }
     if (end.term == 0 || end.term < summary->last_term) {
-        return RAFT_CORRUPT;
+        return RAFT_CORRUPT; /* The state after the lost frames is missing or impossible. */
     }
     summary->term = end.term;
     summary->vote = end.vote;

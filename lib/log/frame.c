@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes a batch of writes as one frame of the journal, and decodes it. */
+/* Encodes a batch of writes as one frame of the journal, and decodes it. frame.h has the layout.
+ * An "image" is the bytes of a snapshot. A "compaction" is a write with only a snapshot and
+ * `first`, the index at which the log then begins. Other snapshots have `first` 0. */
 #include "log/frame.h"
 
 #include <stdlib.h>
@@ -34,6 +36,7 @@ size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count)
     return bytes;
 }
 
+/* The put_*() functions write at `at`, and return the end of what they wrote. */
 static uint8_t *put_entry(uint8_t *at, const struct raft_entry *entry)
 {
     const struct raft_frame_entry head = {
@@ -127,6 +130,7 @@ void raft_frame_reader_finish(struct raft_frame_reader *reader)
     reader->entries = NULL;
 }
 
+/* After an error the reader is bad, which raft_frame_next() reports at its end. */
 static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
 {
     struct raft_frame_entry head = {.bytes = 0};
@@ -183,12 +187,12 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
 {
     struct raft_reader *bytes = &reader->reader;
     struct raft_frame_write head;
-    /* Any write is longer than a raft_frame_end, so the size of the rest identifies it. */
+    /* A rest of exactly this size is the raft_frame_end, because each write is longer. */
     if (bytes->left == sizeof reader->end && !bytes->bad) {
         memcpy(&reader->end, raft_reader_take(bytes, sizeof reader->end), sizeof reader->end);
     }
     if (bytes->left == 0 && !bytes->bad) {
-        return RAFT_NOT_FOUND;
+        return RAFT_NOT_FOUND; /* no more writes */
     }
     const uint8_t *from = raft_reader_take(bytes, sizeof head);
     if (from == NULL) {
@@ -203,6 +207,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
     if (installs) {
         read_snapshot(reader, &head);
     }
+    /* With one spare entry, the array is never NULL. */
     reader->entries = raft_array_reserve(reader->entries, &reader->room, head.count + 1UL,
                                          sizeof *reader->entries);
     for (uint32_t i = 0; i < head.count; i++) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
- * Opens a log on disk, with or without a journal. A store with a mark (store.h) has its newest
- * writes in the journal, because its process was killed or still runs. An open for writing first
- * copies them to the store. A read-only open changes no file: it indexes them in memory (recent.h).
+ * Opens a log on disk, with or without a journal. The "store" is the LMDB file. It has a "mark"
+ * (store.h) if newer writes are in the journal, because its process was killed or still runs. An
+ * open for writing first copies them to the store. A read-only open changes no file: it indexes
+ * them in memory (recent.h). A message is often written on success too; only an error shows it.
  */
 #include <stdio.h>
 
@@ -22,7 +23,7 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
 {
     struct raft_frame_reader reader;
     struct raft_log_write write;
-    const uint64_t frame = position;
+    const uint64_t frame_position = position;
     raft_frame_reader_init(&reader, body);
     enum raft_error error = raft_frame_next(&reader, &write);
     while (error == RAFT_OK) {
@@ -36,7 +37,7 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
                 raft_recent_add_image(&log->recent, &reader.snapshot, write.image,
                                       position + bytes);
             } else {
-                raft_recent_add(&log->recent, &write, 1, position, frame);
+                raft_recent_add(&log->recent, &write, 1, position, frame_position);
             }
             position += bytes;
             error = raft_frame_next(&reader, &write);
@@ -46,6 +47,7 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
 
+/* Adds all frames from the store's mark on. If the store is repairable, looks for lost ones too. */
 static enum raft_error add_frames(struct raft_log_journal *log)
 {
     const struct raft_record_journal *mark = &log->store->mark;
@@ -127,7 +129,8 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
         raft_log_journal_make((struct raft_store *)*log, journal, options);
     self->folder = folder;
     raft_last_write_open(&self->last_write, self->store->origin.directory_fd);
-    /* The store's mark needs a record. An existing one must stay: it may prove a copy. */
+    /* A store with a mark needs a record in the file last_write. An existing record is not
+     * overwritten: it may prove that this folder is a copy. */
     if (journal != NULL && self->store->last_write.record.transaction == 0) {
         raft_last_write_note_transaction(&self->last_write, 0,
                                          raft_table_transaction(self->store->table));
@@ -186,8 +189,9 @@ enum raft_error raft_log_journal_open(const struct raft_log_lmdb_options *option
     return open_or_explain(options, true, log, message, message_bytes);
 }
 
-/* A file that is written while it is read can seem damaged. So a loss of entries, or a missing
- * last_write, counts only if two attempts in a row find it. */
+/* Opens a read-only log that keeps its present content. A file that is written while it is read can
+ * seem damaged. So a loss of entries, or a missing last_write, counts only if two attempts in a row
+ * find it. */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
                                     char *message, size_t message_bytes)
@@ -201,8 +205,8 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         if (error != RAFT_OK) {
             return error;
         }
-        struct raft_log_journal *journal =
-            (*log)->ops != &raft_store_ops ? (struct raft_log_journal *)*log : NULL;
+        bool has_journal = (*log)->ops != &raft_store_ops;
+        struct raft_log_journal *journal = has_journal ? (struct raft_log_journal *)*log : NULL;
         struct raft_store *store = journal != NULL ? journal->store : (struct raft_store *)*log;
         raft_index previous_lost = lost;
         lost = (journal != NULL ? &journal->summary : &store->summary)->lost.index;
@@ -210,8 +214,9 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         bool was_checked = *is_checked;
         *is_checked =
             !raft_origin_lacks_last_write(&store->origin, &store->last_write, store->is_marked);
-        bool is_confirmed = (lost == 0 || lost == previous_lost) && (*is_checked || !was_checked);
-        if (raft_table_pin(store->table) == RAFT_OK && is_confirmed) {
+        bool is_new_loss = lost != 0 && lost != previous_lost;
+        bool is_newly_unchecked = was_checked && !*is_checked;
+        if (raft_table_pin(store->table) == RAFT_OK && !is_new_loss && !is_newly_unchecked) {
             return RAFT_OK;
         }
         raft_log_close(log);

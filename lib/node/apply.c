@@ -2,8 +2,8 @@
  *
  * Applies committed entries in log order. Entries that are not in memory (tail.h) are read from the
  * log in pieces. Many entries can wait after a start, a snapshot or an election; they are applied
- * in slices, each time the loop is free. The sessions decide whether a command runs; they are the
- * same on every node at the same index.
+ * in slices, each time the loop is free. The client sessions (sessions.h) decide whether a command
+ * runs, so that a retry does not run twice. They are the same on every node at the same index.
  */
 #include "base/assert.h"
 #include "base/hash.h"
@@ -12,7 +12,7 @@
 enum {
     READ_BYTES = 256 * 1024,
     SLICE_BYTES = 2 * 1024 * 1024, /* applied at once: some milliseconds */
-    ENTRY_BYTES = 1024             /* the fixed cost of an entry, counted as bytes of a slice */
+    ENTRY_COST_BYTES = 1024        /* the fixed cost of an entry, counted as bytes of a slice */
 };
 
 static bool is_blocked(const struct raft_native *node);
@@ -28,10 +28,10 @@ void raft_node_apply(struct raft_native *node)
     while (node->applied < raft_node_last_to_apply(node) && !is_blocked(node)) {
         const struct raft_entry *entry = raft_tail_at(&node->tail, node->applied + 1);
         if (entry != NULL && may_apply(node, entry)) {
-            bytes += ENTRY_BYTES + entry->bytes;
+            bytes += ENTRY_COST_BYTES + entry->bytes;
             apply_entry(node, entry);
             node->apply_yielded = bytes >= SLICE_BYTES;
-        } else if (entry == NULL) {
+        } else if (entry == NULL) { /* The token blocks the loop until the read has its result. */
             node->apply_token = ++node->token;
             node->ports.writer->ops->read(
                 node->ports.writer, node->apply_token, node->applied + 1, node->commit,
@@ -51,6 +51,7 @@ void raft_node_apply_next_slice(struct raft_native *node)
     }
 }
 
+/* Applies the result of a read of the log. False: the read was not for raft_node_apply(). */
 bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
                              const struct raft_entry *entries, uint32_t count)
 {
@@ -58,7 +59,7 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
         return false;
     }
     node->apply_token = 0;
-    node->apply_is_large = count == 0; /* The next read has room for the largest entry. */
+    node->apply_is_large = count == 0; /* Maybe the entry did not fit: then read with more room. */
     for (uint32_t i = 0; i < count && entries[i].index <= raft_node_last_to_apply(node); i++) {
         if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
@@ -98,7 +99,7 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     enum raft_reply_status status = RAFT_REPLY_OK;
     ASSERT(entry->index == node->applied + 1);
-    if (entry->index <= node->app_index) {
+    if (entry->index <= node->app_index) { /* The app's state on disk contains it already. */
         raft_node_durable_app_replay(node, entry);
         return;
     }
@@ -107,7 +108,7 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
     }
     node->applied = entry->index;
     node->applied_term = entry->term;
-    node->taking.bytes += entry->bytes;
+    node->taking.bytes += entry->bytes; /* counts towards the next snapshot */
     raft_node_state_keep_digest(node);
     NOTIFY(node, applied, entry, raft_node_digest(node));
     raft_node_answer(node, entry, status, &answer);

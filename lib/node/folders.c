@@ -61,7 +61,7 @@ uint64_t raft_founding_make(uint64_t random, raft_term term)
 {
     /* The lowest bit above the mask is set, so that the id is never 0. */
     uint64_t high_bits = (random | (TERM_MASK + 1)) & ~(uint64_t)TERM_MASK;
-    return high_bits + (term == 0 ? 0 : 1 + term % TERM_MASK);
+    return high_bits + (term == 0 ? 0 : 1 + term % TERM_MASK); /* Only term 0 gives low bits 0. */
 }
 
 raft_term raft_founding_term(uint64_t founding)
@@ -74,6 +74,9 @@ uint64_t raft_folder_derive(uint64_t founding, raft_id id)
     return raft_hash_u64(founding, id) | 1; /* never 0 */
 }
 
+/* Offers a label for a new log, and reads the stored one. options.folder is a random id;
+ * options.founded is the founding id if a launcher has founded the cluster. label.folder stays 0 if
+ * folder ids are off. */
 enum raft_error raft_node_folders_open(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -158,8 +161,8 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
     node->founding.is_requested = false;
 }
 
-/* The replies of a voter with an unknown folder do not count, which could block the commit of this
- * change. So it joins as a learner first. Without a founding, each new voter does. */
+/* Makes a new voter join as a learner first if its folder is unknown: its replies would not count,
+ * which could block the commit of this change. Before the founding, each new voter joins so. */
 void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config *target)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
@@ -237,6 +240,7 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
     }
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
+    /* The folder that has this node's vote: in the newest configuration, else the committed one. */
     const struct raft_voter_folder *registered =
         voter != NULL ? voter : raft_metadata_find_voter(&committed_folders, id);
     folders->abstains = registered != NULL && registered->folder != folders->label.folder;
@@ -280,7 +284,7 @@ static void end_loss_if_healed(struct raft_native *node, const struct raft_confi
     if (loss->node != 0 && loss->heals && node->commit >= loss->lost &&
         (!node->folders.is_unregistered || flags == RAFT_MEMBER_LEARNER)) {
         loss->is_over = true;
-        NOTIFY(node, differs, loss);
+        NOTIFY(node, differs, loss); /* tells the observers that it is over */
         *loss = (struct raft_node_difference){.node = 0};
         node->resends_left = RAFT_NODE_STATE_REPEATS;
     }

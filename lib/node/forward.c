@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Forwards commands to the leader, and on the leader accepts forwarded commands. forward.h
- * describes the protocol.
+ * describes the protocol. A "copy" is one packet with the present batch. This file also runs the
+ * timers of waiting reads, and of the pending commands of a former leader.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,22 +16,23 @@ enum {
     BATCH_MAX_LARGE = RAFT_SESSIONS_LARGE_MAX / 8, /* the limit after a batch with a large result */
     BATCH_BYTES = 32 * 1024,                       /* unless one command is larger */
     QUEUE_BYTES = 16 * 1024 * 1024,
-    PART_HEAD = 1 + 4,    /* position and size of a command */
-    POSITION = 15,        /* this byte of the client id is the command's index in the batch */
-    LEADER_TIMEOUTS = 10, /* election timeouts after which a batch is given up */
-    PAUSE_US = 20000,     /* after a refusal, or while the leader's version is unknown */
-    WAIT_US = 200000,     /* for the answers to a batch; doubles with each copy */
+    PART_HEAD_BYTES = 1 + 4, /* position and size of a command */
+    POSITION_BYTE = 15,      /* this byte of the client id is the command's index in the batch */
+    LEADER_TIMEOUTS = 10,    /* election timeouts after which a batch is given up */
+    PAUSE_US = 20000,        /* after a refusal, or while the leader's version is unknown */
+    WAIT_US = 200000,        /* for the answers to a batch; doubles with each copy */
     WAIT_US_MAX = 1600000,
     SILENCE_US = 1000000 /* a leader that reports no features in this time is too old */
 };
 
 static void begin_batch(struct raft_native *node);
-static bool find_leader(struct raft_native *node);
+static bool update_leader(struct raft_native *node);
 static void send_batch(struct raft_native *node);
 static void answer_command(struct raft_native *node, struct raft_forward *forward,
                            enum raft_reply_status status, const struct raft_reply *reply);
-static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first);
-static bool take_part(struct raft_span *parts, uint8_t *position, struct raft_span *command);
+static void handle_refusal(struct raft_native *node, const struct raft_packet *packet,
+                           bool is_first);
+static bool pop_part(struct raft_span *parts, uint8_t *position, struct raft_span *command);
 
 bool raft_node_forward(struct raft_native *node, const struct raft_caller *caller,
                        struct raft_span command)
@@ -68,7 +70,7 @@ raft_time raft_node_forward_due(const struct raft_native *node)
 {
     const struct raft_forwards *forwards = &node->forwards;
     raft_time due = forwards->count > 0 ? forwards->due : UINT64_MAX;
-    /* An open request needs no timer here: the core answers or refuses it. */
+    /* Reads whose index is requested need no timer here: the core answers or refuses them. */
     if (forwards->reads_end != 0 && forwards->reads_end < due && node->reads.asked == 0) {
         due = forwards->reads_end;
     }
@@ -107,11 +109,11 @@ void raft_node_forward_run(struct raft_native *node)
     if (forwards->batch == 0) {
         begin_batch(node);
     }
-    raft_time end = forwards->begun + raft_node_forward_timeout(node);
-    if (node->now >= end) {
+    raft_time deadline = forwards->begun + raft_node_forward_timeout(node);
+    if (node->now >= deadline) {
         raft_node_forward_stop(node, RAFT_REPLY_NO_LEADER);
-    } else if (!find_leader(node)) {
-        forwards->due = end;
+    } else if (!update_leader(node)) {
+        forwards->due = deadline;
     } else if (forwards->leader == node->options.core.id ||
                (raft_node_features(&node->base, forwards->leader) & RAFT_FEATURE_FORWARDS) != 0) {
         send_batch(node);
@@ -146,6 +148,7 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
     }
 }
 
+/* Makes a batch of the first commands in the queue: at least one, and as many as fit. */
 static void begin_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -158,13 +161,14 @@ static void begin_batch(struct raft_native *node)
         forwards->batch++;
         bytes += forward->bytes;
     }
-    /* The client id: node id (4 bytes), incarnation (8), and at POSITION the command's index. */
+    /* The client id: node id (4 bytes), incarnation (8), the command's index (POSITION_BYTE). */
     memcpy(forwards->client, &node->options.core.id, sizeof node->options.core.id);
     memcpy(forwards->client + 4, &node->options.incarnation, sizeof node->options.incarnation);
     forwards->missing = forwards->batch;
     forwards->expired = 0;
     forwards->has_large = false;
     forwards->seq++;
+    /* The highest index that is known to be committed; the sessions need it (sessions.h). */
     forwards->known = node->commit > forwards->learned ? node->commit : forwards->learned;
     forwards->begun = node->now;
     forwards->wait = WAIT_US;
@@ -198,8 +202,8 @@ static void close_batch(struct raft_native *node)
     raft_node_forward_soon(node);
 }
 
-/* Returns false if there is no leader. */
-static bool find_leader(struct raft_native *node)
+/* Stores the present leader, and since when it is known. Returns false if there is none. */
+static bool update_leader(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_status status;
@@ -218,7 +222,8 @@ static void send_batch(struct raft_native *node)
     struct raft_forward *forward = forwards->first;
     size_t parts_bytes = 0;
     for (uint32_t i = 0; i < forwards->batch; i++, forward = forward->next) {
-        parts_bytes += forward->is_answered || forward->is_expired ? 0 : PART_HEAD + forward->bytes;
+        bool is_open = !forward->is_answered && !forward->is_expired;
+        parts_bytes += is_open ? PART_HEAD_BYTES + forward->bytes : 0;
     }
     ASSERT(parts_bytes > 0);
     uint8_t *parts = raft_malloc(parts_bytes);
@@ -255,9 +260,9 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
 {
     struct raft_forwards *forwards = &node->forwards;
     const struct raft_reply *reply = &packet->reply;
-    uint32_t position = reply->client[POSITION];
-    if (memcmp(reply->client, forwards->client, POSITION) != 0 || reply->seq != forwards->seq ||
-        position >= forwards->batch) {
+    uint32_t position = reply->client[POSITION_BYTE];
+    if (memcmp(reply->client, forwards->client, POSITION_BYTE) != 0 ||
+        reply->seq != forwards->seq || position >= forwards->batch) {
         return;
     }
     forwards->learned = reply->index > forwards->learned ? reply->index : forwards->learned;
@@ -281,7 +286,7 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
         answer_command(node, forward, RAFT_REPLY_UNKNOWN, reply);
     } else {
-        note_refusal(node, packet, is_first);
+        handle_refusal(node, packet, is_first);
     }
 }
 
@@ -300,7 +305,8 @@ static void answer_command(struct raft_native *node, struct raft_forward *forwar
 
 /* The leader refused this command and the later ones, or no longer leads: sends the batch again. If
  * it has refused the first command of the only copy, no command of the batch can have run. */
-static void note_refusal(struct raft_native *node, const struct raft_packet *packet, bool is_first)
+static void handle_refusal(struct raft_native *node, const struct raft_packet *packet,
+                           bool is_first)
 {
     struct raft_forwards *forwards = &node->forwards;
     enum raft_reply_status status = packet->reply.status;
@@ -319,8 +325,8 @@ static void note_refusal(struct raft_native *node, const struct raft_packet *pac
 /* -- on the leader ------------------------------------------------------------------------------*/
 
 /* Whether the packet is a duplicate or outdated. A duplicate may get the answer "expired", and the
- * sender would wrongly conclude that the command never ran. A newer packet has all open
- * commands. */
+ * sender would wrongly conclude that the command never ran. An outdated packet is not needed: the
+ * newer one has all unanswered commands. */
 static bool is_duplicate(struct raft_native *node, const struct raft_packet *packet)
 {
     if (packet->from == node->options.core.id) {
@@ -340,12 +346,12 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
     const struct raft_address no_address = {.bytes = 0};
     struct raft_packet single = *packet;
     struct raft_span parts = packet->request.command;
-    uint8_t *position = &single.request.client[POSITION];
+    uint8_t *position = &single.request.client[POSITION_BYTE];
     if (packet->request.read != RAFT_READ_NOT || packet->request.seq == 0) {
         return;
     }
     while (parts.bytes > 0) { /* The first pass only checks the form. */
-        if (!take_part(&parts, position, &single.request.command)) {
+        if (!pop_part(&parts, position, &single.request.command)) {
             return;
         }
     }
@@ -353,7 +359,7 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
         return;
     }
     parts = packet->request.command;
-    while (parts.bytes > 0 && take_part(&parts, position, &single.request.command)) {
+    while (parts.bytes > 0 && pop_part(&parts, position, &single.request.command)) {
         if (!raft_node_request(node, &single, &no_address)) {
             break; /* Later commands must not run before a refused one. */
         }
@@ -361,18 +367,18 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
 }
 
 /* Removes the first part from `parts`. Returns false if it is malformed. */
-static bool take_part(struct raft_span *parts, uint8_t *position, struct raft_span *command)
+static bool pop_part(struct raft_span *parts, uint8_t *position, struct raft_span *command)
 {
     const uint8_t *at = parts->data;
-    if (parts->bytes < PART_HEAD || at[0] >= BATCH_MAX) {
+    if (parts->bytes < PART_HEAD_BYTES || at[0] >= BATCH_MAX) {
         return false;
     }
     *position = at[0];
-    *command = (struct raft_span){at + PART_HEAD, raft_bytes_get(at + 1, 4)};
-    if (command->bytes > parts->bytes - PART_HEAD) {
+    *command = (struct raft_span){at + PART_HEAD_BYTES, raft_bytes_get(at + 1, 4)};
+    if (command->bytes > parts->bytes - PART_HEAD_BYTES) {
         return false;
     }
-    parts->data = at + PART_HEAD + command->bytes;
-    parts->bytes -= PART_HEAD + command->bytes;
+    parts->data = at + PART_HEAD_BYTES + command->bytes;
+    parts->bytes -= PART_HEAD_BYTES + command->bytes;
     return true;
 }

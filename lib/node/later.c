@@ -9,9 +9,14 @@
 
 #include "node/internal.h"
 
+static bool is_beyond_log(const struct raft_native *node, raft_index index)
+{
+    return index >= raft_tail_next(&node->tail);
+}
+
 /* Whether a node of options.others may have joined later: it is no founder, and was no member in a
  * configuration that this process has used. */
-static bool may_be_later(const struct raft_native *node, raft_id id)
+static bool may_have_joined_later(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
     return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member) &&
@@ -24,9 +29,9 @@ raft_id raft_node_later_find_silent(const struct raft_native *node)
     for (uint32_t i = 0; i < others->count; i++) {
         raft_id id = others->members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        if (may_be_later(node, id) &&
-            (peer_info == NULL || !peer_info->has_reported ||
-             node->now - peer_info->heard >= 2 * node->options.core.election_timeout)) {
+        bool is_silent = peer_info == NULL || !peer_info->has_reported ||
+                         node->now - peer_info->heard >= 2 * node->options.core.election_timeout;
+        if (may_have_joined_later(node, id) && is_silent) {
             return id;
         }
     }
@@ -54,7 +59,7 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         const struct raft_peer_info *peer_info = &node->peer_infos[i];
-        if (peer_info->commit >= raft_tail_next(&node->tail) &&
+        if (is_beyond_log(node, peer_info->commit) &&
             raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer) == NULL) {
             return peer_info->peer;
         }
@@ -62,8 +67,8 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
     return 0;
 }
 
-/* Each other member must have reported that it knows no node with newer entries. A cluster of one
- * member first listens for other nodes; with RAFT_COPIES_ASSUME it is never sure. */
+/* Each other member must have reported that it knows no node with newer entries. An only member has
+ * none to ask: it first waits for other nodes to answer, and with RAFT_COPIES_ASSUME it says no. */
 bool raft_node_later_may_be_newest(const struct raft_native *node)
 {
     struct raft_config_at newest;
@@ -75,9 +80,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
     for (uint32_t i = 0; i < newest.config.count; i++) {
         raft_id id = newest.config.members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        if (id != node->options.core.id &&
-            (peer_info == NULL || !peer_info->has_reported ||
-             peer_info->commit_of_others >= raft_tail_next(&node->tail))) {
+        if (id != node->options.core.id && (peer_info == NULL || !peer_info->has_reported ||
+                                            is_beyond_log(node, peer_info->commit_of_others))) {
             return false;
         }
     }
@@ -85,7 +89,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
            (node->options.copies != RAFT_COPIES_ASSUME && !raft_node_founding_listens(node));
 }
 
-/* A restarted only voter may have data from before the cluster grew, even on its own disk. */
+/* The only voter of a log must not campaign after a restart if the cluster may have grown since: a
+ * later node has newer entries, or has not had the time to answer. */
 bool raft_node_later_may_be_outgrown(const struct raft_native *node)
 {
     const struct raft_config *others = &node->options.others;
@@ -95,8 +100,8 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
     for (uint32_t i = 0; i < others->count; i++) {
         raft_id id = others->members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        bool is_ahead = peer_info != NULL && peer_info->commit >= raft_tail_next(&node->tail);
-        if (may_be_later(node, id) && (is_ahead || raft_node_founding_listens(node))) {
+        bool is_ahead = peer_info != NULL && is_beyond_log(node, peer_info->commit);
+        if (may_have_joined_later(node, id) && (is_ahead || raft_node_founding_listens(node))) {
             return true;
         }
     }

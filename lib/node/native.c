@@ -13,6 +13,7 @@ static void advance(struct raft_node *base, raft_time now)
     node->now = now > node->now ? now : node->now;
 }
 
+/* Returns when the next timer is due: of snapshot chunks, forwarding, founding, or the core. */
 static raft_time find_timer(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
@@ -86,14 +87,14 @@ static enum raft_refusal transfer(struct raft_node *base, raft_id to, raft_id *c
     return node->transfer.refusal;
 }
 
-static void note_persisted(struct raft_node *base, uint64_t seq)
+static void step_persisted(struct raft_node *base, uint64_t seq)
 {
     struct raft_event event = {.type = RAFT_EVENT_PERSISTED, .persisted = {.seq = seq}};
     raft_node_step(raft_native_of(base), &event);
 }
 
-static void take_entries(struct raft_node *base, uint64_t token, enum raft_error error,
-                         const struct raft_entry *entries, uint32_t count)
+static void handle_read_entries(struct raft_node *base, uint64_t token, enum raft_error error,
+                                const struct raft_entry *entries, uint32_t count)
 {
     struct raft_native *node = raft_native_of(base);
     ASSERT(!node->busy);
@@ -101,15 +102,16 @@ static void take_entries(struct raft_node *base, uint64_t token, enum raft_error
     if (error != RAFT_OK) {
         count = 0;
     }
+    /* The entries were read to apply or to send them. If the token fits neither, they are old. */
     if (!raft_node_apply_entries(node, token, entries, count)) {
-        (void)raft_node_replicate_entries(node, token, entries, count); /* Else it is outdated. */
+        (void)raft_node_replicate_entries(node, token, entries, count);
     }
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 
-static void note_space(struct raft_node *base, bool gone)
+static void step_space(struct raft_node *base, bool is_full)
 {
-    struct raft_event event = {.type = gone ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_BACK};
+    struct raft_event event = {.type = is_full ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_BACK};
     raft_node_step(raft_native_of(base), &event);
 }
 
@@ -124,6 +126,7 @@ static void resume(struct raft_node *base)
     raft_node_apply(raft_native_of(base));
 }
 
+/* Ends all commands and reads that wait for an answer. */
 static void abandon(struct raft_node *base)
 {
     raft_node_refuse_gathered(raft_native_of(base));
@@ -131,6 +134,7 @@ static void abandon(struct raft_node *base)
     raft_node_read_stop(raft_native_of(base));
 }
 
+/* This and the next function restore what an earlier process of this node has found. */
 static void recall_loss(struct raft_node *base, raft_index lost)
 {
     raft_id self = raft_native_of(base)->options.core.id;
@@ -281,9 +285,9 @@ const struct raft_node_kind raft_native_kind = {
     .recall_loss = recall_loss,
     .recall_difference = recall_difference,
     .ignore_differences = ignore_differences,
-    .persisted = note_persisted,
-    .entries = take_entries,
+    .persisted = step_persisted,
+    .entries = handle_read_entries,
     .stored = raft_native_stored,
     .image = raft_native_image,
-    .space = note_space,
+    .space = step_space,
 };

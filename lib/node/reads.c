@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * A ring buffer of the reads that wait, oldest first. The first `known` reads have their read
- * index. The next `asked` reads wait for the answer to the open request. The others wait for the
- * next request.
+ * A ring buffer of the reads that wait, oldest first. A read needs a read index: the entry that
+ * must be applied before it is answered. The node requests one such index at a time from the Raft
+ * core. The first `known` reads have theirs. The next `asked` reads wait for the answer to the open
+ * request. The others wait for the next request.
  */
 #include "node/reads.h"
 
@@ -11,7 +12,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 
-static struct raft_waiting_read *at(const struct raft_waiting_reads *reads, uint32_t slot);
+static struct raft_waiting_read *at(const struct raft_waiting_reads *reads, uint32_t position);
 
 void raft_reads_init(struct raft_waiting_reads *reads, uint32_t max)
 {
@@ -37,7 +38,7 @@ bool raft_reads_add(struct raft_waiting_reads *reads, const struct raft_waiting_
     struct raft_waiting_read *added = at(reads, reads->count++);
     *added = *read;
     added->index = 0;
-    added->command = raft_malloc(command.bytes + 1);
+    added->command = raft_malloc(command.bytes + 1); /* never 0 bytes */
     raft_bytes_put_span(added->command, command);
     added->command_bytes = (uint32_t)command.bytes;
     return true;
@@ -75,15 +76,15 @@ bool raft_reads_take(struct raft_waiting_reads *reads, raft_index applied,
     return true;
 }
 
-/* Removes the newest read that waits for the core; later reads move up. */
+/* Removes the newest of the `asked` reads; later reads move up. */
 bool raft_reads_refuse(struct raft_waiting_reads *reads, struct raft_waiting_read *read)
 {
     if (reads->asked == 0) {
         return false;
     }
-    uint32_t slot = reads->known + reads->asked - 1;
-    *read = *at(reads, slot);
-    for (uint32_t i = slot; i + 1 < reads->count; i++) {
+    uint32_t position = reads->known + reads->asked - 1;
+    *read = *at(reads, position);
+    for (uint32_t i = position; i + 1 < reads->count; i++) {
         *at(reads, i) = *at(reads, i + 1);
     }
     reads->asked--;
@@ -91,7 +92,8 @@ bool raft_reads_refuse(struct raft_waiting_reads *reads, struct raft_waiting_rea
     return true;
 }
 
-static struct raft_waiting_read *at(const struct raft_waiting_reads *reads, uint32_t slot)
+/* Position 0 is the oldest read. */
+static struct raft_waiting_read *at(const struct raft_waiting_reads *reads, uint32_t position)
 {
-    return &reads->list[(reads->head + slot) % reads->max];
+    return &reads->list[(reads->head + position) % reads->max];
 }

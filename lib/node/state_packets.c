@@ -26,7 +26,7 @@ _Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_INTERVALS,
                "one per interval, and the present one");
 
 static void send_removal_notice(struct raft_native *node, struct raft_peer_info *peer_info);
-static void note_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet);
+static void record_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet);
 static bool must_ignore(struct raft_native *node, const struct raft_message *message);
 static bool awaits_reports(struct raft_native *node);
 static uint32_t ask_members(struct raft_native *node);
@@ -36,6 +36,11 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
 static bool has_sent_state(const struct raft_peer_info *peer_info)
 {
     return peer_info->state_sender != 0 && peer_info->state_sender == peer_info->incarnation;
+}
+
+static bool has_folder_ids(const struct raft_native *node)
+{
+    return node->folders.voter_folders.founding != 0;
 }
 
 /* Returns false if the state has no digest now. */
@@ -55,7 +60,9 @@ static void delay_next_packet(struct raft_native *node, struct raft_peer_info *p
 {
     raft_time wait = PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
     peer_info->send_at = node->now + (wait << peer_info->tries);
-    peer_info->tries += !has_sent_state(peer_info) && peer_info->tries < DOUBLINGS_MAX ? 1 : 0;
+    if (!has_sent_state(peer_info) && peer_info->tries < DOUBLINGS_MAX) {
+        peer_info->tries++;
+    }
 }
 
 uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
@@ -74,6 +81,8 @@ const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *
     return NULL;
 }
 
+/* Reports a data loss or a divergence that an earlier process has found. If the log was empty at
+ * the start, these belong to former data and are cleared (.node = 0). */
 void raft_node_state_begin(struct raft_native *node)
 {
     (void)ask_members(node);
@@ -99,9 +108,9 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
     peer_info->incarnation = packet->incarnation;
     peer_info->heard = node->now;
-    note_proof(peer_info, packet);
-    if (peer_info->differs_at != 0 && !peer_info->is_reportable &&
-        node->now >= peer_info->decide_at) {
+    record_proof(peer_info, packet);
+    bool has_undecided_difference = peer_info->differs_at != 0 && !peer_info->is_reportable;
+    if (has_undecided_difference && node->now >= peer_info->decide_at) {
         raft_node_compare_decide(node);
         peer_info->decide_at = node->now + node->options.core.election_timeout;
     }
@@ -127,7 +136,7 @@ static void send_removal_notice(struct raft_native *node, struct raft_peer_info 
 
 /* Records the last entry that a message proves its sender to have. A follower acknowledges only
  * what is on disk. A leader's disk may lag, so its commit index is used. */
-static void note_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet)
+static void record_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet)
 {
     const struct raft_message *message = &packet->message;
     raft_index last = 0;
@@ -160,14 +169,13 @@ static raft_index find_former_last(const struct raft_native *node,
  * has lost. Until it has them again, it must not help to elect a leader without them. */
 static bool must_ignore(struct raft_native *node, const struct raft_message *message)
 {
-    bool is_vote = message->type == RAFT_MESSAGE_VOTE;
-    if ((!is_vote && message->type != RAFT_MESSAGE_VOTE_REPLY) ||
-        node->folders.voter_folders.founding != 0) {
+    bool is_request = message->type == RAFT_MESSAGE_VOTE;
+    if ((!is_request && message->type != RAFT_MESSAGE_VOTE_REPLY) || has_folder_ids(node)) {
         return false;
     }
     raft_index lost = node->data_loss.lost;
     if (lost != 0 && raft_durable(node->core) < lost) {
-        return !is_vote || message->vote.last_index < lost;
+        return !is_request || message->vote.last_index < lost;
     }
     return awaits_reports(node);
 }
@@ -252,11 +260,10 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
 }
 
 /* Handles a report about this node: it has lost data, its state differs, or it is equal again. */
-static void note_report(struct raft_native *node, raft_id from, const struct raft_state *state)
+static void handle_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
-    if (state->former > node->data_loss.lost && node->began_empty &&
-        node->folders.voter_folders.founding == 0) {
+    if (state->former > node->data_loss.lost && node->began_empty && !has_folder_ids(node)) {
         node->data_loss = (struct raft_node_difference){
             .node = self, .other = from, .is_sure = true, .lost = state->former};
         node->resends_left = RAFT_NODE_STATE_REPEATS;
@@ -270,7 +277,8 @@ static void note_report(struct raft_native *node, raft_id from, const struct raf
         raft_node_compare_note_diverged(node, &divergence);
     } else if (state->equal > node->divergence.differs ||
                (state->equal == node->divergence.differs && node->verdicts.is_from_disk)) {
-        node->divergence.node = 0; /* After a restart the same entries may give the right state. */
+        /* The divergence is over. After a restart, even the same entry may give an equal state. */
+        node->divergence.node = 0;
     }
 }
 
@@ -300,7 +308,7 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     }
     if (knows_this_process) {
         peer_info->has_reported = true;
-        note_report(node, packet->from, state);
+        handle_report(node, packet->from, state);
     }
     if (state->removed != 0) {
         raft_node_removal_check(node, state->removed);

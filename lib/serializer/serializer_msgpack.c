@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Encodes packets in msgpack. Each body is one array. Entries have no index: they are consecutive
- * after prev_index.
+ * Encodes packets, log records and dictionaries in msgpack; raft_body_*() decode them.
+ * Each is one array. The entries of a packet have no index: they are consecutive after prev_index.
  */
 #include <string.h>
 
@@ -12,7 +12,9 @@
 #include "serializer/serializer.h"
 
 /* Bytes of an entry's array header, term, type and binary header. */
-enum { ENTRY_OVERHEAD = 1 + 9 + 1 + 5, SMALL_BYTES = 16 };
+enum { ENTRY_OVERHEAD = 1 + 9 + 1 + 5 };
+/* Most writes are tiny. Up to this size, a loop is used to save the call of memcpy(). */
+enum { SMALL_BYTES = 16 };
 
 struct sink {
     char *buffer;
@@ -30,7 +32,7 @@ static int write_sink(void *context, const char *data, size_t bytes)
     }
     char *to = sink->buffer + sink->used;
     sink->used += bytes;
-    *to = *data; /* bytes > 0. Most writes are tiny, and are copied without a call of memcpy(). */
+    *to = *data; /* Each write has at least one byte. */
     if (bytes > SMALL_BYTES) {
         memcpy(to, data, bytes);
         return 0;
@@ -75,7 +77,7 @@ static bool has_same_head(const struct raft_entry *a, const struct raft_entry *b
 static void encode_entries(msgpack_packer *packer, const struct raft_append *append)
 {
     struct sink *sink = packer->data;
-    size_t head = 0;
+    size_t head_offset = 0;
     size_t head_bytes = 0;
     ASSERT(append->count <= RAFT_PACKET_ENTRIES_MAX);
     put_array(packer, append->count);
@@ -83,14 +85,14 @@ static void encode_entries(msgpack_packer *packer, const struct raft_append *app
         const struct raft_entry *entry = &append->entries[i];
         ASSERT(entry->index == append->prev_index + 1 + i);
         if (i > 0 && has_same_head(entry, entry - 1)) {
-            (void)write_sink(sink, sink->buffer + head, head_bytes);
+            (void)write_sink(sink, sink->buffer + head_offset, head_bytes);
         } else {
-            head = sink->used;
+            head_offset = sink->used;
             put_array(packer, 3);
             put_uint(packer, entry->term);
             put_uint(packer, (uint64_t)entry->type);
             (void)msgpack_pack_bin(packer, entry->bytes);
-            head_bytes = sink->used - head;
+            head_bytes = sink->used - head_offset;
         }
         if (entry->bytes > 0) {
             (void)write_sink(sink, entry->data, entry->bytes);
@@ -114,7 +116,7 @@ static void encode_field(msgpack_packer *packer, const struct raft_body_field *f
         put_bool(packer, *(const bool *)from);
         break;
     case RAFT_BODY_CLIENT:
-        put_bytes(packer, from, 16);
+        put_bytes(packer, from, sizeof packet->request.client);
         break;
     case RAFT_BODY_SPAN:
         put_bytes(packer, span->data, span->bytes);
@@ -155,6 +157,7 @@ static size_t encode_record(const struct raft_serializer *self, const struct raf
     return sink.full ? 0 : sink.used;
 }
 
+/* A pair is [key, kind, value]. A negative integer v is written as -1 - v. */
 static void encode_pair(msgpack_packer *packer, const struct raft_pair *pair)
 {
     put_array(packer, 3);

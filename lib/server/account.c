@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the user id of a local TCP client, by netlink or in /proc/net/tcp. */
+/* Finds the user id of a local TCP client, by netlink or in /proc/net/tcp. `diag` is a netlink
+ * socket for such queries (sock_diag(7)), or -1 if netlink cannot be used. */
 #include "server/account.h"
 
 #include <inttypes.h>
@@ -17,7 +18,7 @@
 #include "base/file.h"
 #include "comms/endpoint.h"
 
-/* Lines read of /proc/net/tcp, 150 bytes each: the kernel writes some 10,000 in 10 ms. */
+/* At most so many lines of /proc/net/tcp are read. The kernel needs some 10 ms for them. */
 enum { LINES_MAX = 10000 };
 
 enum { SHARED_UID = 65534 }; /* the kernel's default uid for users that a namespace does not map */
@@ -46,6 +47,7 @@ static void to_ipv6(const union raft_socket_address *address, struct in6_addr *i
 
 /* -- netlink ------------------------------------------------------------------------------------*/
 
+/* Writes an address as netlink wants it: IPv4 goes into the first word. */
 static void copy_address(uint32_t to[4], const struct in6_addr *from)
 {
     bool is_v4 = IN6_IS_ADDR_V4MAPPED(from);
@@ -128,7 +130,7 @@ static bool search_table(const char *path, const struct connection *connection, 
     char server[48];
     char line[512];
     bool is_found = false;
-    bool is_known = false;
+    bool is_open = false;
     format_endpoint(client, &connection->client, connection->client_port, is_v6);
     format_endpoint(server, &connection->server, connection->server_port, is_v6);
     for (int i = 0; !is_found && i < LINES_MAX && fgets(line, sizeof line, file) != NULL; i++) {
@@ -140,15 +142,16 @@ static bool search_table(const char *path, const struct connection *connection, 
                           inode) == 4 &&
                    strcmp(local, client) == 0 && strcmp(remote, server) == 0;
         *uid = (uid_t)strtoul(user, NULL, 10);
-        is_known = *uid != 0 || strcmp(inode, "0") != 0;
+        is_open = *uid != 0 || strcmp(inode, "0") != 0; /* A closed socket shows 0 for both. */
     }
     (void)fclose(file);
-    return is_found && is_known;
+    return is_found && is_open;
 }
 
 /* -- the user of a connection -------------------------------------------------------------------*/
 
-/* Tests netlink with a request for the listener: a socket whose other end is all zeros. */
+/* Tests whether netlink works, by a query for the listening socket. In that query the listener
+ * takes the place of the client, and the other end is all zeros. */
 int raft_account_open(int listener)
 {
     union raft_socket_address address = {.any.sa_family = AF_UNSPEC};

@@ -19,7 +19,7 @@
 
 enum { LOG_ENTRIES_DEFAULT = 20, LOG_ENTRIES_MAX = 1000, LOG_READ_BYTES = RAFT_RECORD_BYTES_MAX };
 
-/* The unanswered request of one client. Each group of fields belongs to the verbs above it. */
+/* The unanswered request of one client. Each group of fields is headed by its verbs. */
 struct pending {
     /* log */
     uint64_t token;            /* of the read that it waits for; 0 = none */
@@ -31,7 +31,7 @@ struct pending {
     raft_id transfer_to; /* 0 = none */
     uint64_t seq;        /* of its command event */
     /* step, pass, poke, campaign */
-    struct raft_json *done; /* the answer, which waits for the disk; NULL = none */
+    struct raft_json *step_answer; /* waits until the writes are on disk; NULL = none */
 };
 
 struct raft_server_control {
@@ -86,7 +86,7 @@ void raft_server_control_free(struct raft_server_control **control)
     raft_control_server_free(&ended->clients, 0);
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         raft_json_free(&ended->pending[i].answer);
-        raft_json_free(&ended->pending[i].done);
+        raft_json_free(&ended->pending[i].step_answer);
     }
     free(ended->path);
     free(ended);
@@ -123,6 +123,7 @@ static struct raft_json *answer_change(struct raft_server *server, const struct 
                                      ms >= 0 && ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
 }
 
+/* Returns an error, or NULL if the transfer has begun. "to" is 0 if the leader may choose. */
 static struct raft_json *start_transfer(struct raft_server *server, const struct raft_json *request,
                                         struct pending *pending)
 {
@@ -193,6 +194,7 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
     return answer;
 }
 
+/* "first" and "last" of the request count from the end of the log if they are negative. */
 static struct raft_json *start_log(struct raft_server *server, const struct raft_json *request,
                                    struct pending *pending)
 {
@@ -240,8 +242,8 @@ static const struct node_verb {
     {"poke", .answer = raft_server_answer_poke, .is_step = true},
 };
 
-/* Returns NULL if the answer comes later. A running node does not wait for the disk, because other
- * clients may keep the disk busy for ever. */
+/* Returns NULL if the answer comes later. A node is frozen if its gate is closed. Only then does a
+ * step wait for the disk: in a running node, other clients may keep the disk busy for ever. */
 static struct raft_json *run_verb(const struct node_verb *verb, struct raft_server *server,
                                   const struct raft_json *request, struct pending *pending)
 {
@@ -255,7 +257,7 @@ static struct raft_json *run_verb(const struct node_verb *verb, struct raft_serv
     }
     struct raft_json *answer = verb->answer(server, request);
     if (verb->is_step && raft_json_bool(answer, "ok", false) && raft_gate_is_closed(server->gate)) {
-        pending->done = answer;
+        pending->step_answer = answer;
         return NULL;
     }
     return answer;
@@ -290,28 +292,28 @@ static struct raft_json *start_request(void *context, uint32_t client,
 static void answer_when_written(struct raft_server_control *control, uint32_t client)
 {
     enum raft_server_work work = raft_server_log_work(control->server->log_thread);
-    struct raft_json *done = control->pending[client].done;
-    const char *unwritten = NULL;
-    if (work == RAFT_SERVER_WORKS) {
+    struct raft_json *answer = control->pending[client].step_answer;
+    const char *note = NULL;
+    if (work == RAFT_SERVER_WORKS) { /* still writing */
         if (raft_gate_is_closed(control->server->gate)) {
             return;
         }
-        unwritten = "time goes on, and the node is still writing to its log";
+        note = "time goes on, and the node is still writing to its log";
     } else if (work == RAFT_SERVER_LACKS_SPACE) {
-        unwritten = "the disk is full: its writes wait, and so do the messages that depend on them";
+        note = "the disk is full: its writes wait, and so do the messages that depend on them";
     }
-    if (unwritten != NULL) {
-        raft_json_add_string(raft_json_get(done, "notes"), NULL, unwritten);
+    if (note != NULL) {
+        raft_json_add_string(raft_json_get(answer, "notes"), NULL, note);
     }
-    control->pending[client].done = NULL;
-    raft_control_server_answer(control->clients, client, done);
+    control->pending[client].step_answer = NULL;
+    raft_control_server_answer(control->clients, client, answer);
 }
 
 void raft_server_control_turn(struct raft_server_control *control)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct pending *pending = &control->pending[i];
-        if (pending->done != NULL) {
+        if (pending->step_answer != NULL) {
             answer_when_written(control, i);
         }
         if (pending->transfer_to == 0) {

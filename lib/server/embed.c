@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks a raft_server_config, and opens the log, the transport and the server for it. */
+/* Checks a raft_server_config, and opens the log, the transport and the server for it. Also passes
+ * new endpoints of peers to a running server. A "place" describes a node: id, name and endpoint. */
 #include "server/embed.h"
 
 #include <errno.h>
@@ -44,8 +45,7 @@ struct raft_server_config raft_server_defaults(void)
 /* -- checks -------------------------------------------------------------------------------------*/
 
 /* Returns this node for i = 0, and the other nodes for i = 1 to others_count. */
-static const struct raft_server_place *find_node(const struct raft_server_config *config,
-                                                 uint32_t i)
+static const struct raft_server_place *node_at(const struct raft_server_config *config, uint32_t i)
 {
     return i == 0 ? &config->self : &config->others[i - 1];
 }
@@ -102,14 +102,15 @@ static const char *check_pair(const struct raft_server_place *first,
                                                                : NULL;
 }
 
+/* `members` is the name of the nodes' field in messages; NULL = they are `self` and `others`. */
 static enum raft_error check_nodes(const struct raft_server_config *config, const char *members,
                                    char *message, size_t message_bytes)
 {
     for (uint32_t i = 0; i <= config->others_count; i++) {
-        const struct raft_server_place *place = find_node(config, i);
+        const struct raft_server_place *place = node_at(config, i);
         const char *problem = check_node(place);
         for (uint32_t j = 0; problem == NULL && j < i; j++) {
-            problem = check_pair(find_node(config, j), place);
+            problem = check_pair(node_at(config, j), place);
         }
         if (problem != NULL && members != NULL) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s: %s", members, problem);
@@ -125,8 +126,8 @@ static enum raft_error check_nodes(const struct raft_server_config *config, cons
     return RAFT_OK;
 }
 
-/* Returns what is wrong with the other fields, or NULL. A text that begins with a colon follows the
- * name in *field. */
+/* Returns what is wrong with the other fields, or NULL. Where the field's name comes from `names`,
+ * it is stored in *field, and the result begins with the colon after it. */
 static const char *check_fields(const struct raft_server_config *config,
                                 const struct raft_server_names *names, const char **field)
 {
@@ -176,8 +177,8 @@ static const char *check_fields(const struct raft_server_config *config,
 }
 
 /* The program's own adapters may be made for another version, or lack a function. */
-static enum raft_error check_ports(const struct raft_server_config *config, char *message,
-                                   size_t message_bytes)
+static enum raft_error check_adapters(const struct raft_server_config *config, char *message,
+                                      size_t message_bytes)
 {
     const struct raft_serializer *const serializers[] = {config->serializer,
                                                          config->log_serializer};
@@ -206,7 +207,7 @@ static enum raft_error check_config(const struct raft_server_config *config,
     if (problem != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s%s", field, problem);
     }
-    enum raft_error error = check_ports(config, message, message_bytes);
+    enum raft_error error = check_adapters(config, message, message_bytes);
     return error == RAFT_OK ? check_nodes(config, names->members, message, message_bytes) : error;
 }
 
@@ -287,9 +288,10 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .copies = config->copies};
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];
-        endpoint->id = find_node(config, i)->id;
-        enum raft_error error = raft_endpoint_read_name(find_node(config, i)->endpoint, endpoint);
+        endpoint->id = node_at(config, i)->id;
+        enum raft_error error = raft_endpoint_read_name(node_at(config, i)->endpoint, endpoint);
         ASSERT(error == RAFT_OK); /* The endpoints and their number were checked. */
+        /* `others` lists all known nodes; node.config has the first voters. */
         (void)raft_config_set(&options->node.others, endpoint->id, RAFT_MEMBER_LEARNER);
         if (!config->joins) {
             (void)raft_config_set(&options->node.config, endpoint->id, RAFT_MEMBER_VOTER);
@@ -354,7 +356,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
     error = raft_server_open_with(parts, server, message, message_bytes);
     parts->options.error_file = NULL; /* The server has copied it. */
     if (error == RAFT_OK) {
-        (*server)->table = parts->options.shm;
+        (*server)->table = parts->options.shm; /* The server owns it. */
         (*server)->publisher.has_no_readers = true;
     } else {
         raft_shm_close(&parts->options.shm);
@@ -391,7 +393,7 @@ enum raft_error raft_server_open_named(const struct raft_server_config *config,
 {
     *server = NULL;
     if (config == NULL) {
-        return raft_server_check(config, message, message_bytes);
+        return raft_server_check(config, message, message_bytes); /* writes the error */
     }
     struct raft_server_parts parts = {
         .options = {.log = config->log, .udp = config->comms, .app = config->app}, .names = names};
@@ -409,6 +411,7 @@ struct introduction {
     struct raft_endpoint endpoint; /* port 0 = forget it */
 };
 
+/* Runs on the server's thread. */
 static void introduce(void *context, struct raft_node *node)
 {
     struct introduction *introduction = context;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Records and logs the errors of a server, and maps errors to exit codes. */
+/* Records and logs the errors of a server, and maps errors to exit codes. After a "handled" error
+ * the server goes on: a ring keeps the newest ones for the program. An "unhandled" error ends the
+ * server, and is appended to the error file. A "trouble" is the kind of an error. */
 #include "server/errors.h"
 
 #include <fcntl.h>
@@ -18,10 +20,10 @@
 #include "server/internal.h"
 
 struct raft_server_errors {
-    char *path;
+    char *path; /* of the error file; NULL = none */
     raft_id self;
-    struct raft_server_lines lines;
-    pthread_mutex_t lock;                            /* guards the fields below */
+    struct raft_server_lines lines; /* the program's logger; without one, stderr is used */
+    pthread_mutex_t lock;           /* guards the fields below */
     struct raft_server_error kept[RAFT_ERRORS_KEPT]; /* a ring */
     uint64_t count; /* since the list was cleared, also those no longer kept */
 };
@@ -181,6 +183,7 @@ enum raft_shm_exit raft_server_exit_code(enum raft_error error)
 
 /* -- unhandled errors ---------------------------------------------------------------------------*/
 
+/* Reports only the first such error: to the error file, the status table and the app. */
 void raft_server_end_unhandled(struct raft_server *server, enum raft_server_trouble trouble,
                                enum raft_error error, const char *text)
 {

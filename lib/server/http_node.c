@@ -37,8 +37,8 @@ static void add_differences(struct raft_http_call *call, struct raft_json *json)
     }
 }
 
-/* Returns what a running node waits for, or what an operator must do; NULL = nothing. Only the
- * sentence about a wait is written into `text`. */
+/* Returns what a running node waits for, or what an operator must do; NULL = nothing. The result is
+ * `text` only if it describes a wait. `leader` is 0 if there is none. */
 static const char *find_warning(const struct raft_server *server, raft_id leader,
                                 char text[RAFT_NODE_WAIT_TEXT])
 {
@@ -55,6 +55,7 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     }
     bool has_own_difference =
         raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
+    /* A difference that needs an operator matters more than a wait. */
     if (wait.kind != RAFT_WAIT_NOTHING && (!has_own_difference || list[0].heals)) {
         raft_node_wait_text(&wait, text, RAFT_NODE_WAIT_TEXT);
         return text;
@@ -98,21 +99,21 @@ static void answer_status(struct raft_http_call *call)
 {
     const struct raft_server *server = call->http->server;
     struct raft_json *json = raft_json_object();
-    char leader[96];
+    char leader_http[96];
     struct raft_node_status status;
     struct raft_shm_cause cause;
     char wait_text[RAFT_NODE_WAIT_TEXT];
-    const char *text = find_cause(server, &cause);
+    const char *cause_text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     uint32_t known = ~status.unknown;
     raft_id leader_id = known & RAFT_KNOWN_LEADER ? status.core.leader : 0;
-    bool is_known = raft_http_find_leader(call, leader, sizeof leader);
+    bool has_leader_http = raft_http_find_leader(call, leader_http, sizeof leader_http);
     raft_json_add_string(json, "role",
                          known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : NULL);
     raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);
     raft_json_add_id(json, "id", 'n', status.core.id);
     raft_json_add_id(json, "leader", 'n', leader_id);
-    raft_json_add_string(json, "leader_http", is_known ? leader : NULL);
+    raft_json_add_string(json, "leader_http", has_leader_http ? leader_http : NULL);
     raft_json_add_string(json, "app", call->http->options.app);
     raft_json_add_string(json, "substate",
                          known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(status.core.substate)
@@ -128,7 +129,8 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     add_founding(json, raft_node_founding(server->node));
     raft_json_add_string(json, "cause",
-                         text != NULL ? text : find_warning(server, status.core.leader, wait_text));
+                         cause_text != NULL ? cause_text
+                                            : find_warning(server, status.core.leader, wait_text));
     raft_http_answer_json(call, 200, json);
 }
 
@@ -159,8 +161,9 @@ static void find_health(const struct raft_server *server, struct health *health)
     }
     /* Two kinds of wait are about another node. While there is a leader, this one still serves. */
     enum raft_wait_kind kind = raft_node_wait(server->node).kind;
+    bool is_wait_warning = warning == health->wait_text;
     bool is_about_other_node =
-        warning == health->wait_text && (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE);
+        is_wait_warning && (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE);
     if (status.core.leader != 0 && is_about_other_node) {
         text = text != NULL ? text : warning;
     } else if (reason == NULL) {
@@ -170,7 +173,7 @@ static void find_health(const struct raft_server *server, struct health *health)
     health->text = text;
 }
 
-/* The state is looked up again, because it may have changed during the probe. */
+/* Runs after the test read of answer_health(). The node's state may have changed meanwhile. */
 static void finish_health(struct raft_http_call *call, bool can_read)
 {
     const struct raft_server *server = call->http->server;

@@ -17,15 +17,15 @@
 
 enum { COMMAND_HEAD_BYTES_MAX = 64 }; /* of an encoded command, without its topic and message */
 
-static void run_body(struct raft_http_call *call);
+static void submit_body(struct raft_http_call *call);
 static void list_topics(struct raft_http_call *call);
 static void get_message(struct raft_http_call *call);
 static void view_queues(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_queue_routes[] = {
-    {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, run_body, RAFT_QUEUE_CREATE},
+    {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_CREATE},
     {RAFT_HTTP_GET, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, list_topics, 0},
-    {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_STYLE_SUCCESS, run_body, RAFT_QUEUE_PUT},
+    {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_PUT},
     {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, 0},
     {RAFT_HTTP_GET, "/force-view-state-machine", "queue", RAFT_HTTP_STYLE_ERROR, view_queues, 0},
     {0},
@@ -56,7 +56,7 @@ static void answer_command(struct raft_http_call *call, struct raft_span result)
     }
 }
 
-static void put_json_string(struct raft_http_call *call, struct raft_span bytes)
+static void write_json_string(struct raft_http_call *call, struct raft_span bytes)
 {
     char *quoted = raft_json_quote(bytes.data, bytes.bytes);
     raft_http_write(call, quoted, strlen(quoted));
@@ -67,19 +67,20 @@ static void answer_message(struct raft_http_call *call, struct raft_span result)
 {
     if (check_status(call, result)) {
         raft_http_print(call, "{\"success\": true, \"message\": ");
-        put_json_string(call,
-                        (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
+        write_json_string(call,
+                          (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
         raft_http_print(call, "}");
         raft_http_answer(call, 200, "application/json");
     }
 }
 
-static void run(struct raft_http_call *call, enum raft_queue_op op, struct raft_span topic,
-                struct raft_span message)
+/* Encodes a command and submits it. The encoding fails (0 bytes) if a size is not allowed. */
+static void submit_command(struct raft_http_call *call, enum raft_queue_op op,
+                           struct raft_span topic, struct raft_span message)
 {
     const struct raft_queue_command command = {.op = op, .topic = topic, .message = message};
     size_t room = COMMAND_HEAD_BYTES_MAX + topic.bytes + message.bytes;
-    uint8_t *bytes = raft_malloc(room); /* not the maximum size, which is slower */
+    uint8_t *bytes = raft_malloc(room); /* A buffer of the maximum size would be slower. */
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, room)};
     if (message.bytes > RAFT_QUEUE_MESSAGE_BYTES_MAX) {
         raft_http_refuse(call, 413, "a message has at most 1 MiB");
@@ -94,7 +95,7 @@ static void run(struct raft_http_call *call, enum raft_queue_op op, struct raft_
 }
 
 /* Runs a command with the texts "topic" and, for PUT, "message" of the body. */
-static void run_body(struct raft_http_call *call)
+static void submit_body(struct raft_http_call *call)
 {
     enum raft_queue_op op = (enum raft_queue_op)call->route->op;
     struct raft_json *body = raft_http_body(call, false);
@@ -109,21 +110,22 @@ static void run_body(struct raft_http_call *call)
                              ? "the body must be an object with texts \"topic\", \"message\""
                              : "the body must be an object with a text \"topic\"");
     } else {
-        run(call, op, (struct raft_span){topic, strlen(topic)},
-            (struct raft_span){message, strlen(message)});
+        submit_command(call, op, (struct raft_span){topic, strlen(topic)},
+                       (struct raft_span){message, strlen(message)});
     }
     raft_json_free(&body);
 }
 
-/* This GET is an update: a 304 or 412 after it has run would lose the message. */
+/* This GET removes a message. So it refuses conditional headers such as If-Match: a 304 or 412
+ * after the command has run would lose the message. */
 static void get_message(struct raft_http_call *call)
 {
     if (raft_http_evaluate_conditions(&call->connection->reader) != 200) {
         raft_http_refuse(call, 501, "this condition is not supported for an update");
         return;
     }
-    run(call, RAFT_QUEUE_GET, (struct raft_span){call->rest, call->rest_bytes},
-        (struct raft_span){0});
+    submit_command(call, RAFT_QUEUE_GET, (struct raft_span){call->rest, call->rest_bytes},
+                   (struct raft_span){0});
 }
 
 /* -- lists --------------------------------------------------------------------------------------*/
@@ -142,7 +144,7 @@ static struct raft_queue_page read_next_page(const struct raft_http_call *call, 
     const struct raft_queue_command command = {.op = list->op, .from = list->from};
     const struct raft_app *app = call->http->server->options.app;
     struct raft_queue_page page;
-    uint8_t bytes[64];
+    uint8_t bytes[COMMAND_HEAD_BYTES_MAX];
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, sizeof bytes)};
     ASSERT(encoded.bytes > 0);
     struct raft_span result = {list->page, app->ops->query(app, encoded, list->page)};
@@ -152,13 +154,14 @@ static struct raft_queue_page read_next_page(const struct raft_http_call *call, 
     return page;
 }
 
-/* Writes the next page of the topics, or of the topics with their messages (the view). */
-static bool put_page(struct raft_http_call *call, void *context)
+/* Writes the next page of the topics, or of the topics with their messages (the view). Returns
+ * whether more pages follow. */
+static bool write_page(struct raft_http_call *call, void *context)
 {
     struct list *list = context;
     bool is_view = list->op == RAFT_QUEUE_VIEW;
     struct raft_queue_page page = read_next_page(call, list);
-    bool has_more = page.next.topic != 0 || page.next.message != 0;
+    bool has_more = page.next.topic != 0 || page.next.message != 0; /* both 0: the last page */
     struct raft_queue_record record;
     while (raft_queue_page_next(&page, &record)) {
         bool begins_queue = is_view && record.is_topic;
@@ -168,7 +171,7 @@ static bool put_page(struct raft_http_call *call, void *context)
         } else {
             raft_http_print(call, "%s", list->items_count++ > 0 ? ", " : "");
         }
-        put_json_string(call, record.bytes);
+        write_json_string(call, record.bytes);
         raft_http_print(call, "%s", begins_queue ? ": [" : "");
     }
     if (!has_more) {
@@ -181,7 +184,7 @@ static void answer_list(struct raft_http_call *call, enum raft_queue_op op)
 {
     struct list *list = raft_calloc(1, sizeof *list);
     list->op = op;
-    raft_http_answer_pieces(call, "application/json", put_page, list);
+    raft_http_answer_pieces(call, "application/json", write_page, list);
 }
 
 /* The linearizable read is complete, so the app's state is new enough. The result has only the
@@ -204,7 +207,7 @@ static void list_topics(struct raft_http_call *call)
                                                               : RAFT_REPLY_NO_LEADER);
         return;
     }
-    uint8_t bytes[64];
+    uint8_t bytes[COMMAND_HEAD_BYTES_MAX];
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, sizeof bytes)};
     ASSERT(encoded.bytes > 0);
     raft_http_query(call, encoded, answer_topics);

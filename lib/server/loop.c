@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The event loop of a server: libevent and one timerfd. */
+/* The event loop of a server: libevent and one timerfd. A "watch" calls a function when a
+ * descriptor is readable, with the priority RAFT_SERVER_FIRST or RAFT_SERVER_LATER. The callback
+ * `wake` runs when the timer expires, or on request. */
 #include <stdlib.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -17,8 +19,8 @@ enum { LATER_USEC_MAX = 2000, LATER_CALLBACKS_MAX = 8 };
 /* Longer sleeps are shortened; one more wake-up costs nothing. */
 #define SLEEP_NS_MAX UINT64_C(3600000000000)
 
-/* A timer that is set earlier than needed is not moved, which saves a system call. It is moved if
- * it would expire within this time. */
+/* A timer that is set earlier than needed is left as it is, which saves a system call. But if it
+ * would expire within this time, it is moved, to avoid the needless wake-up. */
 enum { EARLY_NS_MIN = 400000 };
 
 struct raft_server_watch {
@@ -49,7 +51,7 @@ static void read_timer(void *context)
 {
     struct raft_server_loop *loop = context;
     uint64_t expirations;
-    if (read(loop->timer_fd, &expirations, sizeof expirations) > 0) { /* else it was set again */
+    if (read(loop->timer_fd, &expirations, sizeof expirations) > 0) { /* else it was moved */
         loop->timer_at = 0;
         loop->wake.callback(loop->wake.context);
     }
@@ -116,7 +118,7 @@ void raft_server_loop_unwatch(struct raft_server_loop *loop)
 
 void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
 {
-    if (ns == UINT64_MAX) {
+    if (ns == UINT64_MAX) { /* never */
         set_timer(loop, 0);
         return;
     }
@@ -126,7 +128,9 @@ void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
     }
     uint64_t now = raft_clock_ns();
     uint64_t at = now + (ns < SLEEP_NS_MAX ? ns : SLEEP_NS_MAX);
-    if (loop->timer_at > at || loop->timer_at < now + EARLY_NS_MIN) {
+    bool is_too_late = loop->timer_at > at;
+    bool is_unset_or_near = loop->timer_at < now + EARLY_NS_MIN;
+    if (is_too_late || is_unset_or_near) {
         set_timer(loop, at);
     }
 }
