@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Explains a program's mistakes to its user, in three parts. It notes which fields could not be
- * read, and so which checks cannot be made. It keeps the newest LINES messages in a ring, to quote
- * those that prove a verdict. And it finds the line of stderr that says why the program has ended.
+ * Explains a program's mistakes to its user, in four parts. It notes which fields could not be
+ * read, and so which checks cannot be made. It keeps the newest RING messages, to quote those
+ * that prove a verdict. It passes the log entries in them to the host. And it finds the line of
+ * stderr that says why the program has ended.
  */
 #include <inttypes.h>
 #include <signal.h>
@@ -17,15 +18,16 @@
 #define BIT RAFT_PROGRAM_BIT
 
 /* Of a long line, only HEAD_BYTES from its beginning and TAIL_BYTES from its end are kept. */
-enum { LINES = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
-enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 };
+enum { RING = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
+enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 }; /* 1 to 4: vote, append, and their replies */
 enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
 enum { ANSWERS_MAX = 4 };   /* the most answers to one request that it quotes */
-enum { TOLD = 1024, ENTRY_BYTES = 150 }; /* entries whose hash is kept; bytes of a quoted command */
-enum { SPARE_BYTES = 4 };                /* the status table cuts so many bytes off a full text */
+enum { TOLD = 1024 };       /* entries whose hash is kept, so that the host gets each only once */
+enum { ENTRY_BYTES = 150 }; /* of a quoted command */
+enum { SPARE_BYTES = 4 };   /* the status table cuts so many bytes off a full text */
 
-struct seen {
+struct seen { /* A message in the ring. An id or reply_to of -1 means that it has none. */
     raft_id from;
     raft_id to;
     int64_t id;
@@ -39,8 +41,8 @@ struct raft_adapter_proofs {
     uint64_t count;
     uint32_t unread;       /* fields that no message of their kind has had so far */
     uint32_t found[TYPES]; /* fields that were read, by type of message */
-    bool has_entries;
-    bool has_granted;
+    bool has_entries;      /* a list of entries was read */
+    bool has_granted;      /* this node has granted a vote */
     uint64_t granted_hash; /* unread_hash of the newest vote that it has granted */
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
     const char *vote_message; /* the kind of message with vote_keys; NULL = none */
@@ -48,7 +50,7 @@ struct raft_adapter_proofs {
     bool ignores_replies;     /* the same */
     bool ignores_heartbeats;  /* the same */
     uint64_t told[TOLD];      /* hashes of the entries that the host has got, by index */
-    struct seen seen[LINES];  /* only `count` of them are set */
+    struct seen seen[RING];   /* only `count` of them are set */
 };
 
 struct raft_adapter_proofs *raft_adapter_proofs_create(void)
@@ -88,7 +90,8 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
     enum raft_message_type type = message->meaning.type;
     /* An empty list does not show that entries can be read. */
     proofs->has_entries |= type == RAFT_MESSAGE_APPEND && message->meaning.append.count > 0;
-    uint32_t entries = proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
+    uint32_t unread_entries =
+        proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
     if (type == 0 || type > RAFT_MESSAGE_APPEND_REPLY) {
         return;
     }
@@ -97,11 +100,11 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
         proofs->ignores_heartbeats != raft_facts_ignores_heartbeats(adapter->names) ||
         proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
         proofs->ignores_replies != raft_facts_ignores_replies(adapter->names);
-    bool has_new_fields =
-        (~message->missing & ~found[type]) != 0 || entries != (proofs->unread & BIT(ENTRIES));
+    bool has_new_fields = (~message->missing & ~found[type]) != 0 ||
+                          unread_entries != (proofs->unread & BIT(ENTRIES));
     if (has_new_vote_keys || has_new_doubts || has_new_fields) {
         found[type] |= ~message->missing;
-        proofs->unread = entries;
+        proofs->unread = unread_entries;
         proofs->ignores_heartbeats = raft_facts_ignores_heartbeats(adapter->names);
         proofs->ignores_replies = raft_facts_ignores_replies(adapter->names);
         proofs->doubts_commits = raft_facts_doubts_commits(adapter->facts);
@@ -119,9 +122,9 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
 {
     struct raft_adapter_proofs *proofs = adapter->proofs;
     if (message->dest[0] == 'c' || message->src[0] == 'c') {
-        return;
+        return; /* from or to a client */
     }
-    struct seen *kept = &proofs->seen[proofs->count++ % LINES];
+    struct seen *kept = &proofs->seen[proofs->count++ % RING];
     const char *text = line.data;
     bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
     *kept = (struct seen){.from = message->from,
@@ -205,28 +208,33 @@ const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule)
     return &rules[rule];
 }
 
+static bool is_request_of(const struct seen *kept, struct raft_program_proof proof)
+{
+    return kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0;
+}
+
 /* Marks a request and its first answers in is_shown; a duplicated request may get several. Prefers
  * a request of the verdict's term to a newer one, because a restarted node uses its ids again. */
 static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_program_proof proof,
-                       raft_term term, bool is_shown[LINES])
+                       raft_term term, bool is_shown[RING])
 {
-    uint64_t first = proofs->count > LINES ? proofs->count - LINES : 0;
-    uint64_t at = UINT64_MAX;
+    uint64_t first = proofs->count > RING ? proofs->count - RING : 0;
+    uint64_t at = UINT64_MAX; /* of the request; if none is found, the second loop does not run */
     for (uint64_t i = first; i < proofs->count && proof.from != 0 && proof.id >= 0; i++) {
-        const struct seen *kept = &proofs->seen[i % LINES];
-        if (kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0 &&
-            (at == UINT64_MAX || proofs->seen[at % LINES].term != term)) {
+        const struct seen *kept = &proofs->seen[i % RING];
+        if (is_request_of(kept, proof) &&
+            (at == UINT64_MAX || proofs->seen[at % RING].term != term)) {
             at = i;
         }
     }
     for (uint64_t i = at, answers = 0; i < proofs->count && answers < ANSWERS_MAX; i++) {
-        const struct seen *kept = &proofs->seen[i % LINES];
+        const struct seen *kept = &proofs->seen[i % RING];
         bool is_answer = kept->to == proof.from && kept->reply_to == proof.id;
-        if (answers > 0 && kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0 &&
-            strcmp(kept->text, proofs->seen[at % LINES].text) != 0) {
+        if (answers > 0 && is_request_of(kept, proof) &&
+            strcmp(kept->text, proofs->seen[at % RING].text) != 0) {
             return; /* The id is used again. */
         }
-        is_shown[i % LINES] |= i == at || is_answer;
+        is_shown[i % RING] |= i == at || is_answer;
         answers += is_answer ? 1 : 0;
     }
 }
@@ -234,15 +242,15 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
 /* Marks what the node had to count: the answers in its election, or the newest answer of each
  * follower. */
 static void mark_counted(const struct raft_adapter *adapter,
-                         const struct raft_program_verdict *verdict, bool is_shown[LINES])
+                         const struct raft_program_verdict *verdict, bool is_shown[RING])
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
     enum raft_program_rule rule = verdict->rule;
     bool is_election = rule == RAFT_PROGRAM_RULE_MAJORITY || rule == RAFT_PROGRAM_RULE_ONE_LEADER;
     uint64_t followers = 0;
     uint32_t count = 0;
-    for (uint64_t i = proofs->count; i > 0 && i + LINES > proofs->count; i--) {
-        const struct seen *kept = &proofs->seen[(i - 1) % LINES];
+    for (uint64_t i = proofs->count; i > 0 && i + RING > proofs->count; i--) {
+        const struct seen *kept = &proofs->seen[(i - 1) % RING];
         bool is_own = kept->from == adapter->id;
         const struct raft_program_proof request = {adapter->id, is_own ? kept->id : kept->reply_to};
         uint64_t bit = UINT64_C(1) << kept->from % 64;
@@ -252,7 +260,7 @@ static void mark_counted(const struct raft_adapter *adapter,
                       kept->type == RAFT_MESSAGE_APPEND_REPLY && !is_own;
         if ((is_vote || is_ack) && kept->term == verdict->term && count++ < COUNTED_MAX) {
             followers |= bit;
-            is_shown[(i - 1) % LINES] = true;
+            is_shown[(i - 1) % RING] = true;
             /* A refusal may have another term. */
             mark_proof(proofs, request, kept->term, is_shown);
         }
@@ -264,15 +272,15 @@ static void add_messages(const struct raft_adapter *adapter, struct raft_json *m
                          const struct raft_program_verdict *verdict)
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
-    bool is_shown[LINES] = {false};
+    bool is_shown[RING] = {false};
     mark_counted(adapter, verdict, is_shown);
     for (size_t i = 0; i < sizeof verdict->proofs / sizeof verdict->proofs[0]; i++) {
         mark_proof(proofs, verdict->proofs[i], verdict->term, is_shown);
     }
-    for (uint64_t i = proofs->count > LINES ? proofs->count - LINES : 0; i < proofs->count; i++) {
+    for (uint64_t i = proofs->count > RING ? proofs->count - RING : 0; i < proofs->count; i++) {
         char safe[4 * TEXT_BYTES];
-        const char *text = proofs->seen[i % LINES].text;
-        if (is_shown[i % LINES] || i + 1 == proofs->count) {
+        const char *text = proofs->seen[i % RING].text;
+        if (is_shown[i % RING] || i + 1 == proofs->count) {
             raft_text_escape((struct raft_span){text, strcspn(text, "\r\n")}, safe, sizeof safe);
             raft_json_add_string(messages, NULL, safe);
         }
@@ -300,11 +308,12 @@ struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
 void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t bytes)
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
-    const char *line = proofs->count > 0 ? proofs->seen[(proofs->count - 1) % LINES].text : "";
+    const char *line = proofs->count > 0 ? proofs->seen[(proofs->count - 1) % RING].text : "";
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
 }
 
-/* The note quotes the message. A long one is kept without its middle, so the command is added. */
+/* Passes each new entry to the host, with a note that quotes the message. A long message is kept
+ * without its middle, so the note then quotes the entry's command too. */
 void raft_adapter_tell_entries(struct raft_adapter *adapter,
                                const struct raft_program_message *message)
 {
@@ -352,7 +361,7 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
 {
     char cause[CAUSE_BYTES];
     const char *found = "";
-    const char *error = NULL;
+    const char *previous_error = NULL;
     for (const char *line = errors; *line != 0 && !is_cause(found);) {
         size_t length = strcspn(line, "\n");
         if (*found != 0 &&
@@ -360,12 +369,13 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
             break;
         }
         bool is_trace = strchr(" \t}", *line) != NULL || strncmp(line, "Node.js v", 9) == 0;
-        found = length > 0 && !(is_trace && *found != 0) ? line : found;
+        found = length > 0 && (!is_trace || *found == 0) ? line : found;
         if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper */
             /* The last error only says that it exits, so the one before is taken. */
-            found =
-                error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL ? error : found;
-            error = line;
+            found = previous_error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL
+                        ? previous_error
+                        : found;
+            previous_error = line;
         }
         line += length + (line[length] != 0);
     }

@@ -5,6 +5,7 @@
  * before and an entry of its own term are committed. A joint configuration is followed by its new
  * half. Only the first entry of a term may repeat the members at once, to register their data
  * folders. Each node uses the newest configuration in its own log.
+ * A "chain" is the audit's copy of a log. The configuration at index UINT64_MAX is the newest one.
  */
 #include "check/check.h"
 
@@ -39,12 +40,12 @@ static raft_index find_term_start(const struct raft_chain *chain, raft_term term
 /* A leader may append a configuration only after the one before, and an entry of its term, are
  * committed. */
 static void judge_leader(struct raft_audit *audit, const struct raft_audit_node *node,
-                         const struct raft_check_config *before, const struct raft_entry *entry)
+                         const struct raft_check_config *previous, const struct raft_entry *entry)
 {
     raft_index start = find_term_start(&node->chain, node->term);
-    if (!is_committed(audit, &node->chain, before->index)) {
+    if (!is_committed(audit, &node->chain, previous->index)) {
         raft_audit_fail(audit, "leader n%u appends configuration %llu before %llu is committed",
-                        node->id, (ull)entry->index, (ull)before->index);
+                        node->id, (ull)entry->index, (ull)previous->index);
     }
     if (start > node->chain.count || !is_committed(audit, &node->chain, start)) {
         raft_audit_fail(audit,
@@ -57,7 +58,7 @@ static void judge_leader(struct raft_audit *audit, const struct raft_audit_node 
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
-    const struct raft_check_config *before = raft_audit_config(audit, &node->chain, UINT64_MAX);
+    const struct raft_check_config *previous = raft_audit_config(audit, &node->chain, UINT64_MAX);
     struct raft_check_config config = {.index = event->entry->index};
     if (event->entry->type != RAFT_ENTRY_CONFIG) {
         return;
@@ -67,50 +68,52 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
                         event->id);
         return;
     }
-    bool has_same_members = config.voters == before->voters && config.old == before->old &&
-                            config.learners == before->learners;
+    bool has_same_members = config.voters == previous->voters && config.old == previous->old &&
+                            config.learners == previous->learners;
     bool is_first_of_term = raft_chain_last(&node->chain).term < event->entry->term;
     if (has_same_members && is_first_of_term) {
-        return;
+        return; /* It only registers the data folders. */
     }
     /* A node that joins knows no configuration before its first one. */
-    if (before->voters != 0 && !raft_check_config_intersect(before, &config)) {
+    if (previous->voters != 0 && !raft_check_config_intersect(previous, &config)) {
         raft_audit_fail(audit, "configurations %llu and %llu have quorums that do not meet",
-                        (ull)before->index, (ull)config.index);
+                        (ull)previous->index, (ull)config.index);
     }
-    if (before->old != 0 && (config.old != 0 || config.voters != before->voters)) {
+    bool is_after_joint = previous->old != 0;
+    bool is_its_new_half = config.old == 0 && config.voters == previous->voters;
+    if (is_after_joint && !is_its_new_half) {
         raft_audit_fail(audit, "joint configuration %llu is left for another one at %llu",
-                        (ull)before->index, (ull)config.index);
+                        (ull)previous->index, (ull)config.index);
     }
     if (node->role == RAFT_ROLE_LEADER) {
-        judge_leader(audit, node, before, event->entry);
+        judge_leader(audit, node, previous, event->entry);
     }
 }
 
 static void on_config(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct config_state *s = audit->state;
-    s->nodes[event->id - 1].has_reported = true;
-    s->nodes[event->id - 1].index = event->index;
-    s->nodes[event->id - 1].voters = event->set;
+    struct config_state *state = audit->state;
+    state->nodes[event->id - 1].has_reported = true;
+    state->nodes[event->id - 1].index = event->index;
+    state->nodes[event->id - 1].voters = event->set;
 }
 
 static void on_start(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    struct config_state *s = audit->state;
-    s->nodes[event->id - 1].has_reported = false;
+    struct config_state *state = audit->state;
+    state->nodes[event->id - 1].has_reported = false;
 }
 
-/* Within a step a log and the configuration in use may differ, but not when the node makes a
- * promise or campaigns. */
+/* Checks that a node uses the newest configuration of its log. The two may differ within a step, so
+ * this runs only when it makes a promise, or becomes a candidate or leader. */
 static void judge_reported(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    const struct config_state *s = audit->state;
+    const struct config_state *state = audit->state;
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_check_config *newest = raft_audit_config(audit, &node->chain, UINT64_MAX);
-    raft_index index = s->nodes[event->id - 1].index;
-    uint64_t voters = s->nodes[event->id - 1].voters;
-    if (!s->nodes[event->id - 1].has_reported ||
+    raft_index index = state->nodes[event->id - 1].index;
+    uint64_t voters = state->nodes[event->id - 1].voters;
+    if (!state->nodes[event->id - 1].has_reported ||
         (event->kind == RAFT_ON_ROLE && event->role == RAFT_ROLE_FOLLOWER)) {
         return;
     }

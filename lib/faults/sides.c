@@ -18,6 +18,7 @@ static bool copy_side(char side[RAFT_LINK_SIDE_BYTES], const char *text, size_t 
     return true;
 }
 
+/* "n1:n2", "n1>n2" and "n1->n2" mean one direction, "n1-n2" both. "n2" alone means "n2-*". */
 bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
 {
     const char *separator = strpbrk(text, ":>");
@@ -29,8 +30,8 @@ bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
     }
     bool is_arrow = *separator == '>' && separator > text && separator[-1] == '-'; /* n1->n2 */
     size_t from_length = (size_t)(separator - text) - (is_arrow ? 1 : 0);
-    return strpbrk(separator + 1, sides->both ? "-" : ":>") == NULL &&
-           copy_side(sides->from, text, from_length) &&
+    bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != NULL;
+    return !has_second_separator && copy_side(sides->from, text, from_length) &&
            copy_side(sides->to, separator + 1, strlen(separator + 1));
 }
 
@@ -41,7 +42,8 @@ static uint64_t find_others(uint64_t all, uint64_t side)
     return (others & ~RAFT_FAULT_LATER_BIT) != 0 ? others : all;
 }
 
-/* A node has no link to itself. But RAFT_FAULT_LATER stands for many nodes, so it has one. */
+/* Returns whether it added a link between two present nodes. A node has no link to itself, but the
+ * slot RAFT_FAULT_LATER has one, because it stands for many nodes. */
 bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
 {
     bool has_link = false;
@@ -55,6 +57,7 @@ bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
     return has_link;
 }
 
+/* As raft_fault_add_links(), but an end may be RAFT_LINK_OTHERS: the nodes not at the other end. */
 bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *ends)
 {
     uint64_t from = ends->from;

@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the sentence of a step (see describe.h): selects the function for the kind of its facts.
+ * SAY() appends to the sentence, WHY() to the reason after it. `places` is a mask of nodes.
  */
 #include "recorder/describe.h"
 #include "base/text.h"
+
+/* Only raftctl's own nodes report their timers. The others are seen through messages or probes. */
+static bool is_own_node(const struct raft_scene_node *node)
+{
+    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
+}
 
 /* Quotes the failed check. For a program that leads with too few votes, names the missing ones. */
 static void describe_broken(const struct raft_recording *recording, struct raft_describe *out)
@@ -12,7 +19,7 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     uint64_t places = 0;
     *out = recording->verdict;
-    if (leader == NULL || scene->is_joint || raft_scene_knows(leader, RAFT_KNOWN_TIMER) ||
+    if (leader == NULL || scene->is_joint || is_own_node(leader) ||
         (uint32_t)__builtin_popcountll(leader->counted_votes) >= raft_scene_quorum(scene)) {
         return;
     }
@@ -33,8 +40,8 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
     const struct raft_fact *fact = &recording->facts.list[0];
     if (recording->facts.count > 1) {
         SAY("%u held messages are dropped.", recording->facts.count);
-    } else if (fact->peer == 0 || fact->node == 0) {
-        SAY("A held message is dropped at n%u.", fact->peer + fact->node);
+    } else if (fact->peer == 0 || fact->node == 0) { /* One end is a client. */
+        SAY("A held message is dropped at n%u.", fact->node != 0 ? fact->node : fact->peer);
     } else {
         SAY("A held message from n%u to n%u is dropped.", fact->peer, fact->node);
     }
@@ -53,16 +60,17 @@ static void describe_probed(const struct raft_recording *recording, struct raft_
     WHY("Probes show no votes and no entries, so the picture leaves them out.");
 }
 
-/* For a step about logs, says whether it is inferred from messages or probes, and whether changes
- * may be missing. Only a node that reports its timer reports its log too. */
+/* For a step about logs, says whether it is inferred from messages or probes, or is incomplete. */
 static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
-    bool is_log = fact->kind == RAFT_FACT_BUSY ||
-                  (fact->kind >= RAFT_FACT_WRITE && fact->kind <= RAFT_FACT_LEARN &&
-                   fact->kind != RAFT_FACT_MISFIT);
-    if (is_log && !raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
+    enum raft_fact_kind kind = fact->kind;
+    bool is_about_log = kind == RAFT_FACT_WRITE || kind == RAFT_FACT_DELETE ||
+                        kind == RAFT_FACT_LOSS || kind == RAFT_FACT_STORE ||
+                        kind == RAFT_FACT_COMMIT || kind == RAFT_FACT_LEARN ||
+                        kind == RAFT_FACT_BUSY;
+    if (is_about_log && !is_own_node(node)) {
         const char *source = (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages";
         SAY("According to the %s, ", source);
         WHY("Only %s are seen, not what a node does or when. ", source);
@@ -71,7 +79,7 @@ static void describe_source(const struct raft_recording *recording, struct raft_
     for (uint32_t i = 0; i < recording->past.count; i++) {
         is_late |= recording->past.nodes[i].is_late;
     }
-    if (is_log && is_late) {
+    if (is_about_log && is_late) {
         WHY("Some changes of the marked logs may not be recorded, so they may be longer. ");
     }
 }

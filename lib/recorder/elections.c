@@ -2,7 +2,7 @@
  *
  * Builds the list of candidacies from events. Each take_*() function handles one kind of event. A
  * request for votes begins a candidacy; a win, another role or the end of the process ends it. Both
- * the voter and the candidate report an answer, and note_answer() merges the two reports.
+ * the voter and the candidate report an answer, and store_answer() merges the two reports.
  */
 #include "recorder/elections.h"
 
@@ -42,9 +42,10 @@ static bool is_open(const struct raft_ending *ending)
     return ending->kind == RAFT_ENDING_NONE || ending->kind == RAFT_ENDING_PAUSED;
 }
 
-/* Ends the last candidacy of a node, or its time as a leader. RAFT_ENDING_NONE ends a pause. */
-static void end_last(struct raft_elections *elections, raft_id id, uint64_t time,
-                     const struct raft_ending *ending)
+/* Ends or pauses the last candidacy of a node, or its time as a leader. With RAFT_ENDING_NONE, a
+ * paused one goes on. */
+static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t time,
+                         const struct raft_ending *ending)
 {
     struct raft_candidacy *last = find_last(elections, id);
     if (last != NULL && is_open(&last->ending)) {
@@ -53,6 +54,7 @@ static void end_last(struct raft_elections *elections, raft_id id, uint64_t time
         last->ending = *ending;
     }
     if (elections->leader.id == id && is_open(&elections->leader.ending)) {
+        /* Once the leader is gone, the next timeout is the first without a leader. */
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
         elections->leader.ending = *ending;
     }
@@ -74,7 +76,7 @@ static void take_process(struct raft_elections *elections, const struct raft_shm
     if (has_pid_or_signal) {
         raft_shm_event_text(event, ending.text, sizeof ending.text);
     }
-    end_last(elections, event->node, time, &ending);
+    end_or_pause(elections, event->node, time, &ending);
 }
 
 /* Probes show no traces, and may miss a role. So a candidacy or the time of a leader also ends when
@@ -95,7 +97,7 @@ static void take_role(struct raft_elections *elections, const struct raft_shm_ev
         ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
     }
     if (ending.kind != RAFT_ENDING_NONE) {
-        end_last(elections, event->node, time, &ending);
+        end_or_pause(elections, event->node, time, &ending);
     }
     if (role == RAFT_ROLE_LEADER) {
         elections->leader = (struct raft_elected){.id = event->node, .term = term};
@@ -111,7 +113,8 @@ static void take_role_known(struct raft_elections *elections, const struct raft_
     bool leads = event->b == RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
     raft_term term = raft_shm_term_of(event);
     if (event->b == RAFT_SHM_ROLE_UNKNOWN) {
-        end_last(elections, event->node, time, &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
+        end_or_pause(elections, event->node, time,
+                     &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
     }
     /* A leader of the same term has led all the time. */
     if (leads && last != NULL && last->is_elected && last->term == term &&
@@ -151,6 +154,8 @@ static struct raft_elections_node *find_or_add_node(struct raft_elections *elect
     return &elections->nodes[elections->nodes_count++];
 }
 
+/* Returns the candidacy for a request for votes or pre-votes. It continues the node's last one if
+ * that has the same term and was not won. Otherwise it ends the last one and adds a new one. */
 static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
                                               const struct raft_shm_event *event, uint64_t time)
 {
@@ -160,7 +165,8 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         candidacy != NULL && candidacy->term == raft_shm_term_of(event) && !candidacy->is_elected;
     bool has_failed_pre_vote =
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
-    if (has_failed_pre_vote && node->trigger.kind != RAFT_TRIGGER_UNSEEN) { /* It begins anew. */
+    /* A new attempt after a failed pre-vote replaces the old one: removes that from the list. */
+    if (has_failed_pre_vote && node->trigger.kind != RAFT_TRIGGER_UNSEEN) {
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
         candidacy = NULL;
@@ -170,7 +176,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
                                                        ? RAFT_ENDING_UNSEEN
                                                        : RAFT_ENDING_AGAIN};
-        end_last(elections, event->node, time, &ending);
+        end_or_pause(elections, event->node, time, &ending);
         candidacy = append_candidacy(elections);
         *candidacy = (struct raft_candidacy){.id = event->node,
                                              .term = raft_shm_term_of(event),
@@ -200,7 +206,7 @@ const struct raft_answered *raft_elections_answer(const struct raft_candidacy *c
 }
 
 /* Stores an answer. The voter reports it first, then the candidate. It may come twice. */
-static void note_answer(struct raft_candidacy *candidacy, const struct raft_answered *answer)
+static void store_answer(struct raft_candidacy *candidacy, const struct raft_answered *answer)
 {
     struct raft_answered *stored =
         (struct raft_answered *)raft_elections_answer(candidacy, answer->voter, answer->is_pre);
@@ -221,7 +227,7 @@ static void note_answer(struct raft_candidacy *candidacy, const struct raft_answ
 }
 
 /* Handles a candidate's report that an answer has reached it. */
-static void take_count(struct raft_candidacy *own, const struct raft_shm_event *event)
+static void take_arrived_answer(struct raft_candidacy *own, const struct raft_shm_event *event)
 {
     bool is_pre = raft_shm_is_pre_vote(event);
     bool is_granted = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_RECEIVED;
@@ -235,7 +241,7 @@ static void take_count(struct raft_candidacy *own, const struct raft_shm_event *
     const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
     if (is_granted || is_pre || raft_shm_term_of(event) >= own->term ||
         (reported != NULL && reported->answer == RAFT_ANSWER_REFUSED)) {
-        note_answer(own, &answer);
+        store_answer(own, &answer);
     }
     if (is_granted && !is_pre) {
         own->counted = (uint32_t)event->c; /* its votes so far */
@@ -246,7 +252,8 @@ static void take_count(struct raft_candidacy *own, const struct raft_shm_event *
 static bool can_answer(const struct raft_candidacy *candidacy, const struct raft_answered *refusal,
                        raft_term voter_term)
 {
-    if (refusal->is_pre == candidacy->has_requested_votes) {
+    bool is_in_pre_vote = !candidacy->has_requested_votes;
+    if (refusal->is_pre != is_in_pre_vote) {
         return false;
     }
     if (refusal->reason == RAFT_VOTE_REASON_TERM) {
@@ -258,20 +265,20 @@ static bool can_answer(const struct raft_candidacy *candidacy, const struct raft
 
 /* Stores an answer in the candidacy of this term, which may be an old one. Votes, and the refusals
  * of a user's program, name the term of their request. */
-static void note_in_term(struct raft_elections *elections, raft_id id, uint32_t term,
-                         const struct raft_answered *answer)
+static void store_answer_in_term(struct raft_elections *elections, raft_id id, uint32_t term,
+                                 const struct raft_answered *answer)
 {
     for (size_t i = elections->count; i > 0; i--) {
         struct raft_candidacy *candidacy = &elections->list[i - 1];
         if (candidacy->id == id && (uint32_t)candidacy->term == term) {
-            note_answer(candidacy, answer);
+            store_answer(candidacy, answer);
             return;
         }
     }
 }
 
 /* Handles a voter's report that it has granted or refused its vote. */
-static void take_answer(struct raft_elections *elections, const struct raft_shm_event *event)
+static void take_given_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
     struct raft_candidacy *candidate = find_last(elections, raft_shm_peer_of(event));
     const struct raft_candidacy *own = find_last(elections, event->node);
@@ -280,14 +287,14 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
     if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
         voter->term = answer.is_pre ? voter->term : raft_shm_term_of(event);
-        note_in_term(elections, raft_shm_peer_of(event), (uint32_t)raft_shm_term_of(event),
-                     &answer);
+        store_answer_in_term(elections, raft_shm_peer_of(event), (uint32_t)raft_shm_term_of(event),
+                             &answer);
         return;
     }
     answer.answer = RAFT_ANSWER_REFUSED;
     if (!raft_refusal_has_reason(event->c)) {
         uint32_t request_term = (uint32_t)(event->c >> 32);
-        note_in_term(elections, raft_shm_peer_of(event), request_term, &answer);
+        store_answer_in_term(elections, raft_shm_peer_of(event), request_term, &answer);
         return;
     }
     answer.has_reason = true;
@@ -297,7 +304,7 @@ static void take_answer(struct raft_elections *elections, const struct raft_shm_
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
     if (candidate != NULL && can_answer(candidate, &answer, voter->term)) {
-        note_answer(candidate, &answer);
+        store_answer(candidate, &answer);
     }
 }
 
@@ -311,9 +318,9 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
     own->tries += is_pre ? 1 : 0;
-    own->answers_count = is_pre ? 0 : own->answers_count;
+    own->answers_count = is_pre ? 0 : own->answers_count; /* Each pre-vote round starts empty. */
     own->has_requested_votes |= !is_pre;
-    note_answer(own, &self);
+    store_answer(own, &self);
 }
 
 static void take_timeout(struct raft_elections *elections, const struct raft_shm_event *event,
@@ -344,11 +351,11 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
     uint64_t votes = event->c;
     uint32_t voters = (uint32_t)event->d;
     elections->voters = elections->has_changed ? elections->voters : voters;
-    elections->has_unread |= votes == 0;
+    elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
     if (raft_shm_peer_of(event) != 0) { /* Its election was not seen. */
-        end_last(elections, event->node, time,
-                 &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
+        end_or_pause(elections, event->node, time,
+                     &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
     } else if (own != NULL) {
         own->is_elected = true;
         own->end = time;
@@ -379,12 +386,12 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
-        take_answer(elections, event);
+        take_given_answer(elections, event);
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
         if (own != NULL) {
-            take_count(own, event);
+            take_arrived_answer(own, event);
         }
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
@@ -398,7 +405,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         find_or_add_node(elections, event->node)->term = raft_shm_term_of(event);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        end_last(elections, event->node, time, &ending);
+        end_or_pause(elections, event->node, time, &ending);
         break;
     default:
         break;

@@ -12,10 +12,8 @@ enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
 {
     const struct raft_answered *answer =
         raft_elections_answer(candidacy, voter->id, !candidacy->has_requested_votes);
-    raft_id vote =
-        candidacy->has_requested_votes && voter->has_record && voter->node.term == candidacy->term
-            ? voter->node.vote
-            : 0;
+    bool is_in_term = voter->has_record && voter->node.term == candidacy->term;
+    raft_id vote = candidacy->has_requested_votes && is_in_term ? voter->node.vote : 0;
     bool is_counted = answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
     if (vote == 0 || is_counted) {
         return answer != NULL ? answer->answer : RAFT_ANSWER_NONE;
@@ -55,6 +53,8 @@ bool raft_elections_saw_end(const struct raft_candidacy *candidacy)
            candidacy->ending.kind != RAFT_ENDING_UNELECTED;
 }
 
+/* A rival is another node that was a candidate in the same term at the same time. `asked` is when a
+ * candidate asked for votes, and `end` is 0 while its candidacy lasts. */
 bool raft_elections_has_rival(const struct raft_elections *elections,
                               const struct raft_candidacy *candidacy)
 {
@@ -96,32 +96,33 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
 {
     uint32_t candidates = 0;
     uint32_t rivals = 0;
-    uint32_t votes = 0; /* for the rivals */
-    uint32_t most = 0;  /* highest sum of a candidate's votes and count_withheld() */
+    uint32_t rival_votes = 0;
+    uint32_t most = 0; /* highest sum of a candidate's votes and count_withheld() */
     bool is_elected = false;
-    /* Is the number of voters in this term known? elections->voters is valid until the members
-     * first change (has_changed). The argument `voters` is certain only if they never changed. */
-    bool is_known = elections->voters != 0 || !elections->has_changed;
+    /* elections->voters is the number before the first change of the members, or 0. The argument
+     * `voters` is the fallback. It is certain for this term only if the members never changed. */
+    bool knows_voters = elections->voters != 0 || !elections->has_changed;
     *round = (struct raft_round){.term = term};
     round->count = list_term(elections, term, round->list);
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
-        uint32_t own = candidacy->has_requested_votes ? raft_elections_votes(candidacy, false) : 0;
+        uint32_t own_votes =
+            candidacy->has_requested_votes ? raft_elections_votes(candidacy, false) : 0;
         is_elected |= candidacy->is_elected;
-        is_known &= !candidacy->is_after_change;
+        knows_voters &= !candidacy->is_after_change;
         candidates += candidacy->has_requested_votes ? 1 : 0;
         if (raft_elections_has_rival(elections, candidacy)) {
             rivals++;
-            votes += own;
+            rival_votes += own_votes;
         }
-        own += count_withheld(round, candidacy);
-        most = own > most ? own : most;
+        own_votes += count_withheld(round, candidacy);
+        most = own_votes > most ? own_votes : most;
     }
-    voters = is_known && elections->voters != 0 ? elections->voters : voters;
+    voters = knows_voters && elections->voters != 0 ? elections->voters : voters;
     /* A split vote: the rivals together got a majority, but no candidate would have had one, even
      * with its withheld votes. Otherwise refusals or missing votes explain the loss. */
-    bool is_split = rivals > 1 && votes > voters / 2 && most <= voters / 2;
-    round->voters = is_known ? voters : 0;
+    bool is_split = rivals > 1 && rival_votes > voters / 2 && most <= voters / 2;
+    round->voters = knows_voters ? voters : 0;
     round->result = is_elected       ? RAFT_RESULT_ELECTED
                     : is_split       ? RAFT_RESULT_SPLIT
                     : candidates > 0 ? RAFT_RESULT_LOST
@@ -135,8 +136,9 @@ raft_term raft_elections_next_term(const struct raft_elections *elections, raft_
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
         bool is_inside = candidacy->begin >= begin && candidacy->begin < end;
-        next =
-            is_inside && candidacy->term > term && candidacy->term < next ? candidacy->term : next;
+        if (is_inside && candidacy->term > term && candidacy->term < next) {
+            next = candidacy->term;
+        }
     }
     return next != UINT64_MAX ? next : 0;
 }

@@ -85,7 +85,7 @@ void raft_reasons_refusal(const struct raft_elections *elections,
     case RAFT_VOTE_REASON_LEADER:
         if (answer->leads) {
             (void)snprintf(text, bytes, "it was a leader itself");
-        } else if (answer->heard != 0) {
+        } else if (answer->heard != 0) { /* It is 1 + the milliseconds. */
             (void)snprintf(text, bytes, "it heard its leader %u ms ago", answer->heard - 1);
         } else {
             (void)snprintf(text, bytes, "it may have promised a leader not to vote");
@@ -108,14 +108,15 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
             raft_text_append_more(text, RAFT_REASONS_TEXT, ", ", count - i);
             break;
         }
-        const char *unit = i > 0 ? "" : votes[i] == 1 ? " vote" : " votes";
+        const char *unit = votes[i] == 1 ? " vote" : " votes"; /* only after the first number */
         raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u %u%s", i > 0 ? "," : "", list[i]->id,
-                         votes[i], unit);
+                         votes[i], i == 0 ? unit : "");
     }
     raft_text_append(text, RAFT_REASONS_TEXT, quorum != 0 ? "; a leader needs %u." : ".", quorum);
 }
 
-/* Adds "n3 refused: it had voted for n2." for each refusal. */
+/* Adds "n3 refused: it had voted for n2." for each refusal. Refused pre-votes are named only if the
+ * candidate never asked for real votes. */
 static void add_refusals(const struct raft_elections *elections,
                          const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
@@ -123,8 +124,8 @@ static void add_refusals(const struct raft_elections *elections,
         const struct raft_answered *answer = &candidacy->answers[i];
         char why[RAFT_REASONS_TEXT];
         raft_reasons_refusal(elections, candidacy, answer, why, sizeof why);
-        bool is_of_last_round = answer->is_pre != candidacy->has_requested_votes;
-        if (is_of_last_round && why[0] != '\0') {
+        bool ended_in_pre_vote = !candidacy->has_requested_votes;
+        if (answer->is_pre == ended_in_pre_vote && why[0] != '\0') {
             raft_text_append(text, bytes, " n%u refused: %s.", answer->voter, why);
         }
     }
@@ -136,17 +137,17 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
     const struct raft_candidacy *candidates[RAFT_NODES_MAX];
     const struct raft_candidacy *best = NULL;
     uint32_t votes[RAFT_NODES_MAX];
-    uint32_t most = 0;
+    uint32_t most_votes = 0;
     uint32_t count = 0;
-    uint32_t quorum = round->voters != 0 ? round->voters / 2 + 1 : 0;
+    uint32_t quorum = round->voters != 0 ? round->voters / 2 + 1 : 0; /* 0 = unknown */
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
         if (candidacy->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
             candidates[count] = candidacy;
             votes[count] = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
-            best = best == NULL || votes[count] > most ? candidacy : best;
-            most = votes[count] > most ? votes[count] : most;
+            best = best == NULL || votes[count] > most_votes ? candidacy : best;
+            most_votes = votes[count] > most_votes ? votes[count] : most_votes;
             count++;
         }
     }
@@ -155,9 +156,10 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         raft_reasons_split(candidates, votes, count, quorum, split);
         (void)snprintf(text, bytes, "%s", split);
     } else if (best != NULL) {
+        bool may_have_more = elections->has_unread && most_votes != round->voters;
         (void)snprintf(text, bytes, "n%u asked for %svotes in term %" PRIu64 ": it got %s%u",
                        best->id, best->has_requested_votes ? "" : "pre-", round->term,
-                       elections->has_unread && most != round->voters ? "at least " : "", most);
+                       may_have_more ? "at least " : "", most_votes);
         raft_text_append(text, bytes, quorum != 0 ? ", %u needed." : ".", quorum);
         add_refusals(elections, best, text, bytes);
     }

@@ -2,7 +2,8 @@
  *
  * Stores a recording as an array of changes, and applies them to three scenes: `base` is the state
  * before the first change, `past` the state after the last step that has its sentence, and
- * `present` the state after all changes. recording_internal.h explains a, b and c of each change.
+ * `present` the state after all changes. recording_internal.h explains a, b and c of each change,
+ * and the words step and told. `told`, `facts_end` and each `input` are indexes into the changes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,12 +55,17 @@ void raft_recording_free(struct raft_recording **recording)
 
 /* -- changes ------------------------------------------------------------------------------------*/
 
+static bool counts_votes(enum raft_scene_role role)
+{
+    return role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_LEADER;
+}
+
 static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
                        const struct raft_recording_change *change)
 {
-    bool is_new_candidacy = node->term != change->b || node->role < RAFT_SCENE_CANDIDATE;
+    bool is_new_candidacy = node->term != change->b || !counts_votes(node->role);
     enum raft_scene_role role = (enum raft_scene_role)change->a;
-    if (role < RAFT_SCENE_CANDIDATE) {
+    if (!counts_votes(role)) {
         node->counted_votes = 0;
     } else if (is_new_candidacy) {
         node->counted_votes = UINT64_C(1) << raft_scene_place(scene, node); /* its own vote */
@@ -140,6 +146,7 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
     memmove(at + 1, at, (recording->count - place) * sizeof *at);
     *at = *change;
     recording->count++;
+    /* The stored indexes after this place move up by one. */
     bool is_last = place + 1 == recording->count;
     recording->facts_end += recording->facts_end > place ? 1 : 0;
     for (uint32_t i = 0; i < recording->present.count && !is_last; i++) {
@@ -153,9 +160,10 @@ void raft_recording_change(struct raft_recording *recording,
     struct raft_recording_change copy = *change;
     copy.time = recording->now;
     raft_recording_apply(&recording->present, &copy);
+    /* The kinds from LOG to GONE are about logs, timers and messages. */
     bool is_detail = copy.kind >= RAFT_RECORDING_LOG && copy.kind <= RAFT_RECORDING_GONE;
     if (is_detail && raft_facts_are_busy(recording)) {
-        return; /* The end of a busy step adds the resulting logs. */
+        return; /* A busy step sums up much replication: its end adds only the resulting logs. */
     }
     raft_recording_insert(recording, recording->count, &copy);
 }
@@ -322,7 +330,8 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
         recording->past.is_joint = hide;
         recording->present.is_joint = hide;
     } else if (recording->present.is_joint != hide) {
-        raft_recording_set(recording, RAFT_RECORDING_JOINT, recording->infos[0].id, hide ? 1 : 0);
+        raft_id any_node = recording->infos[0].id; /* A change without a node is not applied. */
+        raft_recording_set(recording, RAFT_RECORDING_JOINT, any_node, hide ? 1 : 0);
     }
 }
 
@@ -398,7 +407,7 @@ void raft_recording_end(struct raft_recording *recording, uint64_t time)
     while (end > recording->told && recording->changes[end - 1].kind != RAFT_RECORDING_PART) {
         end--;
     }
-    if (end > recording->told && recording->steps > 0) { /* A last comment is the last step. */
+    if (end > recording->told && recording->steps > 0) { /* A last heading becomes a step. */
         recording->changes[end - 1].kind = RAFT_RECORDING_SAY;
         recording->steps++;
         while (recording->told < end) {

@@ -66,7 +66,7 @@ static bool has_pending_config(const struct raft_recording_table *table)
     for (size_t i = 0; i < table->events_count; i++) {
         const struct raft_shm_event *event = &table->events[i];
         has_change |= event->type == RAFT_SHM_EVENT_TRACE &&
-                      event->a == RAFT_TRACE_CONFIG_ADOPTED && event->c > 0;
+                      event->a == RAFT_TRACE_CONFIG_ADOPTED && event->c > 0; /* c: its index */
     }
     return has_change;
 }
@@ -87,7 +87,7 @@ static bool awaits_members(const struct raft_view *view)
 static void find_first_members(struct raft_recording_table *table, const struct raft_view *view)
 {
     struct raft_config config;
-    bool is_all = false; /* A server has an event as soon as not all nodes vote. */
+    bool all_vote = false; /* Before the first VOTERS event of a server, all nodes were voters. */
     find_committed_members(view, &config);
     for (size_t i = table->events_count; i > 0; i--) {
         const struct raft_shm_event *event = &table->events[i - 1];
@@ -95,9 +95,9 @@ static void find_first_members(struct raft_recording_table *table, const struct 
         if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
             (void)raft_config_set(&config, event->node, (was & RAFT_MEMBER_JOINING) != 0 ? 0 : was);
         }
-        is_all |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
+        all_vote |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
     }
-    table->recording->members = is_all ? (struct raft_config){.count = 0} : config;
+    table->recording->members = all_vote ? (struct raft_config){.count = 0} : config;
     table->recording->lacks_configs = table->events_cursor.lost > 0;
     table->recording->config_index = has_pending_config(table) ? 0 : view->config_index;
 }
@@ -149,8 +149,8 @@ static void resume_if_paused(struct raft_recording_table *table, raft_id id, uin
 }
 
 /* Records that a node has started without its entries from `first` on. Skips a user's program. */
-static void take_loss(struct raft_recording *recording, const struct raft_scene_node *node,
-                      raft_index first)
+static void record_loss(struct raft_recording *recording, const struct raft_scene_node *node,
+                        raft_index first)
 {
     const struct raft_recording_change cut = {
         .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
@@ -163,8 +163,9 @@ static void take_loss(struct raft_recording *recording, const struct raft_scene_
 }
 
 /* Records entries that a node had before it started, unless the scene has them already. */
-static void take_kept_entries(struct raft_recording *recording, const struct raft_scene_node *node,
-                              const struct raft_shm_log_change *run)
+static void record_kept_entries(struct raft_recording *recording,
+                                const struct raft_scene_node *node,
+                                const struct raft_shm_log_change *run)
 {
     const struct raft_recording_change change = {.kind = RAFT_RECORDING_LOG,
                                                  .node = node->id,
@@ -179,7 +180,7 @@ static void take_kept_entries(struct raft_recording *recording, const struct raf
     for (raft_index i = run->first; i <= run->last && i <= node->log.last; i++) {
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != run->term) {
-            take_loss(recording, node, i);
+            record_loss(recording, node, i);
         }
     }
     if (run->last < node->log.last && raft_scene_reports_log(node)) {
@@ -190,17 +191,17 @@ static void take_kept_entries(struct raft_recording *recording, const struct raf
 }
 
 /* Records what a node has loaded from its disk. After a loss of data, that is less than before. */
-static void take_loaded(struct raft_recording *recording, const struct raft_scene_node *node,
-                        const struct raft_shm_log_change *found)
+static void record_loaded(struct raft_recording *recording, const struct raft_scene_node *node,
+                          const struct raft_shm_log_change *loaded)
 {
     const struct raft_recording_change state = {.kind = RAFT_RECORDING_NODE,
                                                 .node = node->id,
                                                 .a = node->role,
-                                                .b = found->own_term,
-                                                .c = found->vote};
-    take_loss(recording, node, found->last + 1);
-    raft_recording_set(recording, RAFT_RECORDING_COMMIT, node->id, found->commit);
-    if (found->has_vote && (node->term != found->own_term || node->vote != found->vote)) {
+                                                .b = loaded->own_term,
+                                                .c = loaded->vote};
+    record_loss(recording, node, loaded->last + 1);
+    raft_recording_set(recording, RAFT_RECORDING_COMMIT, node->id, loaded->commit);
+    if (loaded->has_vote && (node->term != loaded->own_term || node->vote != loaded->vote)) {
         raft_recording_change(recording, &state);
     }
 }
@@ -220,7 +221,7 @@ static void update_late(struct raft_recording *recording, const struct raft_scen
     }
 }
 
-static void take_flight(struct raft_recording *recording, const struct raft_shm_message *record)
+static void record_flight(struct raft_recording *recording, const struct raft_shm_message *record)
 {
     size_t count = recording->flights_count;
     raft_recording_message(recording, record->kind == RAFT_SHM_SENT, &record->message,
@@ -240,7 +241,8 @@ static void detect_late_log(struct raft_recording *recording, const struct raft_
     bool is_ack = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
     bool acks_more = is_ack && sent->append_reply.index > node->log.last;
     bool is_unread = is_ack && sent->append_reply.hint_term == RAFT_UNREAD;
-    info->acked = acks_more ? sent->append_reply.index : node->is_late ? info->acked : 0;
+    raft_index earlier_ack = node->is_late ? info->acked : 0;
+    info->acked = acks_more ? sent->append_reply.index : earlier_ack;
     if (acks_more || is_unread || record->number > info->record + 1) {
         update_late(recording, node, &(struct raft_shm_log_change){.is_late = true});
     }
@@ -248,7 +250,7 @@ static void detect_late_log(struct raft_recording *recording, const struct raft_
 }
 
 /* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
-static void take_record(struct raft_recording *recording, const struct raft_shm_message *record)
+static void add_record(struct raft_recording *recording, const struct raft_shm_message *record)
 {
     const struct raft_shm_log_change *change = &record->change;
     raft_recording_advance(recording, record->real);
@@ -258,15 +260,15 @@ static void take_record(struct raft_recording *recording, const struct raft_shm_
     const struct raft_scene_node *node = raft_scene_find(&recording->present, record->node);
     detect_late_log(recording, node, record);
     if (record->kind == RAFT_SHM_KEPT || record->kind == RAFT_SHM_LOADED) {
-        take_kept_entries(recording, node, change);
+        record_kept_entries(recording, node, change);
         if (record->kind == RAFT_SHM_LOADED) {
-            take_loaded(recording, node, change);
+            record_loaded(recording, node, change);
             update_late(recording, node, change);
         }
         return;
     }
     if (record->kind != RAFT_SHM_LOG) {
-        take_flight(recording, record);
+        record_flight(recording, record);
         return;
     }
     const struct raft_entry entry = {
@@ -288,8 +290,8 @@ static void take_record(struct raft_recording *recording, const struct raft_shm_
  * `real` is that of raft_shm_wall(). A failure by wrong answers to clients is placed after the last
  * of these answers. A failure that a node's messages prove is placed at its event, or
  * EVENT_WITHIN_MS later if that event was overwritten. Others are placed where they were found. */
-static void take_failures(struct raft_recording_table *table, const struct raft_shm_event *event,
-                          uint64_t time, uint64_t real)
+static void record_failures(struct raft_recording_table *table, const struct raft_shm_event *event,
+                            uint64_t time, uint64_t real)
 {
     enum { EVENT_WITHIN_MS = 5000 };
     for (enum raft_live_check i = 0; table->checks != NULL && i < RAFT_LIVE_COUNT; i++) {
@@ -297,7 +299,7 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
         if (verdict == NULL || (table->failed >> i & 1) != 0) {
             continue;
         }
-        uint64_t found = (uint64_t)raft_json_integer(verdict, "cluster_time_ms", 0);
+        uint64_t found_ms = (uint64_t)raft_json_integer(verdict, "cluster_time_ms", 0);
         uint64_t end = (uint64_t)raft_json_integer(verdict, "end_us", 0) * 1000;
         bool is_proved = raft_json_string(verdict, "node", NULL) != NULL;
         bool is_event = is_proved && event != NULL && event->a == i + 1 &&
@@ -309,17 +311,18 @@ static void take_failures(struct raft_recording_table *table, const struct raft_
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
             .time = end,
             .found = end};
-        bool is_overdue = time / 1000 > found + (is_proved ? EVENT_WITHIN_MS : 0);
-        if (end != 0 ? real > end : is_event || is_overdue) {
+        bool is_overdue = time / 1000 > found_ms + (is_proved ? EVENT_WITHIN_MS : 0);
+        bool is_due = end != 0 ? real > end : is_event || is_overdue;
+        if (is_due) {
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
         }
     }
 }
 
-/* Ends the flights that are overdue. In a frozen cluster none is, and all are held. The time 0
- * keeps the time of the last record. Otherwise the time of this read would become the time of a
- * step. */
+/* Ends the flights (messages under way) that are overdue. In a frozen cluster none is overdue, and
+ * all are held. The time 0 keeps the time of the last record, so that no step gets the time of this
+ * read. */
 static void update_flights(struct raft_recording *recording, const struct raft_view *view,
                            uint64_t now)
 {
@@ -403,7 +406,7 @@ static void update_masks(struct raft_recording_table *table, const struct raft_v
 }
 
 /* Moves the pending events and records up to the time `settled` into the recording. */
-static void take_in_time_order(struct raft_recording_table *table, uint64_t settled)
+static void move_in_time_order(struct raft_recording_table *table, uint64_t settled)
 {
     size_t events_done = 0;
     size_t records_done = 0;
@@ -418,15 +421,16 @@ static void take_in_time_order(struct raft_recording_table *table, uint64_t sett
             break;
         }
         if (is_event) {
-            bool is_own_act = event->type <= RAFT_SHM_EVENT_TRACE; /* ROLE to TRACE */
+            /* The types ROLE, SUBSTATE, LEADER and TRACE come from the node itself. */
+            bool is_own_act = event->type <= RAFT_SHM_EVENT_TRACE;
             resume_if_paused(table, is_own_act ? event->node : 0, event->real);
-            take_failures(table, event, event->time, event->real);
+            record_failures(table, event, event->time, event->real);
             raft_recording_event(table->recording, event, event->real);
             events_done++;
         } else {
             resume_if_paused(table, record->node, record->real);
-            take_failures(table, NULL, record->time, record->real);
-            take_record(table->recording, record);
+            record_failures(table, NULL, record->time, record->real);
+            add_record(table->recording, record);
             records_done++;
         }
     }
@@ -455,17 +459,17 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
         }
     }
     update_masks(table, view);
-    take_in_time_order(table, settled);
+    move_in_time_order(table, settled);
     if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
-        take_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
+        record_failures(table, NULL, view->frozen ? UINT64_MAX : view->now, now);
     }
-    if (table->events_count == 0 && (is_last || view->seq + 1 >= table->events_cursor.next)) {
+    bool view_has_all_events = view->seq + 1 >= table->events_cursor.next;
+    if (table->events_count == 0 && (is_last || view_has_all_events)) {
         raft_recording_vanished(table->recording, view, now);
     }
     update_flights(table->recording, view, now);
     /* The view was read before the events, so its members may be older than the recorded ones. */
-    bool is_current = view->config_index > table->recording->config_index ||
-                      view->seq + 1 >= table->events_cursor.next;
+    bool is_current = view->config_index > table->recording->config_index || view_has_all_events;
     if (view->leader != 0 && is_current && !has_pending_config(table)) {
         bool is_untraced = view->config_index != table->recording->config_index;
         for (uint32_t i = 0; is_untraced && i < RAFT_NODES_MAX; i++) {
@@ -478,7 +482,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     raft_recording_timers(table->recording, view, now);
     raft_recording_end_idle_step(table->recording, now);
     if (is_last) {
-        take_failures(table, NULL, UINT64_MAX, UINT64_MAX);
+        record_failures(table, NULL, UINT64_MAX, UINT64_MAX);
         raft_recording_end(table->recording, now);
     }
 }

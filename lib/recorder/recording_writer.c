@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Each change becomes an array for the page: [milliseconds, kind, values..]. What a, b, c and count
- * of a change mean depends on its kind: see enum raft_recording_kind in recording_internal.h.
+ * Writes a recording as JSON for the page in the browser. Each change becomes an "event", an array
+ * [milliseconds, kind, values..]. What a, b, c and count of a change mean depends on its kind: see
+ * enum raft_recording_kind in recording_internal.h.
  */
 #include "recorder/recording_writer.h"
 
@@ -20,7 +21,7 @@ static struct raft_json *add_event(const struct raft_recording_writer *writer, u
     return event;
 }
 
-/* Nodes are numbered from 1; 0 = none. */
+/* Adds a node as its place in the scene, counted from 1; 0 = none. */
 static void add_node(const struct raft_recording_writer *writer, struct raft_json *event,
                      raft_id id)
 {
@@ -53,8 +54,10 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
                        const struct raft_scene_node *node)
 {
     struct raft_json *event = add_node_event(writer, time, "node", node->id);
+    /* A running node whose role is unknown is stored as a follower. */
     bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
+    /* Term 0 counts as known only for our own nodes: those that show their timers. */
     bool has_term =
         raft_scene_knows(node, RAFT_KNOWN_TERM | (node->term == 0 ? RAFT_KNOWN_TIMER : 0));
     raft_json_add_known(event, NULL, has_term, (int64_t)node->term);
@@ -122,6 +125,7 @@ static void write_timer(const struct raft_recording_writer *writer,
     raft_json_add_number(event, NULL, (double)us / 1000);
 }
 
+/* a is the message's number, b its receiver. The entries in it begin at index c. */
 static void write_send(const struct raft_recording_writer *writer,
                        const struct raft_recording_change *change)
 {
@@ -153,7 +157,7 @@ static void write_flight(const struct raft_recording_writer *writer,
     static const char *const kinds[] = {[RAFT_RECORDING_GOT] = "got",
                                         [RAFT_RECORDING_WAITS] = "held",
                                         [RAFT_RECORDING_GONE] = "lost"};
-    bool is_unseen = change->kind == RAFT_RECORDING_GONE && change->b == 1;
+    bool is_unseen = change->kind == RAFT_RECORDING_GONE && change->b == 1; /* only overdue */
     struct raft_json *event =
         add_event(writer, change->time, is_unseen ? "unseen" : kinds[change->kind]);
     raft_json_add_count(event, NULL, change->a);
@@ -200,7 +204,7 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
         if (node->is_frozen) {
             raft_json_add_count(nodes, NULL, i + 1);
         }
-        /* The scene has the nodes that join later too. */
+        /* Skips a node that is down and no member: the scene also has those that join later. */
         is_all &=
             node->is_frozen || (node->role == RAFT_SCENE_DOWN && !node->votes && !node->learns);
     }
@@ -222,7 +226,7 @@ static void write_say(const struct raft_recording_writer *writer,
     raft_json_add_string(event, NULL, kinds[change->count]);
     add_node(writer, event, change->node);
     raft_json_add_count(event, NULL, change->term);
-    if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) {
+    if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) { /* b: the time of the failure */
         raft_json_add_number(event, NULL, (double)(int64_t)(change->b - writer->begin) / 1e6);
     } else if (change->count == 1 + RAFT_FACT_PROCESS && change->c != 0) {
         raft_json_add_bool(event, NULL, true); /* The process has ended with an error. */
@@ -232,11 +236,11 @@ static void write_say(const struct raft_recording_writer *writer,
     if (change->why != NULL) {
         raft_json_add_string(event, NULL, change->why);
     }
-    if (change->why != NULL && change->a != 0) {
+    if (change->why != NULL && change->a != 0) { /* The sentence is about entry a of term b. */
         struct raft_json *focus = raft_json_add_object(event, NULL);
         raft_json_add_count(focus, "index", change->a);
         raft_json_add_count(focus, "term", change->b);
-        if (change->c != 0) {
+        if (change->c != 0) { /* That entry is or will be deleted. */
             raft_json_add_bool(focus, "doomed", true);
         }
     }
@@ -316,9 +320,9 @@ void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t t
 {
     for (uint32_t i = 0; i < writer->scene->count; i++) {
         const struct raft_scene_node *node = &writer->scene->nodes[i];
-        raft_index known = node->log.count > 0 ? node->log.runs[0].first : node->log.last + 1;
-        if (known > 1) {
-            write_snapshot(writer, time, node->id, known - 1, node->log.base_term);
+        raft_index first_known = node->log.count > 0 ? node->log.runs[0].first : node->log.last + 1;
+        if (first_known > 1) {
+            write_snapshot(writer, time, node->id, first_known - 1, node->log.base_term);
         }
         for (uint32_t r = 0; r < node->log.count; r++) {
             const struct raft_run *run = &node->log.runs[r];

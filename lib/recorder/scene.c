@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Keeps the nodes and logs of a scene, and counts majorities. scene_explain.c has the sentences.
+ * A log is a table of "runs": consecutive entries of one term. A term of 0 means unknown.
+ * `stored_in` is a second such table, with the term that the node had when it stored each entry.
  */
 #include "recorder/scene.h"
 
@@ -70,10 +72,10 @@ struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id)
     scene->nodes[place] = (struct raft_scene_node){.id = id, .votes = true};
     repoint_runs(&scene->nodes[place]);
     /* The later nodes have moved up by one place, so their bits move too. */
-    uint64_t before = (UINT64_C(1) << place) - 1;
+    uint64_t lower_bits = (UINT64_C(1) << place) - 1;
     for (uint32_t i = 0; i < scene->count; i++) {
-        uint64_t counted_votes = scene->nodes[i].counted_votes;
-        scene->nodes[i].counted_votes = (counted_votes & before) | (counted_votes & ~before) << 1;
+        uint64_t votes = scene->nodes[i].counted_votes;
+        scene->nodes[i].counted_votes = (votes & lower_bits) | (votes & ~lower_bits) << 1;
     }
     return &scene->nodes[place];
 }
@@ -109,7 +111,7 @@ static void truncate_terms(struct raft_terms *log_terms, raft_index first)
 /* Adds entries after the last one. If there are too many runs, the oldest becomes unknown. */
 static void append_terms(struct raft_terms *log_terms, raft_term term, uint64_t count)
 {
-    if (term < raft_terms_last(log_terms)) { /* A person has edited the node. */
+    if (term < raft_terms_last(log_terms)) { /* Terms go down only if a user has edited the node. */
         forget_all_terms(log_terms, log_terms->last);
     }
     /* raft_terms_append() drops only committed runs, so the oldest is passed as committed. */
@@ -161,7 +163,8 @@ uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place)
     for (uint32_t i = 0; i < scene->count; i++) {
         side |= scene->nodes[i].side == scene->nodes[place].side ? UINT64_C(1) << i : 0;
     }
-    return (side & ((UINT64_C(1) << place) - 1)) == 0 ? side : 0;
+    bool is_first_of_side = (side & ((UINT64_C(1) << place) - 1)) == 0;
+    return is_first_of_side ? side : 0;
 }
 
 uint32_t raft_scene_voters(const struct raft_scene *scene)
@@ -224,6 +227,7 @@ raft_index raft_scene_common(const struct raft_terms *one, const struct raft_ter
     index = index < other->last ? index : other->last;
     raft_term term = raft_terms_at(one, index);
     raft_term other_term = raft_terms_at(other, index);
+    /* Goes back in the log with the higher term, to its last entry of at most the other term. */
     while (term != other_term && term != 0 && other_term != 0) {
         if (index == (term > other_term ? one : other)->base) {
             return 0; /* They differ at the end of a snapshot, which hides where they agree. */
@@ -271,11 +275,13 @@ static raft_index find_majority(const struct raft_scene *scene, raft_term term, 
 enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
                                                const struct raft_scene_node *node, raft_index index)
 {
-    enum raft_scene_answer answer = index <= node->log.base ? RAFT_SCENE_YES : RAFT_SCENE_NO;
+    bool is_in_snapshot = index <= node->log.base;
+    enum raft_scene_answer answer = is_in_snapshot ? RAFT_SCENE_YES : RAFT_SCENE_NO;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
-        bool is_known = raft_scene_common(&node->log, &other->log, other->commit) >= index;
-        answer = is_known ? RAFT_SCENE_YES : answer;
+        bool other_has_committed =
+            raft_scene_common(&node->log, &other->log, other->commit) >= index;
+        answer = other_has_committed ? RAFT_SCENE_YES : answer;
     }
     for (uint32_t i = 0; i < node->log.count && answer != RAFT_SCENE_YES; i++) {
         raft_term term = node->log.runs[i].term;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Carries UDP. The sender's relay applies the faults, and keeps a datagram with a copy of its
- * socket until it may leave. If the receiver is frozen, its gate holds an offer, which is a note
- * about the datagram, and the datagram leaves when the offer has passed. The receiver never has the
- * socket, so no port stays open after its node was killed.
+ * socket until it may leave. If the receiver is frozen, the sender sends it an "offer": a note that
+ * describes the datagram. The offer waits at the receiver's gate, and is answered with TAKE or
+ * DROP. The receiver never has the socket, so no port stays open after its node was killed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,9 +17,9 @@
 
 enum {
     WAITING_MAX = 1024,   /* datagrams for one node */
-    OFFERS_MAX = 64,      /* of them; the socket between two relays has room for all answers */
+    OFFERS_MAX = 64,      /* open offers to one node, so that all answers fit the relays' socket */
     OVERTAKE_US = 100000, /* how long a reordered datagram waits for a later one */
-    READS_MAX = 256
+    READS_MAX = 256       /* datagrams that one call of read_proxy() reads */
 };
 
 struct raft_relay_datagram {
@@ -28,7 +28,7 @@ struct raft_relay_datagram {
     int fd;
     uint64_t id;
     raft_time sent;
-    uint64_t jitter_draw; /* a random number */
+    uint64_t jitter_draw; /* a random number that chooses its jitter */
     bool is_reordered;
     bool is_offered;
     size_t bytes;
@@ -77,9 +77,9 @@ static void remove_datagram(struct raft_relay_datagram **at)
 }
 
 static bool draw_fault(struct raft_relay *relay, const struct raft_link *link,
-                       enum raft_link_quality of)
+                       enum raft_link_quality fault)
 {
-    return raft_random_below(&relay->random, RAFT_LINK_SHARE_MAX) < link->quality[of];
+    return raft_random_below(&relay->random, RAFT_LINK_SHARE_MAX) < link->quality[fault];
 }
 
 static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
@@ -126,7 +126,7 @@ static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_rel
     for (int copies = draw_fault(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
         queue_copy(relay, fd, to, message, draw_fault(relay, &link, RAFT_LINK_REORDER));
     }
-    raft_relay_run_datagrams(relay); /* The program may close its socket after the call. */
+    raft_relay_run_datagrams(relay); /* at once: the program may close its socket next */
 }
 
 int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
@@ -138,7 +138,7 @@ int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft
         return 0;
     }
     int result = send_to(fd, &to.port, *message);
-    to = raft_relay_find_owner(relay, port);
+    to = raft_relay_find_owner(relay, port); /* A peer may have opened the port meanwhile. */
     if (raft_relay_is_peer(relay, &to) && raft_relay_is_cut(relay, relay->options.self, to.node)) {
         raft_relay_report(relay, RAFT_RELAY_EARLY,
                           "one datagram may have passed the cut: n%u opened port %u at that moment",
@@ -147,7 +147,8 @@ int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft
     return result;
 }
 
-/* Returns whether the datagram still waits. It must not overtake the open offers to its node. */
+/* Drops, sends or offers a datagram if it is due. Returns whether it stays in the queue. While
+ * earlier offers to its node are open, it is offered too, so that it does not overtake them. */
 static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *datagram,
                          uint32_t open_offers)
 {
@@ -243,6 +244,8 @@ static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy,
     }
 }
 
+/* The program wants to connect its socket `fd` to `to`. Connects it to a new local socket instead,
+ * the "proxy", through which the relay sees its datagrams. */
 int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_shm_port *to)
 {
     struct raft_shm_port port = raft_relay_loopback(raft_relay_is_ipv4(to), RAFT_SHM_UDP);

@@ -51,17 +51,17 @@ static enum raft_error check_file(int fd, const char *path, char *message, size_
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s is cut short: it has no whole header", path);
     }
-    struct raft_shm_header ours = make_header(header.cluster);
-    if (header.magic != ours.magic) {
+    struct raft_shm_header expected = make_header(header.cluster);
+    if (header.magic != expected.magic) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT, "%s is not a status table", path);
     }
-    if (header.abi != ours.abi) {
+    if (header.abi != expected.abi) {
         return raft_text_fail(message, bytes, RAFT_VERSION,
                               "the status table %s has version %u, this program reads version %u",
-                              path, header.abi, ours.abi);
+                              path, header.abi, expected.abi);
     }
-    ours.created = header.created;
-    if (memcmp(&header, &ours, offsetof(struct raft_shm_header, boot_id)) != 0) {
+    expected.created = header.created; /* so that only the sizes can differ below */
+    if (memcmp(&header, &expected, offsetof(struct raft_shm_header, boot_id)) != 0) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s has sizes that version %u does not have", path,
                               header.abi);
@@ -71,13 +71,14 @@ static enum raft_error check_file(int fd, const char *path, char *message, size_
                               "the status table %s is cut short: %llu of %zu bytes", path,
                               (unsigned long long)status.st_size, sizeof(struct raft_shm_table));
     }
-    if (memcmp(header.boot_id, ours.boot_id, sizeof ours.boot_id) != 0) {
+    if (memcmp(header.boot_id, expected.boot_id, sizeof expected.boot_id) != 0) {
         return raft_text_fail(message, bytes, RAFT_FOREIGN,
                               "the status table %s is from before the last reboot", path);
     }
     return RAFT_OK;
 }
 
+/* Returns the handle for a mapped table. It owns the mapping and fd, which is -1 without a file. */
 static struct raft_shm *wrap_table(struct raft_shm_table *table, int fd, bool writable)
 {
     struct raft_shm *shm = raft_malloc(sizeof *shm);
@@ -149,21 +150,23 @@ static struct raft_shm *make_file(const char *path, uint64_t cluster)
         return NULL;
     }
     /* Allocate the space now: writing to a hole of a full file system raises SIGBUS. */
-    int code = posix_fallocate(fd, 0, sizeof *table);
-    if (code == 0) {
+    int saved_errno = posix_fallocate(fd, 0, sizeof *table);
+    if (saved_errno == 0) {
         table = map_table(fd, true);
-        code = errno;
+        saved_errno = errno;
     }
     if (table == NULL) {
         (void)unlink(path); /* best effort */
         (void)close(fd);    /* the file is gone */
-        errno = code;
+        errno = saved_errno;
         return NULL;
     }
     fill_table(table, cluster);
     return wrap_table(table, fd, true);
 }
 
+/* Reuses a valid table of this cluster. Otherwise it makes a new one under a temporary name and
+ * renames it, so that no reader sees an unfinished table. */
 enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_shm **shm,
                                 char *message, size_t message_bytes)
 {
@@ -182,9 +185,9 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
     }
     *shm = make_file(temporary, cluster);
     if (*shm == NULL || rename(temporary, path) != 0) {
-        int code = errno;
-        error = raft_text_fail(message, message_bytes, raft_error_of_errno(code),
-                               "cannot make the status table %s: %s", path, strerror(code));
+        int saved_errno = errno;
+        error = raft_text_fail(message, message_bytes, raft_error_of_errno(saved_errno),
+                               "cannot make the status table %s: %s", path, strerror(saved_errno));
         (void)unlink(temporary); /* best effort */
         raft_shm_close(shm);
         return error;

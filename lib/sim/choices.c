@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws the random choices of a simulated run or replays them, and reads and writes recordings.
+ * Draws the random choices of a simulated run or replays them, and reads and writes recordings. A
+ * "track" holds the recorded values of one stream. A recording as text looks like this:
+ *     raft-choices VERSION / seed 7 / note TEXT / track network.3 19 / 5 0*17 2   (/ = a new line)
  */
 #include "sim/choices.h"
 
@@ -15,7 +17,7 @@
 #include "base/text.h"
 
 struct raft_sim_choices {
-    struct raft_sim_recording *record; /* NULL = none */
+    struct raft_sim_recording *record; /* gets each choice; NULL = none */
     /* From a seed: each stream's generator is made at its first choice. */
     uint64_t seed;
     struct raft_random randoms[RAFT_SIM_STREAMS_MAX];
@@ -82,7 +84,7 @@ static uint64_t draw(struct raft_sim_choices *choices, uint32_t stream, uint64_t
     return raft_random_below(random, n);
 }
 
-/* After an edit of the recording a value may be meant for another choice, so it is reduced to n. */
+/* After an edit of the recording, a value may be too large for its choice: hence the % n. */
 static uint64_t replay(struct raft_sim_choices *choices, uint32_t stream, uint64_t n)
 {
     const struct raft_sim_track *track = &choices->replay->tracks[stream];
@@ -94,7 +96,7 @@ static uint64_t replay(struct raft_sim_choices *choices, uint32_t stream, uint64
 
 /* -- recordings ---------------------------------------------------------------------------------*/
 
-enum { PER_LINE = 8, CHOICES_MAX = 64 * 1024 * 1024 };
+enum { WORDS_PER_LINE = 8, CHOICES_MAX = 64 * 1024 * 1024 };
 
 static const char title[] = "raft-choices ";
 
@@ -169,14 +171,14 @@ bool raft_sim_recording_read(struct raft_sim_recording *recording, const char *t
     const char *why = read_title(recording, &at);
     while (why == NULL) {
         at += strspn(at, "\n");
-        bool is_known = recording->version == RAFT_SIM_CHOICES_VERSION;
-        if (*at == '\0' || (!is_known && strncmp(at, "track ", 6) == 0)) {
+        bool is_other_version = recording->version != RAFT_SIM_CHOICES_VERSION;
+        if (*at == '\0' || (is_other_version && strncmp(at, "track ", 6) == 0)) {
             return true;
         }
         part = at;
         why = read_part(recording, &at);
     }
-    for (; text < part; text++) {
+    for (; text < part; text++) { /* finds the line of the wrong part */
         line += *text == '\n';
     }
     (void)snprintf(message, message_bytes, "%u: %s", line, why);
@@ -189,16 +191,16 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
     int status = fprintf(out, "track %s.%u %zu", stream_names[stream / RAFT_SIM_STREAM_NUMBERS],
                          stream % RAFT_SIM_STREAM_NUMBERS, track->count);
     for (size_t i = 0; i < track->count && status >= 0;) {
-        const char *blank = words++ % PER_LINE == 0 ? "\n" : " ";
+        const char *separator = words++ % WORDS_PER_LINE == 0 ? "\n" : " ";
         size_t zeros = 0;
         while (i + zeros < track->count && track->values[i + zeros] == 0) {
             zeros++;
         }
         if (zeros > 1) {
-            status = fprintf(out, "%s0*%zu", blank, zeros);
+            status = fprintf(out, "%s0*%zu", separator, zeros);
             i += zeros;
         } else {
-            status = fprintf(out, "%s%" PRIu64, blank, track->values[i++]);
+            status = fprintf(out, "%s%" PRIu64, separator, track->values[i++]);
         }
     }
     return status >= 0 && fputc('\n', out) == '\n';

@@ -52,6 +52,7 @@ void raft_sim_disk_finish(struct raft_sim_disk *disk)
     raft_log_close(&disk->log);
 }
 
+/* Finishes the oldest operation, unless the disk is held or its process is paused. */
 void raft_sim_disk_due(struct raft_sim_disk *disk)
 {
     struct raft_operation *operation = disk->operations.head;
@@ -64,12 +65,12 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
         disk->broken = false;
         raft_sim_trace(disk->sim, RAFT_SIM_WORLD, disk->id, "meets an error of its disk");
         raft_sim_inject_crash(disk->sim, disk->id);
-    } else if (disk->rotten && !is_write(operation)) {
+    } else if (disk->rotten && !is_write(operation)) { /* A read finds a flipped bit. */
         raft_sim_lose_disk(disk->sim, disk->id);
     } else if (run_operation(disk, operation)) {
         raft_operation_deliver(raft_operation_pop(&disk->operations), &disk->outcomes,
                                process->gate);
-    } else {
+    } else { /* The disk is full. A frozen node is not told; the write is tried again. */
         if (!raft_gate_is_closed(process->gate)) {
             report_full(disk, true);
         }
@@ -78,6 +79,7 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
     }
 }
 
+/* Schedules one event for each waiting operation. */
 void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay)
 {
     const struct raft_operation *operation = disk->operations.head;
@@ -137,7 +139,8 @@ void raft_sim_disk_full(struct raft_sim *sim, raft_id id, bool full)
     raft_log_memory_fail(disk->log, full ? RAFT_FULL : RAFT_OK);
 }
 
-/* Counts the operation for raft_sim_crash_in(), and drops it if the process is dead. */
+/* Queues an operation and draws its latency. It counts towards a planned crash (raft_sim_crash_in),
+ * and is dropped if the process is dead. */
 static void enqueue(struct raft_operation_writer *port, struct raft_operation *operation)
 {
     struct raft_sim_disk *disk = (struct raft_sim_disk *)port;
@@ -188,10 +191,11 @@ static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raf
     return error;
 }
 
+/* Stores the node's own snapshot, and removes the entries before operation->first. */
 static enum raft_error finish_store(struct raft_sim_disk *disk,
                                     const struct raft_operation *operation)
 {
-    if (operation->first == 0) { /* A received snapshot is stored by the write that follows. */
+    if (operation->first == 0) { /* A snapshot from the leader: the next write stores it. */
         return disk->full ? RAFT_FULL : RAFT_OK;
     }
     enum raft_error error =
@@ -207,7 +211,7 @@ static enum raft_error finish_store(struct raft_sim_disk *disk,
     return error;
 }
 
-/* -- the outcomes, after the gate ---------------------------------------------------------------*/
+/* -- results for the node, after they have passed its gate (gate/gate.h) ------------------------*/
 
 /* Adds a number to the hash of the run, and returns the node of the disk. */
 static struct raft_node *hash_and_get_node(const struct raft_sim_disk *disk, uint64_t number)

@@ -10,16 +10,16 @@
 #include "sim/inject.h"
 
 /* The nodes outside a healed set cannot send to it (mute), receive from it (deaf), or both. */
-enum { CUT_BOTH, CUT_MUTE, CUT_DEAF };
+enum { CUT_BOTH, CUT_MUTE, CUT_DEAF }; /* DEAF is last, so that a draw can leave it out */
 
-/* So many election timeouts after the healing, the disks of an upgraded cluster must have ids. */
+/* So many election timeouts after the healing, an upgraded cluster must have folder ids. */
 enum { UPGRADE_TIMEOUTS = 16 };
 
 static void end_network_faults(struct raft_sim *sim);
 static void heal_node(struct raft_sim *sim, raft_id id);
 static void cut_off_others(struct raft_sim *sim, uint64_t set);
 
-/* Ids above started_max belong to no node yet. */
+/* Returns the set of the ids up to started_max. Higher ids belong to no node yet. */
 static uint64_t find_started(const struct raft_sim *sim)
 {
     return (UINT64_C(1) << sim->started_max) - 1;
@@ -45,9 +45,10 @@ void raft_sim_heal(struct raft_sim *sim, uint64_t set)
     raft_audit_feed(sim->audit, &(struct raft_check_event){.kind = RAFT_ON_HEALED, .set = set});
 }
 
+/* Heals all links, and lets the disks of the nodes in `set` hang. */
 void raft_sim_hang(struct raft_sim *sim, uint64_t set)
 {
-    (void)raft_faults_heal(&sim->faults, 0, 0); /* The number of faults does not matter. */
+    (void)raft_faults_heal(&sim->faults, 0, 0); /* removes all faults of links */
     set &= find_started(sim);
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "disks that hang from now on: %s",
                    raft_check_names(set).text);
@@ -93,7 +94,7 @@ static void end_network_faults(struct raft_sim *sim)
     sim->options.mtu_permille = 0;
     for (raft_id from = 0; from <= sim->options.nodes; from++) {
         for (raft_id to = 0; to <= sim->options.nodes; to++) {
-            raft_sim_link_clog(sim, from, to, 0);
+            raft_sim_link_clog(sim, from, to, 0); /* ends a clog; id 0 stands for the clients */
         }
     }
 }
@@ -104,7 +105,7 @@ static void heal_node(struct raft_sim *sim, raft_id id)
     process->crash_in = 0; /* Cancels a planned crash, which resuming could trigger. */
     raft_sim_inject_repair_disk(sim, id);
     raft_sim_resume(sim, id);
-    if (process->clock.rate_permille != 1000) {
+    if (process->clock.rate_permille != 1000) { /* 1000 is the normal speed */
         raft_sim_clock(sim, id, 1000, 0);
     }
     raft_sim_stop_old_version(sim, id);
@@ -124,7 +125,7 @@ static void cut_off_others(struct raft_sim *sim, uint64_t set)
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
     bool has_cut_links = kind != CUT_MUTE && raft_fault_add_links(&fault, all & set, all & ~set);
     has_cut_links |= kind != CUT_DEAF && raft_fault_add_links(&fault, all & ~set, all & set);
-    (void)raft_faults_heal(&sim->faults, 0, 0); /* The number of faults does not matter. */
+    (void)raft_faults_heal(&sim->faults, 0, 0); /* removes all faults of links */
     enum raft_error error =
         has_cut_links ? raft_faults_add(&sim->faults, &fault, true, &id) : RAFT_OK;
     ASSERT(error == RAFT_OK);

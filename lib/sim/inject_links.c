@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * Faults of links: partitions in every shape that faults.h knows, some of them in one direction
- * only, slow links, and links that hold everything back for a while.
+ * only, slow links, and clogged links, which hold everything back for a while. Sets of nodes have
+ * bit id - 1, and fault.row[id - 1] is the set of receivers to which a fault applies.
  */
 #include "base/random.h"
 #include "sim/inject.h"
 
-enum { TAIL_DOUBLINGS = 8 }; /* the jitter of a slow link is at most delay_max << 0..7 */
+enum { JITTER_DOUBLINGS = 8 }; /* the jitter of a slow link is at most delay_max << 0..7 */
 enum { ONE_LINK, ALL_OUTGOING, ALL_INCOMING, LINK_SHAPES };
 enum { DEAF, MUTE, DEAF_AND_MUTE, CUT_KINDS }; /* A node cannot receive, cannot send, or both. */
 enum { ONE_WAY_PERMILLE = 300, KEEP_OLD_CUTS_PERMILLE = 250, ISOLATE_MANY_PERMILLE = 300 };
@@ -32,7 +33,7 @@ void raft_sim_inject_partition(struct raft_sim *sim)
     spec.random = &shuffle;
     draw_slots(sim, &spec);
     draw_shape(sim, &spec);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
+    (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
     if (raft_partition_rows(&spec, fault.row, NULL, 0) != RAFT_OK) {
         return; /* The cluster is too small for this shape. */
     }
@@ -53,12 +54,12 @@ static raft_id draw_links(struct raft_sim *sim, enum raft_sim_fault kind, struct
     raft_id id = raft_sim_inject_target(sim, kind);
     uint64_t self = UINT64_C(1) << (id - 1);
     uint64_t others = ((UINT64_C(1) << sim->options.nodes) - 1) & ~self;
-    uint64_t one = UINT64_C(1) << raft_sim_below(sim, stream, sim->options.nodes);
+    uint64_t one_node = UINT64_C(1) << raft_sim_below(sim, stream, sim->options.nodes);
     uint64_t shape = raft_sim_below(sim, stream, LINK_SHAPES);
     if (shape == ALL_INCOMING) {
         (void)raft_fault_add_links(fault, others, self);
     } else {
-        (void)raft_fault_add_links(fault, self, shape == ONE_LINK ? one : others);
+        (void)raft_fault_add_links(fault, self, shape == ONE_LINK ? one_node : others);
     }
     return id;
 }
@@ -78,18 +79,18 @@ void raft_sim_inject_clog(struct raft_sim *sim)
     }
 }
 
-/* Gives some links a random delay for each packet, for a while. Large delays are rare. */
+/* Slow links ("tail" latency): for a while, each packet on some links gets a random delay. */
 void raft_sim_inject_tail(struct raft_sim *sim)
 {
     struct raft_fault fault = {.kind = "injected", .target = "slow", .made = sim->now};
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_TAIL);
     raft_id id = draw_links(sim, RAFT_SIM_FAULT_TAIL, &fault);
-    raft_time most = sim->options.delay_max << raft_sim_below(sim, stream, TAIL_DOUBLINGS);
-    uint64_t number;
+    raft_time jitter_max = sim->options.delay_max << raft_sim_below(sim, stream, JITTER_DOUBLINGS);
+    uint64_t fault_id;
     fault.until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_TAIL);
-    fault.link.quality[RAFT_LINK_JITTER] = (uint32_t)raft_sim_draw(sim, stream, 1, most);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
-    if (raft_faults_add(&sim->faults, &fault, false, &number) == RAFT_OK) {
+    fault.link.quality[RAFT_LINK_JITTER] = (uint32_t)raft_sim_draw(sim, stream, 1, jitter_max);
+    (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
+    if (raft_faults_add(&sim->faults, &fault, false, &fault_id) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has slow links");
     }
 }
@@ -98,7 +99,7 @@ void raft_sim_inject_tail(struct raft_sim *sim)
 static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec)
 {
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
-    uint64_t one = UINT64_C(1) << (raft_sim_inject_target(sim, RAFT_SIM_FAULT_PARTITION) - 1);
+    uint64_t one_node = UINT64_C(1) << (raft_sim_inject_target(sim, RAFT_SIM_FAULT_PARTITION) - 1);
     spec->kind = (enum raft_partition)raft_sim_below(sim, partition_stream(), RAFT_PARTITION_COUNT);
     if (spec->kind == RAFT_PARTITION_GROUPS || spec->kind == RAFT_PARTITION_CUT ||
         spec->kind == RAFT_PARTITION_ONE_WAY) {
@@ -107,10 +108,10 @@ static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec)
         spec->groups_count = 2;
     } else if (spec->kind == RAFT_PARTITION_ISOLATE) {
         bool isolates_many = raft_sim_chance(sim, partition_stream(), ISOLATE_MANY_PERMILLE);
-        spec->groups[0] = isolates_many ? draw_side(sim) : one;
+        spec->groups[0] = isolates_many ? draw_side(sim) : one_node;
         spec->groups_count = 1;
     } else if (spec->kind == RAFT_PARTITION_BRIDGE || spec->kind == RAFT_PARTITION_STAR) {
-        spec->groups[0] = one;
+        spec->groups[0] = one_node;
         spec->groups_count = 1;
     }
 }
@@ -144,12 +145,12 @@ void raft_sim_inject_cut_off(struct raft_sim *sim, raft_id id, raft_time duratio
         .kind = "injected", .target = "one", .made = sim->now, .until = sim->now + duration};
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
     uint64_t kind = raft_sim_below(sim, partition_stream(), CUT_KINDS);
-    uint64_t number;
+    uint64_t fault_id;
     uint64_t self = UINT64_C(1) << (id - 1);
     (void)raft_fault_add_links(&fault, kind != MUTE ? all : 0, self);
     (void)raft_fault_add_links(&fault, self, kind != DEAF ? all : 0);
-    (void)raft_faults_expire(&sim->faults, sim->now); /* It returns only a count. */
-    if (raft_faults_add(&sim->faults, &fault, false, &number) == RAFT_OK) {
+    (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
+    if (raft_faults_add(&sim->faults, &fault, false, &fault_id) == RAFT_OK) {
         static const char *const names[CUT_KINDS] = {
             [DEAF] = "deaf", [MUTE] = "mute", [DEAF_AND_MUTE] = "cut off"};
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is %s", names[kind]);
@@ -161,10 +162,10 @@ void raft_sim_inject_divide(struct raft_sim *sim, uint64_t set, raft_time durati
     struct raft_fault fault = {
         .kind = "injected", .target = "some", .made = sim->now, .until = sim->now + duration};
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
-    uint64_t number;
+    uint64_t fault_id;
     (void)raft_fault_add_links(&fault, set, all & ~set);
     (void)raft_fault_add_links(&fault, all & ~set, set);
-    if (raft_faults_add(&sim->faults, &fault, true, &number) == RAFT_OK) {
+    if (raft_faults_add(&sim->faults, &fault, true, &fault_id) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "split from the others: %s",
                        raft_check_names(set).text);
     }

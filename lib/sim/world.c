@@ -53,12 +53,13 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
     init_link_quality(sim);
     raft_breaks_init(&sim->breaks);
     sim->options.voters = options->voters == 0 ? options->nodes : options->voters;
+    /* The audit runs the safety checks. It gets the first voters as a mask, with bit id - 1. */
     sim->audit = raft_audit_create(UINT64_MAX >> (64 - sim->options.voters), &sim->elapsed);
     sim->audit->heartbeat = options->heartbeat_interval;
     sim->audit->forged = options->forged;
     sim->audit->without = options->without;
-    size_t side = options->nodes + 1;
-    sim->links = raft_calloc(side * side, sizeof *sim->links);
+    size_t ends = options->nodes + 1; /* id 0 stands for the clients */
+    sim->links = raft_calloc(ends * ends, sizeof *sim->links);
     sim->processes = raft_calloc(options->nodes, sizeof *sim->processes);
     for (uint32_t i = 0; i < options->nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
@@ -136,13 +137,13 @@ void raft_sim_fail(struct raft_sim *sim, const char *checker, const char *format
     char text[sizeof sim->audit->failure];
     uint32_t mask;
     if (raft_check_parse(checker, &mask, text, sizeof text) && (mask & sim->options.without) != 0) {
-        return;
+        return; /* This checker is turned off. */
     }
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    const char *running = sim->audit->present;
+    const char *running = sim->audit->present; /* A failure gets the name in `present`. */
     sim->audit->present = checker;
     raft_audit_fail(sim->audit, "%s", text);
     sim->audit->present = running;
@@ -175,7 +176,7 @@ const char *raft_sim_failure_check(const struct raft_sim *sim)
 
 void raft_sim_run(struct raft_sim *sim, raft_time until)
 {
-    sim->must_stop = false;
+    sim->must_stop = false; /* An earlier breakpoint hit must not end this run. */
     while (raft_sim_step(sim, until)) {
     }
 }
@@ -188,10 +189,10 @@ bool raft_sim_step(struct raft_sim *sim, raft_time until)
         sim->must_stop = false;
         return false;
     }
-    raft_time due;
-    raft_id id = find_due_node(sim, &due);
-    raft_time next = raft_sim_queue_next(&sim->queue);
-    raft_time at = next <= due ? next : due;
+    raft_time timer_at;
+    raft_id id = find_due_node(sim, &timer_at);
+    raft_time event_at = raft_sim_queue_next(&sim->queue);
+    raft_time at = event_at <= timer_at ? event_at : timer_at;
     if (at > until) {
         set_now(sim, until);
         return false;
@@ -201,7 +202,7 @@ bool raft_sim_step(struct raft_sim *sim, raft_time until)
         return false;
     }
     struct raft_sim_event event;
-    if (next <= due && raft_sim_queue_pop(&sim->queue, until, &event)) {
+    if (event_at <= timer_at && raft_sim_queue_pop(&sim->queue, until, &event)) {
         run_event(sim, &event);
     } else {
         raft_sim_process_read_clock(raft_sim_process(sim, id));
@@ -246,7 +247,7 @@ void raft_sim_partition(struct raft_sim *sim, uint64_t side)
     uint64_t all = UINT64_MAX >> (64 - sim->options.nodes);
     uint64_t id = 0;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        fault.row[i] = (side >> i & 1) != 0 ? all & ~side : side & all;
+        fault.row[i] = (side >> i & 1) != 0 ? all & ~side : side & all; /* whom it cannot reach */
     }
     enum raft_error error = raft_faults_add(&sim->faults, &fault, true, &id);
     ASSERT(error == RAFT_OK); /* Only a test could fill the list of faults. */
@@ -288,6 +289,7 @@ raft_time raft_sim_draw(struct raft_sim *sim, uint32_t stream, raft_time min, ra
     return min + raft_sim_choose(sim->choices, stream, max - min + 1);
 }
 
+/* The highest choices mean true, because choice 0 must mean no fault (choices.h). */
 bool raft_sim_chance(struct raft_sim *sim, uint32_t stream, uint32_t permille)
 {
     return permille > 0 && raft_sim_choose(sim->choices, stream, 1000) + permille >= 1000;
@@ -317,8 +319,8 @@ static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
     return id;
 }
 
-/* Takes the earliest of: the node's deadline, a message that a breakpoint has delayed, and a packet
- * that comms_fault holds back. */
+/* Sets process->due to the earliest of: the node's deadline, a message that a breakpoint has
+ * delayed, and a packet that comms_fault holds back. */
 static void update_due(struct raft_sim_process *process)
 {
     process->due = UINT64_MAX;
@@ -346,6 +348,7 @@ static void run_timer(struct raft_sim_process *process)
     }
 }
 
+/* The meaning of an event's `number` and `epoch` depends on its kind. */
 static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
 {
     sim->counts.steps++;
@@ -370,6 +373,7 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
     }
 }
 
+/* Removes dead processes and handles a breakpoint hit. After a commit, tests the lease reads. */
 static void end_event(struct raft_sim *sim)
 {
     if (sim->has_dead || sim->must_stop) {
@@ -399,7 +403,7 @@ static bool is_stuck(struct raft_sim *sim)
         sim->storm_at = sim->now;
         sim->storm_packets = sim->counts.packets;
     }
-    sim->audit->present = "liveness"; /* Also if it is left out, since the run would not end. */
+    sim->audit->present = "liveness"; /* Even if it is turned off: the run would never end. */
     if (++sim->stuck_steps > STUCK_STEPS_MAX) {
         raft_audit_fail(sim->audit, "%d steps without time going on", STUCK_STEPS_MAX);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds the supervisor and the nodes of a cluster in /proc, and ends them. `words` is a command
- * line from raft_process_words(): strings in a row, then an empty one. */
+ * line from raft_process_words(): strings in a row, then an empty one. As a string it is the
+ * program's name. In a list of processes, a supervisor has the id 0. */
 #include "spec/processes.h"
 
 #include <poll.h>
@@ -99,8 +100,8 @@ static bool is_in_folder(pid_t pid, const char *path, const struct stat *data)
            status.st_ino == data->st_ino;
 }
 
-/* Reads the path of the log that a process writes. The kernel gives the present path, also after a
- * parent folder was renamed. */
+/* Reads the path of a process's stderr, which is its log. The kernel gives the present path, also
+ * after a parent folder was renamed. */
 static void find_log(pid_t pid, char log[PATH_MAX])
 {
     char path[32];
@@ -154,7 +155,7 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
     }
     return (process->id != 0 || is_supervisor(paths, data, pid, words)) &&
            raft_process_read_state(pid, &process->state, &process->start_ticks) &&
-           process->state != 'Z';
+           process->state != 'Z'; /* zombie */
 }
 
 /* Can the process use the same ports? A container with a network of its own cannot. */
@@ -195,7 +196,8 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
             continue;
         }
         find_log(pid, folder);
-        folder[folder[0] == '/' ? strrchr(folder, '/') - folder : 0] = 0; /* cuts the file name */
+        char *end = folder[0] == '/' ? strrchr(folder, '/') : folder;
+        *end = 0; /* cuts the file name; "" if stderr has no path */
         snprintf(path, sizeof path, "/proc/%d/root%s/cluster.json", (int)pid, folder);
         /* Consecutive processes often belong to one cluster: read its file only once. */
         is_found = strcmp(folder, last_folder) != 0 &&

@@ -2,7 +2,7 @@
  *
  * Parses and checks recipes. Two tables (tree/fields.h) describe the keys of a recipe and of a
  * step. raft_spec_take_recipe() copies these keys from a cluster file into spec->recipe as JSON,
- * and raft_recipe_read() parses that JSON.
+ * and raft_recipe_read() parses that JSON. A "word" is a placeholder in a text, such as {port}.
  */
 #include "spec/recipe.h"
 
@@ -118,9 +118,9 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
         }
         bool is_target = strcmp(at->text, step->target) == 0; /* http, tcp, command or file */
         if (is_body || is_send || is_target) {
-            bool has_client = needed_rule != NULL && strcmp(map->key, "setup") != 0;
+            bool is_client_request = needed_rule != NULL && strcmp(map->key, "setup") != 0;
             check_words(fields, at,
-                        (has_client ? RAFT_RECIPE_IN_CLIENT : 0) |
+                        (is_client_request ? RAFT_RECIPE_IN_CLIENT : 0) |
                             (is_send ? RAFT_RECIPE_IN_SEND : 0) | RAFT_RECIPE_IN_NODE);
         }
     }
@@ -331,10 +331,10 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
                                uint32_t *line)
 {
     struct raft_spec *spec = fields->into;
-    /* A command has its own quotes, and check_target() checks it. */
-    bool is_checked = at->is_plain && (at->key == NULL || strcmp(at->key, "command") != 0);
-    const char *lookalike = is_checked ? raft_text_find_lookalike(at->text) : NULL;
-    if (lookalike != NULL) { /* It is an error at the start of the text, and else a notice. */
+    /* Looks for typographic quotes and the like. In a command, check_target() does that. */
+    bool may_have_lookalike = at->is_plain && (at->key == NULL || strcmp(at->key, "command") != 0);
+    const char *lookalike = may_have_lookalike ? raft_text_find_lookalike(at->text) : NULL;
+    if (lookalike != NULL) { /* At the start of the text it is an error, else a notice. */
         (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(
             fields, at, "%s; put the text in plain quotes if you mean that character", lookalike);
     }
@@ -373,7 +373,7 @@ static void append_tree(struct raft_fields *fields, const struct raft_tree *top,
     }
 }
 
-/* Whether the step has this word, such as "{old}", in a key. After a $ it is no word. */
+/* Whether the value of this key has a word such as "{old}". "${old}" does not count. */
 static bool has_word(const struct raft_tree *step, const char *key, const char *word)
 {
     const struct raft_tree *value = raft_tree_find(step, key);
@@ -385,7 +385,7 @@ static bool has_word(const struct raft_tree *step, const char *key, const char *
 }
 
 /* Whether the request of a step has one of these words. */
-static bool sends(const struct raft_tree *step, const char *word, const char *word64)
+static bool sends_word(const struct raft_tree *step, const char *word, const char *word64)
 {
     static const char *const keys[] = {"http", "command", "body", "send"};
     bool is_sent = false;
@@ -395,17 +395,17 @@ static bool sends(const struct raft_tree *step, const char *word, const char *wo
     return is_sent;
 }
 
-/* A request of a client that does not send its texts would make a correct server look unsafe. */
+/* A request that does not send its key and values would make a correct server look unsafe. */
 static void check_sends(struct raft_fields *fields, const struct raft_tree *step)
 {
-    if (strcmp(step->key, "get") != 0 && !sends(step, "{value}", "{value64}")) {
+    if (strcmp(step->key, "get") != 0 && !sends_word(step, "{value}", "{value64}")) {
         raft_fields_complain(
             fields, step, "it does not send the value: write {value} or {value64} in its request");
-    } else if (strcmp(step->key, "cas") == 0 && !sends(step, "{old}", "{old64}")) {
+    } else if (strcmp(step->key, "cas") == 0 && !sends_word(step, "{old}", "{old64}")) {
         raft_fields_complain(
             fields, step,
             "it does not send the expected value: write {old} or {old64} in its request");
-    } else if (!sends(step, "{key}", "{key64}")) { /* A server may have only one value. */
+    } else if (!sends_word(step, "{key}", "{key64}")) { /* A server may have only one value. */
         raft_fields_notice(fields, step, "it does not send {key}, so all keys are the same one");
     }
 }

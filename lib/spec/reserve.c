@@ -10,21 +10,22 @@
 #include "base/file.h"
 #include "comms/udp_socket.h"
 
-static bool allow_reuse(int fd, int is_allowed)
+static bool set_reuse(int fd, int is_allowed)
 {
     return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &is_allowed, sizeof is_allowed) == 0;
 }
 
-/* -1: errno has the reason. */
+/* Returns a bound TCP socket with SO_REUSEADDR off. With may_reuse, the option is on during the
+ * bind. -1: errno has the reason. */
 static int bind_stream(const union raft_socket_address *address, bool may_reuse)
 {
     int yes = 1;
     int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool is_bound = fd >= 0 && allow_reuse(fd, may_reuse) &&
+    bool is_bound = fd >= 0 && set_reuse(fd, may_reuse) &&
                     (address->any.sa_family == AF_INET ||
                      setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes) == 0) &&
                     bind(fd, &address->any, raft_endpoint_bytes(address)) == 0 &&
-                    allow_reuse(fd, false);
+                    set_reuse(fd, false);
     if (!is_bound) {
         raft_file_close(&fd);
     }
@@ -33,7 +34,7 @@ static int bind_stream(const union raft_socket_address *address, bool may_reuse)
 
 /* Binds without SO_REUSEADDR if possible. Linux remembers whether the first socket of a port was
  * bound with this option, even after it is turned off; a bind without it keeps other programs out.
- * The option is needed only while closed connections of the last node remain, for a minute. */
+ * The option is needed only while closed connections remain on the port, for a minute. */
 static int reserve_stream(const union raft_socket_address *address)
 {
     int fd = bind_stream(address, false);
@@ -67,7 +68,7 @@ enum raft_error raft_reserve_port(enum raft_reserve what, const struct raft_endp
 void raft_reserve_share(enum raft_reserve what, int fd, bool is_shared)
 {
     if (fd >= 0 && what != RAFT_RESERVE_UDP) {
-        (void)allow_reuse(fd, is_shared); /* It fails only for what is no socket. */
+        (void)set_reuse(fd, is_shared); /* It fails only for what is no socket. */
     }
 }
 
@@ -76,9 +77,10 @@ bool raft_reserve_is_free(uint16_t port)
     const struct raft_endpoint endpoint = {.host = "127.0.0.1", .port = port};
     char why[256];
     bool is_free = true;
-    for (enum raft_reserve what = 0; is_free && port != 0 && what <= RAFT_RESERVE_TCP; what++) {
+    const enum raft_reserve kinds[] = {RAFT_RESERVE_UDP, RAFT_RESERVE_TCP};
+    for (size_t i = 0; is_free && port != 0 && i < sizeof kinds / sizeof kinds[0]; i++) {
         int fd = -1;
-        is_free = raft_reserve_port(what, &endpoint, &fd, why, sizeof why) != RAFT_BUSY;
+        is_free = raft_reserve_port(kinds[i], &endpoint, &fd, why, sizeof why) != RAFT_BUSY;
         raft_file_close(&fd);
     }
     return is_free;

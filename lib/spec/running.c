@@ -30,7 +30,7 @@
 enum {
     AWAIT_MS = 10000, /* for a supervisor that starts or ends */
     END_MS = 2000,    /* for the end of a killed node */
-    POLL_MS = 100     /* between two tries of a lock: the inotify event precedes the unlocking */
+    POLL_MS = 100 /* between two tries of a lock, which may be released after its inotify event */
 };
 
 static bool read_record(const struct raft_paths *paths, struct raft_running *running);
@@ -42,7 +42,7 @@ void raft_running_find(const struct raft_paths *paths, struct raft_running *runn
 {
     if (paths->running != NULL) { /* The caller knows the record already. */
         *running = *paths->running;
-        (void)find_recorded_table(paths, running); /* this process has it open */
+        (void)find_recorded_table(paths, running); /* This process has the table open. */
         return;
     }
     if (read_record(paths, running) &&
@@ -128,12 +128,13 @@ static bool is_shared_with_original(const struct raft_paths *paths, const char *
     return stat(path, &status) == 0 && status.st_nlink > 1 && raft_data_is_copy(paths, original);
 }
 
+/* True if a supervisor holds the lock, but /proc shows no process: it is in another container. */
 bool raft_running_is_hidden(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
-    /* Opened for writing, so that closing it wakes await_holder(). */
+    /* Opened for writing, so that closing it wakes await_unlock(). */
     return is_locked(path, O_RDWR) && raft_processes_find(paths, list) == 0 &&
            !is_shared_with_original(paths, path);
 }
@@ -228,7 +229,7 @@ static bool has_ready_supervisor(const struct raft_paths *paths)
 
 /* Waits for the holder of the lock at this path. True: the lock is free. False: the holder is a
  * supervisor that is ready, or the wait failed or timed out. */
-static bool await_holder(const struct raft_paths *paths, const char *path)
+static bool await_unlock(const struct raft_paths *paths, const char *path)
 {
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
     /* Opened for reading: closing it causes no IN_CLOSE_WRITE event. */
@@ -257,10 +258,11 @@ enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, cha
     raft_paths_lock(paths, path, sizeof path);
     do {
         error = raft_lock_take(path, lock, message, message_bytes);
-    } while (error == RAFT_BUSY && await_holder(paths, path));
+    } while (error == RAFT_BUSY && await_unlock(paths, path));
     return error;
 }
 
+/* Reads a line "KEY FIRST SECOND". Returns false if the line has another key. */
 static bool read_numbers(const char *line, const char *key, uint64_t *first, uint64_t *second)
 {
     size_t bytes = strlen(key);
@@ -345,19 +347,20 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
  * was replaced, uses the process's descriptor. Nodes of version 0.1 keep no descriptor open. */
 static bool find_table_of_process(struct raft_running *running, uint32_t pid)
 {
-    char given[PATH_MAX];
+    char option_path[PATH_MAX];
     char *path = running->table;
-    bool is_open =
+    bool has_descriptor =
         find_table_descriptor((pid_t)pid, path, sizeof running->table) && access(path, F_OK) == 0;
-    bool given_exists = raft_processes_option(pid, "--table", given, sizeof given) &&
-                        strncmp(given, "/proc/", strlen("/proc/")) != 0 && access(given, F_OK) == 0;
-    if (given_exists && (!is_open || raft_file_is_same(given, path))) {
-        snprintf(path, sizeof running->table, "%s", given);
+    bool option_exists = raft_processes_option(pid, "--table", option_path, sizeof option_path) &&
+                         strncmp(option_path, "/proc/", strlen("/proc/")) != 0 &&
+                         access(option_path, F_OK) == 0;
+    if (option_exists && (!has_descriptor || raft_file_is_same(option_path, path))) {
+        snprintf(path, sizeof running->table, "%s", option_path);
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;
     }
-    path[0] = is_open ? path[0] : '\0';
-    return is_open;
+    path[0] = has_descriptor ? path[0] : '\0';
+    return has_descriptor;
 }
 
 /* Uses the table in running->run if it belongs to this supervisor. A table of another version is
@@ -464,6 +467,7 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
     snprintf(folder, sizeof folder, "/proc/%d/fd", (int)pid);
     DIR *descriptors = opendir(folder);
     bool is_found = false;
+    /* The loop always runs to the end, where raft_file_next() closes the folder. */
     for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
         ssize_t got =
             is_found ? 0 : readlinkat(dirfd(descriptors), name, target, sizeof target - 1);

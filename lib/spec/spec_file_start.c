@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the start state of a node (start_state.h). A cluster file has it in the node's field
- * `start`, a config.json (IN_COURSE) directly in the node's item of `addresses`. "Progress" is a
- * leader's next_index and match_index. tree/fields.h reads the fields by the tables.
+ * Reads the start state of a node (start_state.h). It has three forms. IN_FILE: the node's field
+ * `start` in a cluster file. IN_COURSE: the node's item of `addresses` in a config.json. IN_STORE:
+ * the file that raftctl writes (start_file.c). "Progress" is a leader's next_index and match_index.
+ * tree/fields.h reads the fields by the tables below, and calls take_*() to parse a value.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -130,14 +131,15 @@ static void take_entry(struct raft_fields *fields, const struct raft_tree *value
     if (is_map && !raft_fields_read(fields, value, ROWS(entry_rows))) {
         return;
     }
-    const struct raft_tree *written = is_map ? raft_tree_find(value, "term") : value;
-    if (!raft_fields_number(fields, written, range, &term)) {
+    const struct raft_tree *term_value = is_map ? raft_tree_find(value, "term") : value;
+    if (!raft_fields_number(fields, term_value, range, &term)) {
         return;
     }
-    raft_term former = raft_start_last_term(start);
-    if (term < former) {
-        raft_fields_expect(fields, written, "a term of at least %llu, as the entry before it has",
-                           (unsigned long long)former);
+    raft_term previous_term = raft_start_last_term(start);
+    if (term < previous_term) {
+        raft_fields_expect(fields, term_value,
+                           "a term of at least %llu, as the entry before it has",
+                           (unsigned long long)previous_term);
         return;
     }
     uint8_t *encoded = raft_malloc(RAFT_SPEC_COMMAND_BYTES_MAX);
@@ -207,7 +209,7 @@ void raft_spec_take_start(struct raft_fields *fields, const struct raft_tree *va
 {
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     fields->into = reading->start;
-    fields->is_partial = reading->file->is_course;            /* an address has other fields too */
+    fields->is_partial = reading->file->is_course;            /* its item has other fields too */
     (void)raft_fields_read(fields, value, raft_start_fields); /* fields->failed has the result */
     fields->into = &reading->file->spec;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The ports of a cluster's nodes. Given ports are reserved; for the others free ones are chosen.
+ * This file also adds a node to a spec, with its ports, and removes one.
  *
  * A node has one port for the other nodes and one for HTTP. With UDP both have the same number. TCP
  * needs two: from base port P on, N nodes use P to P+N-1 for HTTP, and the N ports after those for
@@ -37,6 +38,7 @@ void raft_spec_sockets_close(struct raft_spec_sockets *sockets)
     sockets->count = 0;
 }
 
+/* Binds the endpoint's port, unless it is 0, and adds the socket to `sockets`. */
 static enum raft_error reserve(enum raft_reserve what, const struct raft_endpoint *endpoint,
                                struct raft_spec_sockets *sockets, char *message,
                                size_t message_bytes)
@@ -51,14 +53,14 @@ static enum raft_error reserve(enum raft_reserve what, const struct raft_endpoin
     return error;
 }
 
-static enum raft_reserve transport_reserve(const struct raft_spec *spec)
+static enum raft_reserve transport_socket_kind(const struct raft_spec *spec)
 {
     return spec->transport == RAFT_TRANSPORT_TCP ? RAFT_RESERVE_TCP : RAFT_RESERVE_UDP;
 }
 
 /* Is this a port of another node? Binding alone is no proof: the port of a node that has just died
  * can be free for a moment. */
-static bool is_port_taken(const struct raft_spec *spec, uint16_t port)
+static bool is_port_in_spec(const struct raft_spec *spec, uint16_t port)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_taken = spec->nodes[i].endpoint.port == port || spec->nodes[i].http.port == port;
@@ -98,7 +100,7 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
                                     char *message, size_t message_bytes)
 {
     const struct raft_spec_node given = *node;
-    const uint32_t before = sockets->count;
+    const uint32_t count_before = sockets->count;
     bool needs_http = wants_http && given.http.port == 0;
     bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
     struct raft_random random;
@@ -106,21 +108,21 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
     raft_random_seed(&random, raft_random_system());
     for (int i = 0; error == RAFT_BUSY && i < PORT_TRIES; i++) {
         uint16_t port = draw_port(&random);
-        uint16_t second = (uint16_t)(port + (is_tcp ? 1 : 0));
-        if (is_port_taken(spec, port) || is_port_taken(spec, second)) {
+        uint16_t http_port = (uint16_t)(port + (is_tcp ? 1 : 0));
+        if (is_port_in_spec(spec, port) || is_port_in_spec(spec, http_port)) {
             continue;
         }
         node->endpoint.port = given.endpoint.port != 0 ? given.endpoint.port : port;
         if (needs_http) { /* With UDP the first try uses the number of the node's UDP port. */
-            node->http.port = i == 0 && !is_tcp ? node->endpoint.port : second;
+            node->http.port = i == 0 && !is_tcp ? node->endpoint.port : http_port;
         }
         error = given.endpoint.port != 0 ? RAFT_OK
-                                         : reserve(transport_reserve(spec), &node->endpoint,
+                                         : reserve(transport_socket_kind(spec), &node->endpoint,
                                                    sockets, message, message_bytes);
         if (error == RAFT_OK && needs_http) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, message, message_bytes);
         }
-        while (error != RAFT_OK && sockets->count > before) {
+        while (error != RAFT_OK && sockets->count > count_before) {
             close(sockets->fds[--sockets->count]);
         }
     }
@@ -150,27 +152,26 @@ uint16_t raft_spec_base_port(const struct raft_spec *spec)
 {
     const struct raft_spec_node *node = &spec->nodes[0];
     bool is_http = spec->transport == RAFT_TRANSPORT_TCP && node->http.port != 0;
-    return spec->recipe[0] != 0 ? node->server.ports[0]
-           : is_http            ? node->http.port
-                                : node->endpoint.port;
+    uint16_t own_port = is_http ? node->http.port : node->endpoint.port;
+    return spec->recipe[0] != 0 ? node->server.ports[0] : own_port;
 }
 
-/* Returns `given` if a server can use it, or for 0 a free port; else 0. */
+/* Returns a free port for a server: `given`, or any if that is 0. Returns 0 if there is none. */
 static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
 {
     struct raft_random random;
     raft_random_seed(&random, raft_random_system());
     for (int i = 0; i < (given != 0 ? 1 : PORT_TRIES); i++) {
         uint16_t port = given != 0 ? given : draw_port(&random);
-        if (!is_port_taken(spec, port) && raft_reserve_is_free(port)) {
+        if (!is_port_in_spec(spec, port) && raft_reserve_is_free(port)) {
             return port;
         }
     }
     return 0;
 }
 
-/* k is 0 for {port}, which each node has, and 1 for {port2}. */
-static bool is_port_used(const struct raft_spec *spec, uint32_t k)
+/* Must a server have port k? k is 0 for {port}, which each one has, and 1 for {port2}. */
+static bool is_port_needed(const struct raft_spec *spec, uint32_t k)
 {
     char word[24];
     (void)snprintf(word, sizeof word, "{port%u}", k + 1);
@@ -184,15 +185,15 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
 {
     uint16_t *port = &node->server.ports[k];
     uint32_t given = *port != 0 ? *port : from_base;
-    uint32_t suffix = k > 0 ? k + 1 : 0; /* of {port2}; "%.0u" prints nothing for 0 */
+    uint32_t suffix = k > 0 ? k + 1 : 0; /* the 2 of {port2}; "%.0u" prints nothing for 0 */
     bool runs_here = spec->program[0] != 0;
     enum raft_error error = RAFT_OK;
-    *port = 0; /* It must not count as taken by itself. */
-    if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_used(spec, k))) {
+    *port = 0; /* Otherwise is_port_in_spec() would find this very port. */
+    if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_needed(spec, k))) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
                                node->id, suffix,
                                given != 0 ? "above 65535" : "not given in nodes or by base_port");
-    } else if (runs_here && given != 0 && is_port_taken(spec, (uint16_t)given)) {
+    } else if (runs_here && given != 0 && is_port_in_spec(spec, (uint16_t)given)) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: port %u is given twice",
                                node->id, given);
     } else if (runs_here && (*port = find_server_port(spec, (uint16_t)given)) == 0) {
@@ -242,7 +243,8 @@ static enum raft_error reserve_given_ports(struct raft_spec *spec,
         if (ports->base_port != 0 && spec->recipe[0] == 0) {
             set_ports_from_base(spec, ports, i);
         }
-        error = reserve(transport_reserve(spec), &node->endpoint, sockets, reason, sizeof reason);
+        error =
+            reserve(transport_socket_kind(spec), &node->endpoint, sockets, reason, sizeof reason);
         if (error == RAFT_OK) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, reason, sizeof reason);
         }

@@ -83,7 +83,7 @@ static const struct {
     {"queue", "\"create TOPIC\", \"put TOPIC MESSAGE\" or \"get TOPIC\"", encode_queue},
 };
 
-/* Returns the index in `syntaxes` for the file's app; 0 if the file has no app. */
+/* Returns the index in `syntaxes` for the file's app; 0 (kv) if the file has no app. */
 static size_t find_syntax(struct raft_fields *fields)
 {
     const char *app = raft_spec_reading_of(fields)->file->spec.app;
@@ -94,14 +94,15 @@ static size_t find_syntax(struct raft_fields *fields)
     return found;
 }
 
-static struct raft_span view_word(const struct raft_words *split, size_t i)
+static struct raft_span word_at(const struct raft_words *split, size_t i)
 {
     const char *word = i < split->count ? split->words[i] : NULL;
     return (struct raft_span){word, word != NULL ? strlen(word) : 0};
 }
 
-static size_t take_words(struct raft_fields *fields, const struct raft_tree *value,
-                         uint8_t *command)
+/* Encodes a text such as "put KEY VALUE". Returns its size, or 0 after an error in `fields`. */
+static size_t encode_words(struct raft_fields *fields, const struct raft_tree *value,
+                           uint8_t *command)
 {
     static const struct raft_words_rules rules = {.words_max = 3}; /* put KEY A LONG VALUE */
     size_t syntax = find_syntax(fields);
@@ -112,7 +113,7 @@ static size_t take_words(struct raft_fields *fields, const struct raft_tree *val
         !raft_words_split(value->text, &rules, &split, why, sizeof why)) {
         raft_fields_complain(fields, value, "%s", why);
     } else if (split.count > 1) {
-        struct words words = {view_word(&split, 0), view_word(&split, 1), view_word(&split, 2)};
+        struct words words = {word_at(&split, 0), word_at(&split, 1), word_at(&split, 2)};
         if (split.count == 2 && value->text[value->bytes - 1] == ' ' &&
             is_word(words.verb, "put")) {
             words.rest.data = ""; /* "put KEY " has an empty value */
@@ -127,7 +128,7 @@ static size_t take_words(struct raft_fields *fields, const struct raft_tree *val
     return bytes;
 }
 
-/* Returns a text field of the body; NULL with an error if there is none. */
+/* Returns a field of the body. If it is missing or no text, also sets an error in `fields`. */
 static const struct raft_tree *find_text(struct raft_fields *fields, const struct raft_tree *body,
                                          const char *key)
 {
@@ -140,24 +141,25 @@ static const struct raft_tree *find_text(struct raft_fields *fields, const struc
     return text;
 }
 
-static bool has_word(const struct raft_tree *map, const char *key, const char *word)
+static bool has_value(const struct raft_tree *map, const char *key, const char *word)
 {
     const struct raft_tree *value = raft_tree_find(map, key);
     return value != NULL && value->kind == RAFT_TREE_TEXT && strcmp(value->text, word) == 0;
 }
 
 /* {"endpoint": "topic" or "message", "method": "PUT" or "GET", "body": {"topic", "message"}} */
-static size_t take_http_request(struct raft_fields *fields, const struct raft_tree *value,
-                                uint8_t *command)
+static size_t encode_http_request(struct raft_fields *fields, const struct raft_tree *value,
+                                  uint8_t *command)
 {
     struct raft_queue_command queue = {.op = RAFT_QUEUE_CREATE};
-    bool is_message = has_word(value, "endpoint", "message");
+    bool is_message = has_value(value, "endpoint", "message");
     const struct raft_tree *body = raft_tree_find(value, "body");
     if (is_message) {
-        queue.op = has_word(value, "method", "GET") ? RAFT_QUEUE_GET : RAFT_QUEUE_PUT;
+        queue.op = has_value(value, "method", "GET") ? RAFT_QUEUE_GET : RAFT_QUEUE_PUT;
     }
-    if ((!is_message && !has_word(value, "endpoint", "topic")) ||
-        (queue.op != RAFT_QUEUE_GET && !has_word(value, "method", "PUT")) || body == NULL) {
+    bool is_valid_endpoint = is_message || has_value(value, "endpoint", "topic");
+    bool is_valid_method = queue.op == RAFT_QUEUE_GET || has_value(value, "method", "PUT");
+    if (!is_valid_endpoint || !is_valid_method || body == NULL) {
         raft_fields_complain(fields, value,
                              "expected a PUT of a topic, a PUT of a message or a GET of a message, "
                              "with its endpoint, method and body");
@@ -185,7 +187,7 @@ size_t raft_spec_take_command(struct raft_fields *fields, const struct raft_tree
 {
     const struct raft_spec_file *file = raft_spec_reading_of(fields)->file;
     if (value->kind == RAFT_TREE_MAP && strcmp(file->spec.app, "queue") == 0) {
-        return take_http_request(fields, value, command);
+        return encode_http_request(fields, value, command);
     }
-    return take_words(fields, value, command);
+    return encode_words(fields, value, command);
 }

@@ -43,6 +43,8 @@ static raft_term find_led_term(const struct raft_start_state *states, uint32_t c
     return led;
 }
 
+/* Moves the followers up to the newest term that had a leader. Those without a vote in that term
+ * get a vote for its leader, so that they cannot elect another one. */
 void raft_start_settle(struct raft_start_state *states, uint32_t count)
 {
     raft_term led = find_led_term(states, count);
@@ -90,7 +92,8 @@ raft_id raft_start_find_refusal(const struct raft_start_state *states, uint32_t 
             refused++;
         }
     }
-    return 2 * (count - refused) > count ? 0 : first;
+    bool may_have_majority = 2 * (count - refused) > count;
+    return may_have_majority ? 0 : first;
 }
 
 raft_term raft_start_find_open_term(const struct raft_start_state *states, uint32_t count)
@@ -99,8 +102,8 @@ raft_term raft_start_find_open_term(const struct raft_start_state *states, uint3
     raft_id leader = raft_start_leader(states, count, led);
     uint32_t may_vote = 0;
     for (uint32_t i = 0; i < count; i++) {
-        bool has_voted = states[i].term == led && states[i].voted_for == leader;
-        may_vote += states[i].term <= led && !has_voted ? 1 : 0;
+        bool has_voted_for_leader = states[i].term == led && states[i].voted_for == leader;
+        may_vote += states[i].term <= led && !has_voted_for_leader ? 1 : 0;
     }
     return led > 0 && 2 * may_vote > count ? led : 0;
 }

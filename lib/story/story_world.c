@@ -23,7 +23,7 @@ bool raft_story_nodes_command(struct raft_story *story)
 {
     uint64_t count;
     struct raft_sim_options *options = &story->options;
-    if (story->described) {
+    if (story->described) { /* A second `nodes` begins a new world. */
         raft_story_end_world(story);
     }
     if (!raft_story_number(story, story->words[1], &count)) {
@@ -36,19 +36,20 @@ bool raft_story_nodes_command(struct raft_story *story)
     options->fresh = raft_story_has(story, "fresh");
     story->described = true;
     const char *without = raft_story_value(story, "without");
-    char wrong[128];
+    char why[128];
     if (without != NULL && story->guest != NULL) {
         return raft_story_fail(story,
                                "without= works only with raftctl's own nodes, not with a program");
     }
-    if (without != NULL && !raft_check_parse(without, &options->without, wrong, sizeof wrong)) {
-        return raft_story_fail(story, "%s", wrong);
+    if (without != NULL && !raft_check_parse(without, &options->without, why, sizeof why)) {
+        return raft_story_fail(story, "%s", why);
     }
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&
            read_number_options(story);
 }
 
+/* T is the election timeout, beat the heartbeat interval; net and disk are fixed delays. */
 static bool read_times(struct raft_story *story)
 {
     struct raft_sim_options *options = &story->options;
@@ -89,24 +90,25 @@ static bool read_number_options(struct raft_story *story)
     };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         const char *word = raft_story_value(story, numbers[i].key);
-        uint64_t size = *numbers[i].to;
-        if (word != NULL && !raft_story_number(story, word, &size)) {
+        uint64_t number = *numbers[i].to;
+        if (word != NULL && !raft_story_number(story, word, &number)) {
             return false;
         }
-        if (word != NULL && size < numbers[i].least) {
+        if (word != NULL && number < numbers[i].least) {
             return raft_story_fail(story, "not a size: %s=%s", numbers[i].key, word);
         }
-        if (size > numbers[i].most) {
+        if (number > numbers[i].most) {
             return raft_story_fail(story, "%s is at most %u", numbers[i].key, numbers[i].most);
         }
-        *numbers[i].to = (uint32_t)size;
+        *numbers[i].to = (uint32_t)number;
     }
     options->tail_bytes_max = tail;
     bool good = raft_story_number_option(story, "seed", &options->seed);
-    options->seed += story->seed_offset;
+    options->seed += story->seed_offset; /* lets the caller play a story with other seeds */
     return good;
 }
 
+/* "timeout n1=120ms n2=150ms": sets the election timeouts of these nodes. */
 bool raft_story_timeout(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
@@ -207,7 +209,8 @@ static bool read_client(struct raft_story *story, const char *word, uint32_t *nu
            raft_story_fail(story, "no such client: %s", word);
 }
 
-/* "request n1 c1 7 VALUE [known=3]": each line is one more copy of command 7. */
+/* "request n1 c1 7 VALUE [known=3]": client c1 sends its command number 7 to n1. A repeated line is
+ * a retry. `known` is a commit index that the client has seen (sessions.h). */
 bool raft_story_request(struct raft_story *story)
 {
     raft_id to;
@@ -270,7 +273,7 @@ bool raft_story_replay(struct raft_story *story)
     struct raft_sim_recording *choices = raft_calloc(1, sizeof *choices);
     struct raft_sim_trial trial = {.replay = choices};
     const char *path = story->words[1];
-    char message[700] = " there is no such file";
+    char message[700] = " there is no such file"; /* for the path "-": stdin is not read */
     char *text = NULL;
     size_t bytes;
     bool good = strcmp(path, "-") != 0 && raft_input_read(path, CHOICES_BYTES_MAX, &text, &bytes,
@@ -278,7 +281,7 @@ bool raft_story_replay(struct raft_story *story)
     good = good && raft_sim_trial_read(&trial, choices, text, message, sizeof message) == RAFT_OK;
     free(text);
     raft_story_end_world(story);
-    story->choices = choices;
+    story->choices = choices; /* The story frees them, also after an error. */
     if (!good) {
         return raft_story_fail(story, "%.100s:%s", path, message);
     }

@@ -87,7 +87,7 @@ bool raft_supervisor_poll_adopted(struct raft_supervisor *supervisor)
 }
 
 /* Does --restart crash apply to a node that was found dead? */
-static bool has_crashed(const struct raft_supervisor *supervisor, const struct raft_child *child)
+static bool must_restart(const struct raft_supervisor *supervisor, const struct raft_child *child)
 {
     struct raft_shm_node node;
     uint32_t reason = raft_child_read(supervisor, child, &node) ? node.exit_reason : 0;
@@ -117,24 +117,26 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
             child->state = RAFT_SHM_PROCESS_STARTING;
             child->deadline = child->desired_up ? raft_clock_ms() + RAFT_CHILD_START_MS : 0;
         } else {
-            char state = raft_process_state(child->process.pid, child->process.start_ticks);
-            child->state = state == 'T' ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
+            bool is_stopped =
+                raft_process_state(child->process.pid, child->process.start_ticks) == 'T';
+            child->state = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
             child->ready_since = raft_clock_ms();
             raft_child_unmark_new(supervisor, child->id);
         }
         child->end_asked = !child->desired_up;
         raft_child_report(supervisor, child, "adopted");
-        if (!child->desired_up) { /* It was asked to end when its supervisor was killed. */
+        if (!child->desired_up) { /* The killed supervisor was about to stop it. */
             raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_STOP);
         }
     } else if (record.process != RAFT_SHM_PROCESS_DOWN && record.process != RAFT_SHM_PROCESS_NONE) {
-        child->exit_code = -1;
+        child->exit_code = -1; /* unknown */
         child->exit_signal = 0;
         child->ended = raft_shm_wall(supervisor->shm);
         raft_child_report(supervisor, child, "found dead");
         raft_child_keep_verdict(supervisor, child); /* A restart replaces the node's record. */
-        if (!supervisor->options->start_all && has_crashed(supervisor, child)) {
-            child->restarts -= record.process == RAFT_SHM_PROCESS_BACKOFF; /* It was counted. */
+        if (!supervisor->options->start_all && must_restart(supervisor, child)) {
+            /* In BACKOFF this restart was counted already, and CRASHED counts it again. */
+            child->restarts -= record.process == RAFT_SHM_PROCESS_BACKOFF;
             raft_child_deliver(supervisor, child, RAFT_SERVICE_CRASHED);
         }
     }
@@ -142,7 +144,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
 
 /* Replaces our environment with that of an adopted node; false if it cannot be read. The node of
  * another user does not count: its variables would decide what runs with our rights. */
-static bool take_environment(const struct raft_child *child)
+static bool copy_environment(const struct raft_child *child)
 {
     static char text[ENVIRONMENT_BYTES]; /* putenv() keeps pointers into it */
     char path[32];
@@ -155,8 +157,9 @@ static bool take_environment(const struct raft_child *child)
     bool is_ours = fstat(fileno(file), &about) == 0 && about.st_uid == geteuid();
     size_t bytes = is_ours ? fread(text, 1, sizeof text, file) : 0;
     fclose(file);
-    if (bytes == 0 || bytes == sizeof text || text[bytes - 1] != 0 ||
-        raft_process_state(child->process.pid, child->process.start_ticks) == 0) {
+    bool is_complete = bytes > 0 && bytes < sizeof text && text[bytes - 1] == 0;
+    /* If the node has ended meanwhile, the pid may belong to another process. */
+    if (!is_complete || raft_process_state(child->process.pid, child->process.start_ticks) == 0) {
         return false;
     }
     bool is_set = clearenv() == 0;
@@ -172,7 +175,7 @@ static void inherit_environment(struct raft_supervisor *supervisor)
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     bool has_adopted = false;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
-        if (take_environment(&supervisor->children[i])) {
+        if (copy_environment(&supervisor->children[i])) {
             return;
         }
         has_adopted |= supervisor->children[i].process.pidfd >= 0;
@@ -219,7 +222,7 @@ static void end_strays(struct raft_supervisor *supervisor)
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     uint32_t count = raft_processes_find(&supervisor->paths, list);
     for (uint32_t i = 0; i < count; i++) {
-        if (list[i].id != 0 && !is_child(supervisor, (pid_t)list[i].pid)) {
+        if (list[i].id != 0 && !is_child(supervisor, (pid_t)list[i].pid)) { /* id 0: a supervisor */
             end_stray(supervisor, &list[i]);
         }
     }

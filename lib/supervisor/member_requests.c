@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * The verb `member`, with four operations (control/control.h). `raftctl member` itself asks the
- * leader to change the membership. It uses the supervisor for the steps around that, and may end
- * after any of them.
+ * leader to change the membership. It asks the supervisor only for the steps before and after
+ * that, and may be killed between any two of them.
  *
  * "add" makes and starts a node. "touch" writes the command event before a change. "settle" waits
  * until cluster.json shows the change. "expel" removes a node that is not a member.
+ * The functions return the answer, or NULL if the request waits until request->goal is reached.
  */
 #include <string.h>
 
@@ -42,6 +43,7 @@ static struct raft_json *expel(struct raft_supervisor *supervisor, raft_id id)
     return raft_control_ok(raft_shm_seq(supervisor->shm));
 }
 
+/* Waits until the node is the kind of member that "want" names, for at most timeout_ms. */
 static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
                                       struct raft_client_request *request,
                                       const struct raft_json *json)
@@ -79,7 +81,7 @@ struct raft_json *raft_request_member(struct raft_supervisor *supervisor,
                                   "the cluster is frozen, so its members cannot change; let "
                                   "time go on first (raftctl thaw)");
     }
-    request->count = 1;
+    request->count = 1; /* of request->ids */
     if (is_add) {
         return begin_add(supervisor, request, json);
     }
@@ -87,8 +89,8 @@ struct raft_json *raft_request_member(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_NO_SUCH, "no node n%lld in cluster %s", (long long)id,
                                   supervisor->spec.name);
     }
-    if (is_touch) { /* Writes the command event before the command acts. */
-        raft_members_expect(supervisor);
+    if (is_touch) {
+        raft_members_expect(supervisor); /* polls the members for a while */
         return raft_control_ok(raft_supervisor_report_command(supervisor, json));
     }
     request->ids[0] = (raft_id)id;
