@@ -24,8 +24,9 @@
 #include "supervisor/process_log.h"
 
 enum { POLL_NS = 200000, READ_BYTES = 1 << 14 };
+enum { WE_READ = 0, WE_WRITE = 1 }; /* our end of a pipe */
 
-/* Returns the program's end of a new pipe, or -1. our_end (non-blocking): 0 reads, 1 writes. */
+/* Opens a pipe, and returns the program's end or -1. *ours gets our end, which is non-blocking. */
 static int open_pipe(int *ours, int our_end)
 {
     int ends[2];
@@ -54,7 +55,7 @@ static int open_terminal(int *ours)
     }
     raft_file_close(&theirs);
     raft_file_close(ours);
-    return open_pipe(ours, 0);
+    return open_pipe(ours, WE_READ);
 }
 
 static enum raft_error spawn(struct lines *lines, const struct lines_options *options,
@@ -64,16 +65,17 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
     struct raft_program_options program = {.argv = argv,
                                            .environment = environ,
                                            .folder = options->folder,
-                                           .input = open_pipe(&lines->input, 1),
-                                           .output = open_pipe(&lines->output, 0),
+                                           .input = open_pipe(&lines->input, WE_WRITE),
+                                           .output = open_pipe(&lines->output, WE_READ),
                                            .errors = options->is_all_log
                                                          ? open_terminal(&lines->errors)
-                                                         : open_pipe(&lines->errors, 0),
+                                                         : open_pipe(&lines->errors, WE_READ),
                                            .end_file = options->end_file,
                                            .has_clock = options->has_clock,
                                            .is_server = options->is_all_log,
                                            .time = options->time,
                                            .read_time = options->read_time};
+    /* With is_all_log, stdout goes to the same terminal as stderr. */
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||
         (options->is_all_log && dup3(program.errors, program.output, O_CLOEXEC) < 0)) {
         (void)snprintf(message, message_bytes, "cannot make a pipe: %s", strerror(errno));
@@ -165,6 +167,7 @@ static bool is_pipe_empty(const struct lines *lines)
 
 bool lines_flush(struct lines *lines)
 {
+    /* A line begins only when the program has read the one before. */
     while (lines->waiting_from < lines->waiting_bytes &&
            (lines->line_left > 0 || is_pipe_empty(lines))) {
         const char *at = lines->waiting + lines->waiting_from;
@@ -208,7 +211,7 @@ static size_t remove_sequences(struct lines *lines, char *text, size_t bytes)
         } else if (lines->escape == LINES_ESCAPE && c == '[') {
             lines->escape = LINES_SEQUENCE;
         } else if (lines->escape == LINES_SEQUENCE && c >= ' ' && c <= '~') {
-            lines->escape = c < '@' ? LINES_SEQUENCE : LINES_TEXT;
+            lines->escape = c < '@' ? LINES_SEQUENCE : LINES_TEXT; /* '@' to '~' end it. */
         } else {
             lines->escape = LINES_TEXT;
             text[kept++] = c;
@@ -272,11 +275,11 @@ bool lines_read(struct lines *lines, struct raft_span *line)
         const char *at = lines->read + lines->read_from;
         size_t left = lines->read_bytes - lines->read_from;
         const char *end = memchr(at, '\n', left);
-        bool is_rest = lines->is_cut;
+        bool is_rest = lines->is_cut; /* of a line that was too long; it is skipped */
         if (end == NULL && left <= RAFT_PROGRAM_LINE_MAX) {
             break;
         }
-        lines->is_cut = end == NULL; /* The parser says that it is too long. */
+        lines->is_cut = end == NULL; /* The parser will refuse this part as too long. */
         *line = (struct raft_span){at, end != NULL ? (size_t)(end - at) : left};
         lines->read_from += line->bytes + (end != NULL ? 1 : 0);
         if (!is_rest) {

@@ -18,7 +18,7 @@
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
 static bool has_compared; /* an applied command was compared with that of another node */
-static char first_append[2 * LINE_BYTES]; /* of the newest term in which this node has led */
+static char first_append[2 * LINE_BYTES]; /* as text; of the last term that this node has led */
 
 bool adapter_write_note(enum raft_shm_note_kind kind, uint64_t number, struct raft_json *note)
 {
@@ -58,19 +58,21 @@ void adapter_publish_checked(struct raft_adapter *common)
 
 /* -- verdicts ---------------------------------------------------------------------------------- */
 
-/* Publishes the first verdict of each rule. `other` is a further message, of another process; NULL
- * = none. */
+/* Publishes the first verdict of each rule, as a note and as an event. `other` is a message that
+ * another adapter has seen, to be quoted too; NULL = none. */
 static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
                     const char *other)
 {
-    static bool is_told[RAFT_PROGRAM_RULE_COUNT];
+    static bool is_published[RAFT_PROGRAM_RULE_COUNT];
     char earlier[RAFT_SHM_NOTE_BYTES];
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
-    if (is_told[verdict->rule]) {
+    if (is_published[verdict->rule]) {
         return;
     }
-    is_told[verdict->rule] = true;
-    if (raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, check, earlier) == 0) {
+    is_published[verdict->rule] = true;
+    bool is_first_proof =
+        raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, check, earlier) == 0;
+    if (is_first_proof) {
         struct raft_json *note = raft_adapter_describe(&adapter.common, verdict, node, text, other);
         /* Without the note, the event still has the text. */
         (void)adapter_write_note(RAFT_SHM_NOTE_PROVED, check, note);
@@ -133,7 +135,7 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     if (!raft_rules_read_applied(adapter.common.facts, message, &own)) {
         return;
     }
-    /* The note is of the first node that has applied this index, or of another index. */
+    /* The first node that applies an index writes the note. Several indexes share one note. */
     struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)own.index);
     const struct raft_program_applied first = {.node = (raft_id)raft_json_integer(note, "node", 0),
                                                .index = own.index,

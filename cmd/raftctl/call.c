@@ -61,7 +61,7 @@ void call_warn(const struct call *call, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
-    if (!call->quiet && getenv("RAFTCTL_IN_RUN") != NULL) {
+    if (!call->quiet && getenv("RAFTCTL_IN_RUN") != NULL) { /* `raftctl run` has started us. */
         raft_spawn_result_warn(text);
     } else if (!call->quiet) {
         (void)complain(call, EXIT_DONE, "warning: %s", text);
@@ -144,8 +144,8 @@ bool call_exists(const struct call *call)
     return access(path, F_OK) == 0;
 }
 
-/* Lists the names of all clusters. False: there is none. */
-static bool describe_clusters(const struct call *call, char *text, size_t bytes)
+/* Writes the names of all clusters into `text`. If there is none, says so and returns false. */
+static bool list_clusters(const struct call *call, char *text, size_t bytes)
 {
     DIR *dir = opendir(call->paths.datas);
     text[0] = 0;
@@ -172,10 +172,10 @@ static int explain_no_cluster(const struct call *call, int cause)
         return complain(call, EXIT_NOT_PERMITTED, "cannot look into %s: %s", call->paths.data,
                         strerror(cause));
     }
-    bool any = describe_clusters(call, names, sizeof names);
-    return complain(call, EXIT_NO_SUCH, "no cluster %s (%s%s; raftctl -c %s up makes it)",
-                    call->paths.name, names, any ? ": -c NAME or raftctl use NAME means one" : "",
-                    call->paths.name);
+    bool has_clusters = list_clusters(call, names, sizeof names);
+    return complain(
+        call, EXIT_NO_SUCH, "no cluster %s (%s%s; raftctl -c %s up makes it)", call->paths.name,
+        names, has_clusters ? ": -c NAME or raftctl use NAME means one" : "", call->paths.name);
 }
 
 int call_stopped(const struct call *call)
@@ -272,7 +272,8 @@ int call_own_nodes(const struct call *call)
                     has_ports ? "servers" : "own-nodes");
 }
 
-/* A node may have had other permissions at its start than this command has. */
+/* Can the clocks of all programs be stopped? A node may have had other permissions at its start
+ * than this command has. */
 static bool have_clocks(const struct call *call, char *why, size_t why_bytes)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
@@ -299,6 +300,7 @@ void call_stoppable(const struct call *call)
         return;
     }
     must(call_spec(call, &spec));
+    /* The two tests replace `why` by their own reason. */
     if (spec.program_real_time || !raft_program_test(why, sizeof why) ||
         !have_clocks(call, why, sizeof why)) {
         fatal(call, EXIT_REFUSED,
@@ -446,7 +448,7 @@ uint32_t call_timeout(const struct call *call, uint32_t fallback_ms)
 
 uint64_t call_duration(const struct call *call)
 {
-    if (options_number(&call->options, "for", 1) == 0) {
+    if (options_number(&call->options, "for", 1) == 0) { /* only if 0 is given */
         call_warn(call, "--for 0 sets no time limit: ^C ends the command");
     }
     return options_number(&call->options, "for", 0);

@@ -23,7 +23,7 @@ const struct command *command_find(const char *name)
 static const struct {
     const char *word;
     const char *command;
-} foreign_words[] = {
+} synonyms[] = {
     {"add", "member add"},
     {"apply", "up -f FILE"},
     {"boot", "start"},
@@ -120,9 +120,9 @@ static const char *find_nearest(const char *name);
 
 const char *command_nearest(const char *word)
 {
-    for (size_t i = 0; i < sizeof foreign_words / sizeof foreign_words[0]; i++) {
-        if (strcmp(foreign_words[i].word, word) == 0) {
-            return foreign_words[i].command;
+    for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++) {
+        if (strcmp(synonyms[i].word, word) == 0) {
+            return synonyms[i].command;
         }
     }
     const char *command = find_by_prefix(word);
@@ -151,22 +151,23 @@ static const char *find_by_prefix(const char *name)
     return count == 1 && strlen(name) > 2 ? found : NULL;
 }
 
+/* Returns the command or alias with the smallest edit distance, or NULL if none is close. */
 static const char *find_nearest(const char *name)
 {
     const char *nearest = NULL;
-    size_t best = strlen(name) > 3 ? 3 : 2; /* the least edit distance that is too large */
+    size_t limit = strlen(name) > 3 ? 3 : 2; /* A match must have fewer mistakes. */
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
         if ((command->flags & COMMAND_HIDDEN) != 0) {
             continue;
         }
         size_t mistakes = raft_text_mistakes(name, command->name);
-        if (mistakes < best) {
-            best = mistakes;
+        if (mistakes < limit) {
+            limit = mistakes;
             nearest = command->name;
         }
-        if (command->alias != NULL && raft_text_mistakes(name, command->alias) < best) {
-            best = raft_text_mistakes(name, command->alias);
+        if (command->alias != NULL && raft_text_mistakes(name, command->alias) < limit) {
+            limit = raft_text_mistakes(name, command->alias);
             nearest = command->alias;
         }
     }

@@ -38,7 +38,7 @@ void options_add(struct options *options, const struct option_row *rows)
 }
 
 /* Returns the option that getopt has found: `code` is its letter, or LONG_BASE + its index. */
-static struct option_value *find_code(struct options *options, int code)
+static struct option_value *find_by_code(struct options *options, int code)
 {
     int i = code >= LONG_BASE ? code - LONG_BASE : 0;
     while (code < LONG_BASE && options->values[i].row->letter != code) {
@@ -56,7 +56,7 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
     options->argv = raft_calloc((size_t)argc + 1, sizeof *options->argv);
     options->argc = 0;
     bool ok = true;
-    optind = 0;
+    optind = 0; /* Resets getopt. */
     opterr = 0;
     /* words begins with the program's name, so words[i] is argv[i - 1]. The last word that getopt
      * has read is argv[optind - 2]. It is taken from argv, where negative numbers are intact. */
@@ -68,8 +68,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
         }
         if (result == 1) { /* an argument, see make_tables() */
             options->argv[options->argc++] = word;
-        } else if (result == ':' && find_code(options, optopt)->row->bare != NULL) {
-            struct option_value *value = find_code(options, optopt);
+        } else if (result == ':' && find_by_code(options, optopt)->row->bare != NULL) {
+            /* The value is missing, and this option has a default for that. */
+            struct option_value *value = find_by_code(options, optopt);
             value->given = true;
             value->text = value->row->bare;
         } else if (result == '?' || result == ':') {
@@ -77,10 +78,10 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
         } else {
             bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
             const char *text = is_value_separate ? word : optarg;
-            ok = set_value(find_code(options, result), text, message, message_bytes);
+            ok = set_value(find_by_code(options, result), text, message, message_bytes);
         }
     }
-    options->plain = options->argc;
+    options->plain = options->argc; /* the arguments before "--", if there is one */
     for (int i = optind; ok && i <= argc; i++) {
         options->argv[options->argc++] = argv[i - 1];
     }
@@ -174,17 +175,17 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
         return false;
     }
     double value = strtod(text, &end);
-    bool known = *end == 0;
+    bool has_valid_unit = *end == 0; /* none: the caller's unit_ms */
     if (end != unit) {
         return false;
     }
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcmp(end, units[i].name) == 0) {
             unit_ms = units[i].ms;
-            known = true;
+            has_valid_unit = true;
         }
     }
-    if (!known || value > 1e9) {
+    if (!has_valid_unit || value > 1e9) {
         return false;
     }
     value *= (double)unit_ms;
@@ -330,14 +331,15 @@ static const char *find_nearest(const struct options *options, const char *word)
 {
     char name[32];
     const char *nearest = NULL;
-    size_t best = 3; /* the least edit distance that is too large */
+    size_t limit = 3; /* A match must have fewer mistakes. */
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
-    for (uint32_t i = 0; i < options->count && strlen(name) > 5; i++) {
+    bool is_long_enough = strlen(name) > 5; /* Short words are close to too many options. */
+    for (uint32_t i = 0; i < options->count && is_long_enough; i++) {
         char known[32];
         snprintf(known, sizeof known, "--%s", options->values[i].row->name);
         size_t mistakes = raft_text_mistakes(name, known);
-        if (mistakes < best) {
-            best = mistakes;
+        if (mistakes < limit) {
+            limit = mistakes;
             nearest = options->values[i].row->name;
         }
     }
@@ -349,11 +351,11 @@ static bool explain_bad_option(struct options *options, int result, const char *
 {
     const char *nearest = find_nearest(options, word);
     if (result == ':') {
-        const struct option_row *row = find_code(options, optopt)->row;
+        const struct option_row *row = find_by_code(options, optopt)->row;
         snprintf(message, message_bytes, "--%s needs a value (%s)", row->name, row->metavar);
     } else if (optopt >= LONG_BASE) {
         snprintf(message, message_bytes, "--%s takes no value",
-                 find_code(options, optopt)->row->name);
+                 find_by_code(options, optopt)->row->name);
     } else if (optopt != 0) {
         options->has_unknown = true;
         snprintf(message, message_bytes, "unknown option -%c", optopt);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds the options of a node from its command line and the cluster's description. */
+/* Opens and closes the parts of a node: the cluster's description, the status table, the app and
+ * the server. Builds their options from the command line and that description. */
 #include "parts.h"
 
 #include <errno.h>
@@ -97,7 +98,7 @@ static enum raft_error read_config(struct node_options *options, struct parts *p
     if (error == RAFT_OK) {
         parts->spec = file.spec;
         parts->start = file.starts[options->index];
-        file.starts[options->index] = (struct raft_start_state){0}; /* It was moved. */
+        file.starts[options->index] = (struct raft_start_state){0}; /* parts->start owns it. */
         options->id = file.spec.nodes[options->index].id;
         parts->start.id = options->id;
         print_notices(file.notices);
@@ -185,8 +186,8 @@ static void choose_snapshots(const struct node_options *options, const struct ra
 }
 
 /* Gives the data folder a random id, and sets which nodes may begin a new cluster (node/folders.h).
- * No id is given with a config.json, to a user's own program, or with a start state unless the
- * supervisor has founded the cluster. */
+ * Does nothing for a config.json or a user's own program, nor for a start state in a cluster that
+ * the supervisor has not founded. */
 static void choose_founding(const struct node_options *options, const struct raft_spec *spec,
                             struct raft_node_options *node)
 {
@@ -196,7 +197,7 @@ static void choose_founding(const struct node_options *options, const struct raf
         (options->start != NULL && !by_supervisor)) {
         return;
     }
-    node->folder = raft_random_system() | 1;
+    node->folder = raft_random_system() | 1; /* never 0, which means no id */
     /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
     node->founding = by_supervisor            ? RAFT_FOUNDING_NEVER
                      : options->table != NULL ? RAFT_FOUNDING_ALL
@@ -208,7 +209,8 @@ static void choose_founding(const struct node_options *options, const struct raf
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
         bool is_listed_founder = raft_spec_is_founder(spec, spec->nodes[i].id);
-        if (!is_gone && (!is_founder || !is_listed_founder)) {
+        bool is_in_config = is_founder && is_listed_founder;
+        if (!is_gone && !is_in_config) {
             uint32_t flags = is_listed_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
             (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
         }

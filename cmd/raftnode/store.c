@@ -16,7 +16,7 @@
 #include "node/sessions.h"
 #include "parts.h"
 
-/* Returns whether the store of any node in this folder has no entry, no term and no vote. */
+/* Does the store in this folder have no entry, term or vote? It may belong to any node. */
 static bool is_unused(const char *data)
 {
     const struct raft_log_lmdb_options any = {.directory = data, .read_only = true};
@@ -37,10 +37,11 @@ static enum raft_error open_durable(const struct node_options *options,
         return error;
     }
     error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
-    if (error == RAFT_OK && options->table != NULL) { /* The supervisor's home may be renamed. */
+    bool is_supervised = options->table != NULL;
+    if (error == RAFT_OK && is_supervised) { /* The supervisor's home may be renamed. */
         raft_folder_follow_parent(raft_log_folder(*log));
     }
-    if (error == RAFT_FOREIGN && options->table == NULL && is_unused(options->data)) {
+    if (error == RAFT_FOREIGN && !is_supervised && is_unused(options->data)) {
         raft_text_append(parts->message, sizeof parts->message,
                          ". It has no entries, no term and no vote: a start with a wrong --id or "
                          "--spec may have made it. If they are right this time, delete %s/data.mdb",
@@ -65,7 +66,7 @@ static enum raft_error open_memory(const struct raft_log_lmdb_options *lmdb, str
 static void *make_seed(const struct raft_start_state *start, struct raft_log_seed *seed)
 {
     const struct raft_session_name none = {.seq = 0};
-    size_t room = 1;
+    size_t room = 1; /* not 0, even without entries */
     for (size_t i = 0; i < start->entries_count; i++) {
         room += sizeof(struct raft_entry) + RAFT_SESSION_NAME_BYTES + start->entries[i].bytes;
     }

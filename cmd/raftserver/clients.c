@@ -20,20 +20,20 @@
 
 enum {
     REQUESTS_MAX = 1024,
-    OPEN_MAX = 256,
-    OPEN_COMMANDS_MAX = 8,
+    OPEN_MAX = 256,        /* requests that wait for an answer */
+    OPEN_COMMANDS_MAX = 8, /* the same if each one runs a program */
     TEXT_BYTES = 256,
-    REST_BYTES = 4096
+    REST_BYTES = 4096 /* A longer answer to a REST step is dropped. */
 };
 /* Indexes of `steps`, beside those of enum raft_kv_op. REST serves `member` and `transfer`. */
 enum { SETUP = 0, REST = RAFT_KV_CAS + 1, STEPS };
 enum { SETUP_PATIENCE_MS = 10000 }; /* then an event says why it has not succeeded */
 
 struct kv_request {
-    bool is_open;
-    bool is_stale; /* a read that a follower may answer */
-    bool is_sent;  /* to the server */
-    int step;
+    bool is_open;        /* It waits for the server. */
+    bool is_stale;       /* a read that a follower may answer */
+    bool is_sent;        /* to the server */
+    int step;            /* index of `steps` */
     raft_node_done done; /* of a client over HTTP; NULL = one that sends packets */
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
@@ -52,7 +52,7 @@ static const struct raft_recipe_step *const steps[STEPS] = {
 static struct raft_probe_rules rules[STEPS];
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
-static uint32_t next_place;
+static uint32_t next_request;
 static uint32_t open_count;
 static bool is_setting_up;
 static uint64_t setup_event_ms; /* when a failure is reported; 0 = `setup` was not tried yet */
@@ -143,7 +143,7 @@ static bool matches(int step, enum raft_recipe_rule rule, struct raft_probe_answ
            raft_probe_field_holds(rules[step].fields[rule], &answer->text);
 }
 
-static void take_setup(void *context, struct raft_probe_answer *answer)
+static void on_setup_answer(void *context, struct raft_probe_answer *answer)
 {
     char text[2 * TEXT_BYTES] = "setup has failed, but counts as done because ok matches: ";
     bool is_done = matches(SETUP, RAFT_RECIPE_OK, answer); /* An error may say "already exists". */
@@ -152,7 +152,7 @@ static void take_setup(void *context, struct raft_probe_answer *answer)
     probes.is_set_up |= is_done;
     bool is_overdue = !probes.is_set_up && raft_clock_ms() >= setup_event_ms;
     if (is_overdue || (is_done && !answer->is_success)) {
-        setup_event_ms = UINT64_MAX;
+        setup_event_ms = UINT64_MAX; /* It is overdue only once. */
         describe_answer(SETUP, answer, false, is_done ? text + strlen(text) : text);
         adapter_tell(&adapter.common, 0, text);
     }
@@ -162,9 +162,10 @@ void clients_set_up(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
     const struct raft_probe_request request = {
-        .is_write = true, .until = rules[SETUP].until, .done = take_setup};
+        .is_write = true, .until = rules[SETUP].until, .done = on_setup_answer};
     struct raft_shm_service service;
     char why[TEXT_BYTES];
+    /* Only the first node runs `setup`, once all nodes are up. */
     bool is_due = !probes.is_set_up && !is_setting_up && server.parts->self == spec->nodes;
     for (uint32_t i = 0; is_due && i < spec->nodes_count; i++) {
         is_due = raft_shm_service_read(adapter.shm, spec->nodes[i].slot, &service) &&
@@ -197,6 +198,7 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
         raft_comms_send(adapter.common.comms, &request->reply, &request->address);
     }
     bool may_have_run = status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN;
+    /* A write that may have run keeps its seq, so that clients_receive() ignores its copies. */
     reply->seq = may_have_run && request->step != RAFT_KV_GET ? reply->seq : 0;
 }
 
@@ -226,7 +228,7 @@ static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
     return true;
 }
 
-static void take_cluster_after(void *context, struct raft_probe_answer *answer)
+static void on_cluster_after(void *context, struct raft_probe_answer *answer)
 {
     struct kv_request *request = context;
     const struct raft_span result = request->kept;
@@ -246,14 +248,14 @@ static void take_cluster_after(void *context, struct raft_probe_answer *answer)
 }
 
 /* The result of the key-value app is a status byte and a value. */
-static void finish_with(struct kv_request *request, enum raft_kv_status status,
-                        struct raft_span value)
+static void finish_with_result(struct kv_request *request, enum raft_kv_status status,
+                               struct raft_span value)
 {
     uint8_t *result = raft_malloc(value.bytes + 1);
     result[0] = (uint8_t)status;
     memcpy(result + 1, value.data, value.bytes);
     const struct raft_span whole = {result, value.bytes + 1};
-    if (!request->is_sent || !confirm_cluster(request, whole, take_cluster_after)) {
+    if (!request->is_sent || !confirm_cluster(request, whole, on_cluster_after)) {
         finish(request, RAFT_REPLY_OK, whole);
     }
     free(result);
@@ -264,7 +266,7 @@ static void refuse_get(struct kv_request *request, const char *why, const char *
 {
     char text[2 * TEXT_BYTES];
     (void)snprintf(text, sizeof text, "%s%s", why, answer);
-    finish_with(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
+    finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
 }
 
 /* For an answer to a get without a value: returns why a retry cannot help, or NULL if it may. A
@@ -299,14 +301,15 @@ static bool finish_get(struct kv_request *request, struct raft_probe_answer *ans
     if (has_value && bytes > RAFT_KV_VALUE_BYTES_MAX) {
         refuse_get(request, "the value has more than 1 MiB, the limit of raftctl get", "");
     } else if (has_value) {
-        finish_with(request, RAFT_KV_OK,
-                    (struct raft_span){decoded != NULL ? decoded : text, bytes});
+        finish_with_result(request, RAFT_KV_OK,
+                           (struct raft_span){decoded != NULL ? decoded : text, bytes});
     }
     free(decoded);
     free(text);
     return has_value;
 }
 
+/* Ends a request according to the answer of the server. */
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     static const struct raft_span empty = {"", 0};
@@ -323,13 +326,14 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (step == REST && answer->failure == NULL) { /* A long body is dropped. */
         answer->text.bytes.bytes =
             answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes.bytes : 0;
-        finish_with(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD, answer->text.bytes);
+        finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
+                           answer->text.bytes);
     } else if (matches(step, RAFT_RECIPE_MISSING, answer)) {
-        finish_with(request, RAFT_KV_NOT_FOUND, empty);
+        finish_with_result(request, RAFT_KV_NOT_FOUND, empty);
     } else if (step == RAFT_KV_CAS && matches(step, RAFT_RECIPE_DIFFERS, answer)) {
-        finish_with(request, RAFT_KV_MISMATCH, empty);
+        finish_with_result(request, RAFT_KV_MISMATCH, empty);
     } else if (step != RAFT_KV_GET && answer->is_success && matches(step, RAFT_RECIPE_OK, answer)) {
-        finish_with(request, RAFT_KV_OK, empty);
+        finish_with_result(request, RAFT_KV_OK, empty);
     } else if (step != RAFT_KV_GET) {
         finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
     } else if (!finish_get(request, answer)) {
@@ -345,8 +349,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* False if a request may go to the wrong cluster; `why` then says so. `answer` is that of
- * identity_find_doubt(). */
+/* Returns false and sets `why` if the server may be of another cluster, or has the wrong role.
+ * `answer` is that of the probe of confirm_cluster(), or NULL before that probe. */
 static bool may_ask(const struct kv_request *request, struct raft_probe_answer *answer,
                     char why[TEXT_BYTES])
 {
@@ -379,11 +383,11 @@ static void send_command(struct kv_request *request, struct raft_span command)
     request->is_open = clients_ask(steps[request->step], words, asked, why);
     open_count += request->is_open;
     if (!request->is_open) {
-        finish_with(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
+        finish_with_result(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
     }
 }
 
-static void take_cluster_before(void *context, struct raft_probe_answer *answer)
+static void on_cluster_before(void *context, struct raft_probe_answer *answer)
 {
     struct kv_request *request = context;
     const struct raft_span command = request->kept;
@@ -407,12 +411,13 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
     bool is_rest = probes.recipe.has_rest && command.bytes > 0 && bytes[0] == RAFT_RECIPE_REST_MARK;
     command = is_rest ? (struct raft_span){bytes + 1, command.bytes - 1} : command;
     bool is_valid = raft_kv_decode(command, &kv);
-    wanted->step = is_rest ? REST : is_valid ? (int)kv.op : RAFT_KV_DEL;
+    int op = is_valid ? (int)kv.op : RAFT_KV_DEL; /* No recipe has a step for DEL. */
+    wanted->step = is_rest ? REST : op;
     const struct raft_recipe_step *step = is_valid ? steps[wanted->step] : &no_step;
     if (step->source == RAFT_RECIPE_NONE) {
         (void)snprintf(why, sizeof why, "the recipe has no %s (raftctl-servers(7))",
                        is_valid ? verbs[kv.op] : "such command");
-        finish_with(wanted, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
+        finish_with_result(wanted, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
         return;
     }
     if (!probes.is_set_up ||
@@ -428,12 +433,12 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
-    while (requests[next_place % REQUESTS_MAX].is_open) {
-        next_place++;
+    while (requests[next_request % REQUESTS_MAX].is_open) {
+        next_request++;
     }
-    struct kv_request *request = &requests[next_place++ % REQUESTS_MAX];
+    struct kv_request *request = &requests[next_request++ % REQUESTS_MAX];
     *request = *wanted;
-    if (!confirm_cluster(request, command, take_cluster_before)) {
+    if (!confirm_cluster(request, command, on_cluster_before)) {
         send_command(request, command);
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Turns etcd's messages into packets and back (wire.h), and gives them to the facts
- * (program/facts.h). If they cannot be trusted any more, all nodes fall back to the probes.
+ * (program/facts.h), which derive the node's state and check the rules of Raft. If the messages
+ * cannot be trusted any more, a marker file makes all nodes fall back to asking etcd (the probes).
  *
  * The text of a packet has the name of its type (program/message.h) and a NUL byte. Four numbers of
  * 8 bytes follow: the id of the connection, reply_to + 1, and the offset and length of the protocol
@@ -25,8 +26,8 @@
 #include "raft/known.h"
 #include "shm/cause.h"
 
-/* The probes overrule the messages when they have differed so long. A reading may be old, but a
- * higher term cannot be: then only the messages of the former term need time to arrive. */
+/* The probes overrule the messages after differing for LATE_MS, because a reading may be old. A
+ * higher term cannot be old: HIGHER_TERM_MS only lets the messages of the former term arrive. */
 enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
 enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
 
@@ -34,15 +35,15 @@ struct wire_link {
     struct raft_etcd_flow flow;
     struct raft_relay_connection *connection;
     raft_id peer;
-    bool is_opener;
+    bool is_opener;    /* This node has opened the connection. */
     bool is_uploading; /* a snapshot arrives, as bytes */
     uint64_t tail;     /* the last bytes that have arrived */
     uint64_t proposal; /* the packet id of the newest proposal that was received */
 };
 
 static struct {
-    bool has_ended; /* the rules have ended in this process */
-    bool is_awaited;
+    bool has_ended;      /* the rules have ended in this process */
+    bool is_awaited;     /* etcd has requested a stream from a peer */
     bool is_running;     /* else messages are lost */
     bool is_plain;       /* new connections are not decoded */
     uint64_t id;         /* of the newest message */
@@ -54,7 +55,7 @@ static struct {
 } wire;
 
 /* Returns the path of a file that stops the rules of all nodes, also after a restart. */
-static const char *find_marker(void)
+static const char *marker_path(void)
 {
     static char path[PATH_MAX + 32];
     (void)snprintf(path, sizeof path, "%s/../unchecked", adapter.common.folder);
@@ -67,7 +68,7 @@ struct raft_json *wire_list_unchecked(void)
                                                   RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
                                                   RAFT_LIVE_PROMISES,     RAFT_LIVE_SELF};
     struct raft_json *note = raft_json_object();
-    bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(find_marker(), F_OK) == 0);
+    bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(marker_path(), F_OK) == 0);
     for (size_t i = 0; has_ended && i < sizeof checks / sizeof checks[0]; i++) {
         raft_json_add_string(note, raft_live_name(checks[i]),
                              "etcd's messages are not checked until down --wipe");
@@ -75,8 +76,8 @@ struct raft_json *wire_list_unchecked(void)
     return note;
 }
 
-/* Keeps the mask of the node's record if messages gave its facts. */
-static void read_unknown(void)
+/* Copies the mask of unknown fields from the node's record, if messages gave its facts. */
+static void read_unknown_mask(void)
 {
     struct raft_shm_node record;
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record) && record.id == adapter.common.id &&
@@ -86,9 +87,9 @@ static void read_unknown(void)
 }
 
 /* From here on the probes give the facts. The event tells readers where the earlier ones end. */
-static void change_to_probes(void)
+static void fall_back_to_probes(void)
 {
-    read_unknown();
+    read_unknown_mask();
     probes.has_wire_facts = false;
     wire.has_ended = true;
     probes_note_unchecked();
@@ -106,21 +107,21 @@ static void stop_rules(const char *why)
     if (!probes.has_wire_facts) {
         return;
     }
-    int fd = open(find_marker(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int fd = open(marker_path(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
         (void)snprintf(text, sizeof text, "etcd's messages are not checked until down --wipe: %s",
                        why);
         adapter_tell(&adapter.common, 0, text);
     }
-    change_to_probes();
+    fall_back_to_probes();
 }
 
 /* Learns whether another node has stopped the rules. Returns whether they still apply. */
 static bool check_rules_apply(void)
 {
-    if (probes.has_wire_facts && access(find_marker(), F_OK) == 0) {
-        change_to_probes();
+    if (probes.has_wire_facts && access(marker_path(), F_OK) == 0) {
+        fall_back_to_probes();
     }
     return probes.has_wire_facts;
 }
@@ -130,7 +131,7 @@ static void tell_broken(void *context, const struct raft_program_verdict *verdic
     if (check_rules_apply()) {
         adapter_tell_broken(context, verdict, text);
     }
-    if (verdict->rule == RAFT_PROGRAM_RULE_TERM_KEPT) { /* The facts cannot go back with it. */
+    if (verdict->rule == RAFT_PROGRAM_RULE_TERM_KEPT) { /* The facts cannot lower their term. */
         stop_rules("a node has forgotten its term");
     }
 }
@@ -185,7 +186,8 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     free(text);
 }
 
-/* Returns the bytes for the connection; none if the packet is malformed. Finish the message. */
+/* Decodes a packet into *message, which the caller must finish. Returns the bytes for the
+ * connection; none if the packet is malformed. */
 static struct raft_span read_packet(const struct raft_packet *packet, uint64_t *connection,
                                     struct raft_etcd_message *message)
 {
@@ -254,6 +256,7 @@ static void *open_link(struct raft_relay_connection *connection, raft_id peer, u
     return link;
 }
 
+/* Decodes the bytes that our etcd sends. Stops the rules if they cannot be read as messages. */
 static void take_sent(void *state, struct raft_span bytes)
 {
     struct wire_link *link = state;
@@ -272,6 +275,7 @@ static void take_sent(void *state, struct raft_span bytes)
     }
 }
 
+/* Follows the bytes that arrive for our etcd, to know when a snapshot upload begins and ends. */
 static void take_received(void *state, struct raft_span bytes)
 {
     static const uint64_t last_chunk = 0x0d0a300d0a0d0a; /* CRLF, 0, CRLF, CRLF */
@@ -317,7 +321,7 @@ void wire_create(const struct raft_node_options *options, const struct raft_node
     static const struct raft_adapter_host host = {.broken = tell_broken};
     probes.has_wire_facts &= wire_is_used();
     if (wire_is_used()) {
-        read_unknown(); /* of the former process */
+        read_unknown_mask(); /* of the former process */
         adapter.common.host = &host;
         (void)raft_adapter_open(&adapter.common, options, ports);
     }
@@ -350,7 +354,7 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
 
 /* Returns the ms for which this reading must differ from the facts before it overrules them. 0 for
  * the log of a frozen program: it has finished its step, and all of its output is read. */
-static uint64_t find_patience(const struct raft_node_status *probed)
+static uint64_t overrule_delay_ms(const struct raft_node_status *probed)
 {
     struct raft_node_status shown;
     if (adapter_is_frozen() &&
@@ -397,7 +401,7 @@ void wire_poll(void)
         return;
     }
     wire.differs_ms = wire.differs_ms != 0 ? wire.differs_ms : now;
-    uint64_t sure_ms = wire.differs_ms + find_patience(&probed);
+    uint64_t sure_ms = wire.differs_ms + overrule_delay_ms(&probed);
     if (now < sure_ms) {
         raft_probe_wake(probes.asker, (uint32_t)(sure_ms - now));
     } else if (raft_etcd_follow(facts, probed.core.role, probed.core.term, true)) {

@@ -2,7 +2,8 @@
  *
  * Emulates the system calls on standard streams, pipes, socket pairs, eventfd, timerfd, epoll and
  * /dev/urandom. They are in our memory, so a fork shares none of them. A real descriptor of the
- * same kind reserves the number and answers fstat(). A write never waits.
+ * same kind reserves the number and answers fstat(). A write never waits. `a` is the
+ * arguments of a system call; the result NOT_OURS passes the call to the real kernel.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -21,7 +22,7 @@ enum file_kind { STREAM, STDOUT, STDERR, EVENTFD, TIMER, EPOLL, RANDOM };
 struct shim_file {
     enum file_kind kind;
     int users; /* descriptors; 0: the slot is free */
-    int clock;
+    int clock; /* of a timer */
     bool is_nonblocking;
     bool is_semaphore;
     bool is_socket;
@@ -188,7 +189,7 @@ static int events_of(struct shim_file *f, long *until)
 
 static long read_file(struct shim_file *f, void *to, long bytes, int flags)
 {
-    if (f->kind == RANDOM || bytes == 0) {
+    if (f->kind == RANDOM || bytes == 0) { /* A read of 0 bytes returns 0 for every kind. */
         return fill_random(to, bytes);
     }
     for (long until = NEVER; (events_of(f, &until) & (POLLIN | POLLHUP)) == 0; until = NEVER) {
@@ -332,7 +333,7 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
         *w = *--watches_end;
     } else {
         watches_end += exists ? 0 : 1;
-        *w = (struct shim_watch){epoll, find_file(fd), fd, *event, -1};
+        *w = (struct shim_watch){epoll, find_file(fd), fd, *event, .seen = -1};
     }
     wake_file_waiters();
     return 0;
@@ -347,7 +348,7 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
         for (struct shim_watch *w = watches; w < watches_end && count < a[2].i; w++) {
             uint32_t wanted = w->event.events;
             uint32_t events = w->epoll == epoll ? (uint32_t)events_of(w->file, &until) : 0;
-            events &= wanted != 0 ? wanted | POLLHUP : 0;
+            events &= wanted != 0 ? wanted | POLLHUP : 0; /* 0: a one-shot watch has fired. */
             if (events != 0 && ((wanted & EPOLLET) == 0 || w->seen != w->file->changes)) {
                 to[count++] = (struct epoll_event){events, w->event.data};
                 w->seen = w->file->changes;
@@ -437,7 +438,7 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
                    : NOT_OURS;
     case SYS_ioctl:
     case SYS_fcntl: return control_file(f, number, a);
-    case SYS_close: return release_fd(a[0].fd), NOT_OURS;
+    case SYS_close: return release_fd(a[0].fd), NOT_OURS; /* The real one is closed too. */
     case SYS_epoll_ctl: return change_watch(f, a[1].i, a[2].fd, a[3].p);
     case SYS_epoll_wait:
     case SYS_epoll_pwait: return await_watches(f, a, after_ms(a[3].i));

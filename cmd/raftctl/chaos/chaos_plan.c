@@ -13,7 +13,7 @@ enum { GAP_MIN = 1, GAP_MAX = 8, DURATION_MIN = 1, DURATION_MAX = 14 };
  * UNIT_MS_MIN if that is longer. */
 enum { UNITS = 40, UNIT_MS_MIN = 500 };
 
-/* One of so many faults of a program cuts its leader off, for so many election timeouts. */
+/* Every fifth fault of a program isolates its leader, for four election timeouts. */
 enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
 /* Bridges, rings and chains are drawn only with at least so many nodes. */
@@ -27,7 +27,7 @@ static uint32_t draw_below(struct chaos_plan *plan, uint32_t bound)
     return (uint32_t)raft_random_below(&plan->random, bound);
 }
 
-/* least and most count election timeouts. */
+/* Draws a time between `least` and `most` election timeouts. */
 static uint64_t draw_ms(struct chaos_plan *plan, uint64_t least, uint64_t most)
 {
     uint64_t span = (most - least) * plan->timeout_ms;
@@ -91,7 +91,7 @@ static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, siz
     for (uint32_t i = 0; i < sizeof allowed_by / sizeof allowed_by[0]; i++) {
         qualities &= (faults & allowed_by[i]) != 0 ? ~0U : ~(1U << i);
     }
-    qualities &= plan->is_stream ? (uint32_t)LINK_DELAY : ~0U;
+    qualities &= plan->is_stream ? (uint32_t)LINK_DELAY : ~0U; /* A stream can only be delayed. */
     if ((qualities & LINK_LOSS) != 0) {
         append(words, bytes, " loss=%u%%", loss);
     }
@@ -130,8 +130,9 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
                                   .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
-    fault->kind =
-        (enum chaos_kind)draw_below(plan, plan->count > 1 ? CHAOS_LINK + 1 : CHAOS_PARTITION);
+    /* The enum ends with CHAOS_PARTITION and CHAOS_LINK, which need two nodes. */
+    uint32_t kinds_count = plan->count > 1 ? CHAOS_LINK + 1 : CHAOS_PARTITION;
+    fault->kind = (enum chaos_kind)draw_below(plan, kinds_count);
     if (fault->kind == CHAOS_LINK) {
         return draw_link(plan, faults, fault->words, sizeof fault->words);
     }
@@ -155,7 +156,7 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
         return;
     }
-    fault->at_ms = UINT64_MAX;
+    fault->at_ms = UINT64_MAX; /* never, if no fault is allowed */
     while (faults != 0 && !draw_fault(plan, faults, fault)) {
     }
 }

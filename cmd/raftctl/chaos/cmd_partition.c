@@ -54,7 +54,7 @@ struct shape {
 static _Noreturn void refuse_kind(const struct call *call);
 static bool are_groups(const struct call *call);
 static void begin_shape(const struct call *call, struct shape *shape);
-static void parse_arguments(const struct call *call, struct shape *shape);
+static void cut_by_arguments(const struct call *call, struct shape *shape);
 static void send_shape(struct call *call, struct shape *shape);
 
 static int run_partition(struct call *call)
@@ -73,7 +73,7 @@ static int run_partition(struct call *call)
         }
     }
     begin_shape(call, &shape);
-    parse_arguments(call, &shape);
+    cut_by_arguments(call, &shape);
     send_shape(call, &shape);
     return EXIT_DONE;
 }
@@ -107,7 +107,7 @@ static bool are_groups(const struct call *call)
     return is_group && !is_link;
 }
 
-/* Sets the nodes and the random numbers of this partition. */
+/* Sets the nodes and the seed, and begins fault.rule: the partition as the words of a command. */
 static void begin_shape(const struct call *call, struct shape *shape)
 {
     const struct raft_view *view = call->view;
@@ -135,7 +135,8 @@ static void cut_links(const struct call *call, struct shape *shape)
 
 /* Cuts the links between two sides. If one of them names all nodes, it means all but those of the
  * other side. */
-static void add_link(const struct call *call, struct shape *shape, const char *from, const char *to)
+static void cut_between(const struct call *call, struct shape *shape, const char *from,
+                        const char *to)
 {
     struct raft_fault *fault = &shape->fault;
     struct fault_nodes all;
@@ -144,6 +145,7 @@ static void add_link(const struct call *call, struct shape *shape, const char *f
     fault_find_nodes(call, "all", &all);
     fault_find_nodes(call, from, &a);
     fault_find_nodes(call, to, &b);
+    /* The mask of "all" also has the bit for nodes that are added later. */
     bool is_all_from = (a.mask | RAFT_FAULT_LATER_BIT) == all.mask;
     bool is_all_to = (b.mask | RAFT_FAULT_LATER_BIT) == all.mask;
     if (is_all_from && is_all_to) {
@@ -155,18 +157,18 @@ static void add_link(const struct call *call, struct shape *shape, const char *f
     shape->spec.groups[1] = b.mask;
     shape->spec.groups_count = 2;
     bool is_cut = shape->spec.kind == RAFT_PARTITION_CUT;
-    char names[2][RAFT_FAULT_TEXT];
-    fault_mask_text(call->view, a.mask, names[0], sizeof names[0]);
-    fault_mask_text(call->view, b.mask, names[1], sizeof names[1]);
+    char side_names[2][RAFT_FAULT_TEXT];
+    fault_mask_text(call->view, a.mask, side_names[0], sizeof side_names[0]);
+    fault_mask_text(call->view, b.mask, side_names[1], sizeof side_names[1]);
     append(fault->target, sizeof fault->target, "%s%s%c%s", fault->target[0] == 0 ? "" : " ",
-           names[0], is_cut ? '-' : '>', names[1]);
+           side_names[0], is_cut ? '-' : '>', side_names[1]);
     append(fault->rule, sizeof fault->rule, " %s%c%s", a.words, is_cut ? '-' : '>', b.words);
     cut_links(call, shape);
 }
 
-/* Parses links (n1:n2 ..), or the two sides of one link (1,2 3,4). For the kind `cut` a dash makes
- * a link; for `one-way` it makes a range of nodes. */
-static void parse_links(const struct call *call, struct shape *shape)
+/* Parses and cuts links (n1:n2 ..), or one link between two sides (1,2 3,4). For the kind `cut` a
+ * dash makes a link; for `one-way` it makes a range of nodes. */
+static void cut_given_links(const struct call *call, struct shape *shape)
 {
     bool is_cut = shape->spec.kind == RAFT_PARTITION_CUT;
     const char *example = is_cut ? "n1-n2" : "n1:n2";
@@ -175,7 +177,7 @@ static void parse_links(const struct call *call, struct shape *shape)
         links += strpbrk(call->argv[i], is_cut ? "-:>" : ":>") != NULL ? 1 : 0;
     }
     if (links == 0 && call->argc == 3) {
-        add_link(call, shape, call->argv[1], call->argv[2]);
+        cut_between(call, shape, call->argv[1], call->argv[2]);
         return;
     }
     if (links == 0 || links != call->argc - 1) {
@@ -194,7 +196,7 @@ static void parse_links(const struct call *call, struct shape *shape)
                   "one-way %s",
                   call->argv[i], call->argv[i]);
         }
-        add_link(call, shape, sides.from, sides.to);
+        cut_between(call, shape, sides.from, sides.to);
     }
 }
 
@@ -232,11 +234,11 @@ static void parse_target(const struct call *call, struct shape *shape)
     append(shape->fault.rule, sizeof shape->fault.rule, " %s", nodes.words);
 }
 
-static void parse_arguments(const struct call *call, struct shape *shape)
+static void cut_by_arguments(const struct call *call, struct shape *shape)
 {
     enum raft_partition kind = shape->spec.kind;
     if (kind == RAFT_PARTITION_CUT || kind == RAFT_PARTITION_ONE_WAY) {
-        parse_links(call, shape);
+        cut_given_links(call, shape);
         return;
     }
     if (kind == RAFT_PARTITION_GROUPS) {

@@ -57,6 +57,7 @@ static const char *find_client_format(const struct call *call, const struct raft
                                       const struct raft_spec *spec)
 {
     static char text[32];
+    /* The count is the highest port in a text: 2 for {port2}, 0 for none. */
     uint32_t port = raft_recipe_count_ports(recipe->put.target);
     port = port != 0 ? port : raft_recipe_count_ports(recipe->get.target);
     if (recipe->client[0] != 0) {
@@ -93,10 +94,10 @@ static int run_port(struct call *call)
         snprintf(server.host, sizeof server.host, "%s", spec.nodes[i].http.host);
         spec.nodes[i].server = server;
     }
-    uint32_t needed = raft_recipe_count_ports(format);
+    uint32_t highest_port = raft_recipe_count_ports(format);
     for (uint32_t i = 0; i < target.count; i++) {
         const struct raft_spec_node *node = raft_spec_find(&spec, target.ids[i]);
-        if (node == NULL || (needed > 0 && node->server.ports[needed - 1] == 0)) {
+        if (node == NULL || (highest_port > 0 && node->server.ports[highest_port - 1] == 0)) {
             fatal(call, EXIT_FALSE, "n%u has no such port", target.ids[i]);
         }
     }

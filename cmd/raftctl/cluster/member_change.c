@@ -41,7 +41,7 @@ static void wait_for_event(struct call *call, uint32_t seen, uint64_t deadline)
 static bool is_reached(const struct raft_config *config, const struct member_goal *goal)
 {
     uint32_t flags = raft_config_flags(config, goal->id);
-    if (strcmp(goal->as, "joining") == 0) {
+    if (strcmp(goal->as, "joining") == 0) { /* It may have become a voter already. */
         return (flags & (RAFT_MEMBER_JOINING | RAFT_MEMBER_VOTER)) != 0;
     }
     return strcmp(raft_view_member_name(flags), goal->as) == 0;
@@ -77,7 +77,7 @@ static struct raft_json *make_request(const struct member_change *change)
     return request;
 }
 
-/* Sets the voters after the change. Returns whether they differ from the current ones. */
+/* Fills *after with the voters after the change. Returns whether they differ from the present. */
 static bool find_voters(const struct member_change *change, struct raft_config *after)
 {
     bool differs = false;
@@ -107,6 +107,7 @@ static int refuse_for_quorum(const struct member_change *change)
         return complain(change->call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
                         change->goals[0].id, change->call->paths.name);
     }
+    /* Tells a dashboard that has started this command to offer --force. */
     raft_spawn_result_write((struct raft_spawn_result){.can_force = true});
     return complain(change->call, EXIT_REFUSED,
                     "too few of the %u voter%s left would be up for a quorum of %u (--force "
@@ -116,7 +117,7 @@ static int refuse_for_quorum(const struct member_change *change)
 
 /* Returns an exit code for the leader's answer, or PENDING. RAFT_REFUSAL_NONE means that the leader
  * has accepted the change. */
-static int handle_refusal(struct member_change *change, const char *refusal)
+static int handle_answer(struct member_change *change, const char *refusal)
 {
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0 ||
         strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
@@ -126,6 +127,7 @@ static int handle_refusal(struct member_change *change, const char *refusal)
         return complain(change->call, EXIT_FALSE,
                         "the leader calls that no possible configuration");
     }
+    /* is_taken: a leader has accepted the change, or may have. */
     change->is_taken |= strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NONE)) == 0;
     change->is_already = strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_ALREADY)) == 0;
     return change->is_already ? EXIT_DONE : PENDING;
@@ -153,7 +155,7 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
         code = complain(call, EXIT_FALSE, "%s", raft_json_string(answer, "error", "refused"));
     } else {
         snprintf(why, why_bytes, "n%u: %.150s", leader, raft_json_string(answer, "why", ""));
-        code = handle_refusal(change, raft_json_string(answer, "refusal", ""));
+        code = handle_answer(change, raft_json_string(answer, "refusal", ""));
     }
     raft_json_free(&answer);
     return code;

@@ -134,13 +134,13 @@ enum { CHOICES_BYTES_MAX = 256 * 1024 * 1024 };
 #define RECORD_OPTIONS "choices minimise "
 
 /* The running trial, for the message after a failed assertion. */
-static struct crash_note {
+static struct current_run {
     const struct raft_sim_trial *trial;
     const char *path;     /* of the choice log; NULL = none is kept */
     const char *minimise; /* into which file; NULL = not wanted */
     const char *replay;   /* the choice log that runs; NULL = a seed */
     const struct raft_sim_result *result;
-} crash_note;
+} current_run;
 
 static int run_trials(struct call *call, struct raft_sim_trial *trial, const char *replay,
                       const char *seeds);
@@ -156,7 +156,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
 static int write_recording(struct call *call, const struct raft_sim_recording *recording,
                            const char *path);
 static void print_line(void *file, const char *text);
-static void note_crash(const char *file, int line, const char *text);
+static void report_crash(const char *file, int line, const char *text);
 
 static int run_sim(struct call *call)
 {
@@ -166,8 +166,10 @@ static int run_sim(struct call *call)
     const char *replay = options_text(options, "replay", NULL);
     const char *seeds = options_text(options, "seeds", NULL);
     const char *from = options_text(options, "from", NULL);
-    bool is_shown = sim_is_opened(call);
+    bool is_shown = sim_is_opened(call); /* --top, --svg or --report */
     bool is_search = sim_is_search(call);
+    /* Outside a search, the arguments are stories. A single one after "--" is played, unless
+     * --story or --report is given. Otherwise they go into a report. */
     if (call->argc == 1 && options->plain == 0 && !is_search && story == NULL &&
         !options_given(options, "report")) {
         story = call->argv[0];
@@ -214,22 +216,22 @@ static int run_sim(struct call *call)
     return run_trials(call, &trial, replay, seeds);
 }
 
-/* Runs a choice log, a range of seeds or one seed. note_crash() reports a failed assertion. */
+/* Runs a choice log, a range of seeds or one seed. report_crash() reports a failed assertion. */
 static int run_trials(struct call *call, struct raft_sim_trial *trial, const char *replay,
                       const char *seeds)
 {
     int code;
-    crash_note.trial = trial;
-    crash_note.minimise = options_text(&call->options, "minimise", NULL);
-    crash_note.replay = replay;
-    raft_assert_hook former = raft_assert_set_hook(note_crash);
+    current_run.trial = trial;
+    current_run.minimise = options_text(&call->options, "minimise", NULL);
+    current_run.replay = replay;
+    raft_assert_hook former = raft_assert_set_hook(report_crash);
     if (replay != NULL) {
         code = run_replay(call, trial, replay);
     } else {
         code = seeds != NULL ? run_seeds(call, trial, seeds) : run_one(call, trial);
     }
     (void)raft_assert_set_hook(former);
-    crash_note = (struct crash_note){.trial = NULL};
+    current_run = (struct current_run){.trial = NULL};
     return code;
 }
 
@@ -267,18 +269,19 @@ static int run_one(struct call *call, struct raft_sim_trial *trial)
     char path[PATH_BYTES];
     struct raft_sim_recording recording = {0};
     struct raft_sim_result result = {.events = 0};
-    crash_note.result = &result;
+    current_run.result = &result;
     (void)snprintf(path, sizeof path, "sim-%" PRIu64 ".choices", trial->seed);
-    crash_note.path = options_text(&call->options, "choices", path);
+    current_run.path = options_text(&call->options, "choices", path);
     trial->record = &recording;
     double begin = sim_report_clock();
     raft_sim_trial_run(trial, &result);
     double seconds = sim_report_clock() - begin;
     int code = sim_report_exit(result.verdict);
-    bool wanted = code != EXIT_DONE || options_given(&call->options, "choices");
-    int write_code = wanted ? write_recording(call, &recording, crash_note.path) : EXIT_DONE;
-    bool kept = wanted && write_code == EXIT_DONE;
-    sim_report_print(call, trial, &result, seconds, kept ? crash_note.path : NULL);
+    bool wants_choices = code != EXIT_DONE || options_given(&call->options, "choices");
+    int write_code =
+        wants_choices ? write_recording(call, &recording, current_run.path) : EXIT_DONE;
+    bool is_saved = wants_choices && write_code == EXIT_DONE;
+    sim_report_print(call, trial, &result, seconds, is_saved ? current_run.path : NULL);
     if (options_given(&call->options, "minimise")) {
         (void)shrink(call, trial, &recording, &result); /* It prints its own errors. */
     }
@@ -296,7 +299,7 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
     if (!sim_parse_range(range, &first, &last)) {
         return complain(call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
-    crash_note.result = &result;
+    current_run.result = &result;
     struct sim_sum sum = {.hash = RAFT_HASH_SEED, .failures = raft_json_array()};
     double begin = sim_report_clock();
     for (uint64_t i = 0; i <= last - first; i++) {
@@ -327,8 +330,8 @@ static int read_choices(struct call *call, struct raft_sim_trial *trial,
     }
     enum raft_error error = raft_sim_trial_read(trial, recording, text, message, sizeof message);
     free(text);
-    int failed = error == RAFT_VERSION ? EXIT_INCONCLUSIVE : EXIT_FALSE;
-    return error == RAFT_OK ? EXIT_DONE : complain(call, failed, "%s:%s", path, message);
+    int failure_code = error == RAFT_VERSION ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+    return error == RAFT_OK ? EXIT_DONE : complain(call, failure_code, "%s:%s", path, message);
 }
 
 static int run_replay(struct call *call, struct raft_sim_trial *trial, const char *path)
@@ -342,9 +345,9 @@ static int run_replay(struct call *call, struct raft_sim_trial *trial, const cha
         return code == EXIT_DONE ? sim_open_replay(call, path) : code;
     }
     struct raft_sim_recording used = {0};
-    crash_note.result = &result;
+    current_run.result = &result;
     trial->replay = &recording;
-    trial->record = crash_note.minimise != NULL ? &used : NULL;
+    trial->record = current_run.minimise != NULL ? &used : NULL;
     double begin = sim_report_clock();
     raft_sim_trial_run(trial, &result);
     sim_report_print(call, trial, &result, sim_report_clock() - begin, path);
@@ -460,32 +463,32 @@ static void print_line(void *file, const char *text)
 }
 
 /* Runs after a failed assertion of the code under test, and prints its seed. */
-static void note_crash(const char *file, int line, const char *text)
+static void report_crash(const char *file, int line, const char *text)
 {
     char command[1000];
     end_without_memory(text);
-    if (crash_note.replay != NULL) {
+    if (current_run.replay != NULL) {
         raft_text_format(command, sizeof command, "raftctl sim --replay %s",
-                         raft_quote_word(crash_note.replay).text);
+                         raft_quote_word(current_run.replay).text);
     } else {
-        raft_sim_trial_command(crash_note.trial, command, sizeof command);
+        raft_sim_trial_command(current_run.trial, command, sizeof command);
     }
     (void)fflush(stdout); /* Earlier output comes first. */
     fprintf(stderr, "raftctl: sim: crashed: %s:%d: %s\n  replay:  %s\n", file, line, text, command);
     fprintf(stderr, "  look:    %s --top --at %" PRIu64 "   (just before it)\n", command,
-            crash_note.result->events + 1); /* The position also counts the seed. */
-    if (crash_note.trial->record != NULL && crash_note.path != NULL &&
-        sim_crash_write(crash_note.trial->record, crash_note.path)) {
+            current_run.result->events + 1); /* The position also counts the seed. */
+    if (current_run.trial->record != NULL && current_run.path != NULL &&
+        sim_crash_write(current_run.trial->record, current_run.path)) {
         fprintf(stderr, "  choices: raftctl sim --replay %s\n",
-                raft_quote_word(crash_note.path).text);
+                raft_quote_word(current_run.path).text);
     }
-    if (crash_note.minimise != NULL && crash_note.trial->record != NULL) {
+    if (current_run.minimise != NULL && current_run.trial->record != NULL) {
         bool good =
-            sim_crash_shrink(crash_note.trial, crash_note.trial->record, crash_note.minimise);
+            sim_crash_shrink(current_run.trial, current_run.trial->record, current_run.minimise);
         fprintf(stderr,
                 good ? "  minimised: raftctl sim --replay %s\n"
                      : "  it could not be minimised into %s\n",
-                raft_quote_word(crash_note.minimise).text);
+                raft_quote_word(current_run.minimise).text);
     }
     _exit(EXIT_CRASHED);
 }

@@ -17,7 +17,7 @@ enum raft_live_state check_worst(const struct raft_view_checks *checks)
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
-        worst = result.state > worst ? result.state : worst;
+        worst = result.state > worst ? result.state : worst; /* The enum rises in severity. */
     }
     return worst;
 }
@@ -45,7 +45,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
                                           [RAFT_LIVE_BROKEN] = RED};
     struct table table;
     table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", NULL});
-    table.right = 1 << 2; /* COMPARED */
+    table.right = 1 << 2; /* Aligns column 2, COMPARED, to the right. */
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
@@ -60,7 +60,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
 }
 
 /* Prints the label and the text. Further lines of the text are indented. */
-static void print_part(const char *label, const char *text)
+static void print_labelled(const char *label, const char *text)
 {
     while (text != NULL && *text != 0) {
         size_t bytes = strcspn(text, "\n");
@@ -81,12 +81,12 @@ void check_print_broken(const struct raft_view_checks *checks)
         if (messages == NULL) {
             continue; /* It has not failed. */
         }
-        print_part("", raft_json_string(check, "text", NULL));
-        print_part("  rule: ", raft_json_string(check, "rule", NULL));
+        print_labelled("", raft_json_string(check, "text", NULL));
+        print_labelled("  rule: ", raft_json_string(check, "rule", NULL));
         for (size_t k = 0; k < raft_json_count(messages); k++) {
-            print_part(k == 0 ? "  messages:\n    " : "    ", raft_json_string_at(messages, k));
+            print_labelled(k == 0 ? "  messages:\n    " : "    ", raft_json_string_at(messages, k));
         }
-        print_part("  usual causes: ", raft_json_string(check, "causes", NULL));
+        print_labelled("  usual causes: ", raft_json_string(check, "causes", NULL));
     }
     printf("A failed check stays failed until raftctl down.\n");
     raft_json_free(&list);

@@ -15,11 +15,11 @@ enum { FRESH_MS = 3000 };
 
 /* Returns the node's probe results, a JSON note in the status table. Waits up to FRESH_MS until all
  * of them are newer than `began`. */
-static struct raft_json *await_note(struct call *call, const struct raft_view_node *node,
-                                    uint64_t began)
+static struct raft_json *await_results(struct call *call, const struct raft_view_node *node,
+                                       uint64_t began)
 {
     for (;;) {
-        uint32_t bell = raft_shm_bell(call->shm);
+        uint32_t bell = raft_shm_bell(call->shm); /* read first, so that no change is missed */
         uint64_t now = raft_clock_ms();
         struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
         if (note != NULL && raft_json_integer(note, "read_ms", INT64_MAX) > (int64_t)began) {
@@ -53,7 +53,8 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     static struct raft_spec stored;
     struct raft_json *list = raft_json_array();
     const char *asked = options_text(&call->options, "cluster", own_name);
-    if ((spec != NULL && spec->recipe[0] == 0) || !open_servers(call, asked, &stored)) {
+    bool lacks_recipe = spec != NULL && spec->recipe[0] == 0;
+    if (lacks_recipe || !open_servers(call, asked, &stored)) {
         return list;
     }
     if (spec != NULL && strcmp(spec->recipe, stored.recipe) != 0) {
@@ -66,7 +67,7 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     uint64_t began = raft_clock_ms();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_is_up(node) ? await_note(call, node, began) : NULL;
+        struct raft_json *note = raft_view_is_up(node) ? await_results(call, node, began) : NULL;
         struct raft_json *probes = raft_json_get(note, "probes");
         for (size_t k = 0; k < raft_json_count(probes); k++) {
             raft_json_add_id(raft_json_at(probes, k), "node", 'n', node->id);

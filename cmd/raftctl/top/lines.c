@@ -42,7 +42,8 @@ static void add_health(const struct top_model *model, struct top_pen *pen)
         add_piece(pen, TOP_YELLOW | TOP_BOLD, "%s", is_unknown ? "leader -" : "no leader");
     }
     add_piece(pen, TOP_PLAIN, "term %s", raft_field_headline_term(view, text));
-    if (top_model_failure(model) != RAFT_LIVE_COUNT) {
+    bool has_failed_check = top_model_failure(model) != RAFT_LIVE_COUNT;
+    if (has_failed_check) {
         add_piece(pen, TOP_RED | TOP_BOLD | TOP_REVERSE, " NOT SAFE ");
     } else if (view->health != RAFT_HEALTH_NO_LEADER && !is_unknown) {
         uint8_t colour = view->health == RAFT_HEALTH_HEALTHY    ? TOP_GREEN
@@ -99,7 +100,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     add_modes(model, &pen);
     top_words_clock(model, model->real, false, clock, sizeof clock);
     int x = frame->width - 1 - (int)strlen(clock);
-    pen.x = x > pen.x ? x : pen.x;
+    pen.x = x > pen.x ? x : pen.x; /* The clock is aligned to the right. */
     add_piece(&pen, TOP_DIM, "%s", clock);
 }
 
@@ -209,16 +210,16 @@ static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
 void top_line_keys(const struct top_model *model, struct top_frame *frame, int y)
 {
     bool is_held = model->mode == TOP_MODE_HELD;
-    struct top_pen last = top_pen_at(frame, frame->width - (int)sizeof "? help  q detach", y);
+    struct top_pen right = top_pen_at(frame, frame->width - (int)sizeof "? help  q detach", y);
     struct top_pen pen = top_pen_at(frame, 1, y);
-    pen.end = last.x - 2;
+    pen.end = right.x - 2;
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
         key = key != NULL ? key : top_key_find(hint->key);
-        if (!model->readonly || !key->changes) {
+        if (!model->readonly || !key->changes) { /* readonly hides keys that change the cluster. */
             draw_hint(&pen, hint->key, hint->name);
         }
     }
-    draw_hint(&last, '?', "help");
-    draw_hint(&last, 'q', is_held ? "back" : "detach");
+    draw_hint(&right, '?', "help");
+    draw_hint(&right, 'q', is_held ? "back" : "detach");
 }

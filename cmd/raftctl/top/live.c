@@ -66,7 +66,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         raft_paths_spec(live->table.paths, spec, sizeof spec);
         top_model_vanish(model, top_table_time(&live->table));
         model->is_deleted = access(spec, F_OK) != 0;
-        live->checked_inode = 0; /* The next table may get the same number. */
+        live->checked_inode = 0; /* The next table may get the same inode. */
         return;
     }
     live->is_frozen = top_model_is_frozen(model);
@@ -97,7 +97,7 @@ static bool is_client_command(const char *line)
     size_t length = strcspn(line, " \t");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strlen(verbs[i]) == length && strncmp(line, verbs[i], length) == 0) {
-            return top_actions_count_steps(line) == 1;
+            return top_actions_count_steps(line) == 1; /* not a line with further commands */
         }
     }
     return false;
@@ -111,8 +111,8 @@ static bool run_line(void *context, const char *line, char *message, size_t mess
     return top_actions_add(actions, line, message, message_bytes);
 }
 
-/* If the load ends by itself, its reason is shown. */
-static void work_load(struct top_live *live)
+/* Reads the output of the load. If the load has ended by itself, stores the reason. */
+static void poll_load(struct top_live *live)
 {
     struct top_outcome outcome;
     while (live->load != NULL && top_actions_work(live->load, &outcome)) {
@@ -139,13 +139,14 @@ static void toggle_load(void *context, const char *line)
     }
 }
 
+/* Advances the load, the fetcher and both other queues. Returns true if it has filled *outcome. */
 static bool work(void *context, struct top_outcome *outcome)
 {
     struct top_live *live = context;
-    work_load(live);
+    poll_load(live);
     live->has_news |= top_fetcher_work(live->fetcher);
     if (top_actions_work(live->clients, outcome)) {
-        outcome->is_beside = true;
+        outcome->is_beside = true; /* It has run beside the main queue. */
         return true;
     }
     return top_actions_work(live->actions, outcome);

@@ -19,8 +19,8 @@ void top_model_init(struct top_model *model, const char *name, bool readonly)
     model->readonly = readonly;
 }
 
-/* Keeps the seq of the event that stopped or paused a node, for undo. event->a is the state. */
-static void note_stopped(struct top_model *model, uint32_t slot, const struct raft_shm_event *event)
+/* Stores the seq of the event that stopped or paused a node, for undo. event->a is the state. */
+static void track_stop(struct top_model *model, uint32_t slot, const struct raft_shm_event *event)
 {
     if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_PAUSED) {
         model->stopped_seq[slot] = event->seq;
@@ -37,7 +37,8 @@ static uint64_t unfrozen_time(const struct top_model *model, uint64_t real)
     return at > model->frozen_total ? at - model->frozen_total : 0;
 }
 
-static void note_freeze(struct top_model *model, bool is_frozen, uint64_t real)
+/* Sums up the real time that the cluster has spent frozen. */
+static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
 {
     if (is_frozen && model->frozen_since == 0) {
         model->frozen_since = real;
@@ -52,11 +53,12 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
     if (event->seq < model->timeline.seq) { /* A new cluster, whose terms may begin anew. */
-        note_freeze(model, false, event->real);
+        track_freeze(model, false, event->real);
         model->timeline.term = 0;
     }
-    if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) { /* of the whole cluster */
-        note_freeze(model, event->a != 0, event->real);
+    bool is_cluster_freeze = event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0;
+    if (is_cluster_freeze) { /* event->a is 0 for a thaw. */
+        track_freeze(model, event->a != 0, event->real);
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->a : 0;
@@ -68,7 +70,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
     if (node != NULL && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
-        note_stopped(model, node->slot, event);
+        track_stop(model, node->slot, event);
     }
 }
 
@@ -98,7 +100,7 @@ static raft_index find_commit(const struct top_model *model)
 void top_model_update(struct top_model *model, uint64_t real)
 {
     if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
-        note_freeze(model, false, real);
+        track_freeze(model, false, real);
     }
     select_held(model);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
@@ -247,7 +249,7 @@ bool top_model_is_cut_off(const struct raft_view *view, raft_id id, bool both_wa
 
 void top_model_undo(const struct top_model *model, char *command, size_t bytes)
 {
-    uint64_t newest = 0;
+    uint64_t newest = 0; /* the seq of the event that made the newest fault or stop */
     command[0] = '\0';
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &model->view.faults.list[i];
@@ -306,7 +308,7 @@ bool top_model_is_step(const char *command)
 }
 
 /* Adds each line of the output to the events. Indented lines count as routine (eventlog.h). */
-static void note_steps(struct top_model *model, uint64_t real, const char *output)
+static void log_step_output(struct top_model *model, uint64_t real, const char *output)
 {
     while (*output != '\0') {
         size_t length = strcspn(output, "\n");
@@ -333,13 +335,13 @@ void top_model_result(struct top_model *model, uint64_t real, int exit_code, boo
         return; /* The cluster's events contain this command if it has changed something. */
     }
     if (exit_code == 0 && top_model_is_step(prompt->command)) {
-        note_steps(model, real, output);
+        log_step_output(model, real, output);
         return;
     }
     char note[TOP_EVENT_TEXT];
-    bool named = starts_with_verb(line, prompt->command);
-    snprintf(note, sizeof note, "%.60s%s%.120s", named ? "" : prompt->command,
-             named || !prompt->result[0] ? "" : ": ", prompt->result);
+    bool names_command = starts_with_verb(line, prompt->command);
+    snprintf(note, sizeof note, "%.60s%s%.120s", names_command ? "" : prompt->command,
+             names_command || !prompt->result[0] ? "" : ": ", prompt->result);
     top_eventlog_note(&model->log, real, exit_code == 0 ? TOP_CYAN : TOP_RED, false, note);
 }
 

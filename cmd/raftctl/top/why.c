@@ -20,7 +20,7 @@ static void set_text(struct top_why *why, uint8_t colour, const char *text, cons
     snprintf(why->more, sizeof why->more, "%s", more);
 }
 
-/* Adds a node to the scene. Returns false if a term above the commit index is not known. */
+/* Adds a node to the scene. Returns false if the term of an uncommitted entry is not known. */
 static bool add_node(const struct top_model *model, const struct raft_view_node *node,
                      struct raft_scene *scene)
 {
@@ -66,15 +66,15 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
                                .assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS)};
     struct raft_scene_sentence sentence = {.text = ""};
     struct raft_sides sides;
-    char term[RAFT_FIELD_TEXT_BYTES];
+    char headline[RAFT_FIELD_TEXT_BYTES];
     /* A scene knows the sides of a partition, but no single links. */
     bool has_cut_links =
         raft_sides_of_network(&view->faults, view->now, &sides) && sides.count == 0;
-    bool is_known = !has_cut_links;
+    bool is_scene_complete = !has_cut_links;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        is_known &= add_node(model, &view->nodes[i], &scene);
+        is_scene_complete &= add_node(model, &view->nodes[i], &scene);
     }
-    if (is_known && view->frozen) {
+    if (is_scene_complete && view->frozen) {
         raft_scene_explain(&scene, &sentence);
     }
     if (sentence.text[0] == '\0') {
@@ -82,8 +82,9 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     }
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool has_term = raft_view_knows(leader, RAFT_KNOWN_TERM);
-    raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader, term);
-    set_text(why, TOP_PLAIN, term, has_cut_links ? "Some links are cut. " : "");
+    raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader,
+                       headline);
+    set_text(why, TOP_PLAIN, headline, has_cut_links ? "Some links are cut. " : "");
     name_stale(view, why);
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
@@ -107,6 +108,7 @@ static void advise_start(const struct top_model *model, char *text, size_t bytes
     }
 }
 
+/* Names the key or command that removes this kind of reason, if there is one. */
 static void advise(const struct top_model *model, enum raft_reason_kind kind, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
@@ -144,7 +146,7 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         set_text(why, TOP_RED, "FAILED", model->failure);
         return;
     }
-    if (failed != RAFT_LIVE_COUNT) {
+    if (failed != RAFT_LIVE_COUNT) { /* A safety check has failed. */
         set_text(why, TOP_RED, "FAILED ", model->checks[failed].text);
         raft_text_append(why->text, sizeof why->text, "%s:", raft_live_name(failed));
         return;
@@ -158,7 +160,9 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         if (why->text[0] != '\0' && why->text[strlen(why->text) - 1] != '.') {
             raft_text_append(why->text, sizeof why->text, ".");
         }
-        advise(model, model->readonly ? RAFT_REASON_NONE : reason.kind, why);
+        if (!model->readonly) {
+            advise(model, reason.kind, why);
+        }
     } else if (raft_view_find(view, view->leader) != NULL) {
         explain_leader(model, why);
         if (!model->simulated && raft_reasons_frozen(view, &reason)) {
