@@ -35,7 +35,7 @@ struct version {
 };
 
 struct key {
-    uint64_t name;
+    uint64_t name; /* hash */
     struct version *versions;
     size_t count;
     size_t capacity;
@@ -59,8 +59,8 @@ struct linear_state {
     size_t outcomes_capacity;
     raft_index applied;          /* the last entry that the model has applied */
     bool has_gap;                /* a part of the log is unknown: nothing can be checked */
-    struct raft_check_map runs;  /* (name, 0) -> index at which it was run first */
-    struct raft_check_map asked; /* (name, 0) -> number of the operation + 1 */
+    struct raft_check_map runs;  /* (name of a command, 0) -> index of its first run */
+    struct raft_check_map asked; /* (name of a command, 0) -> number of the operation + 1 */
     raft_index answered_index;   /* newest answered index */
 };
 
@@ -184,7 +184,9 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     struct outcome want =
         call->read ? read_key(&s->keys[operation->key], index) : s->outcomes[index - 1];
     /* A read may have the index of an earlier operation; a command needs a later one. */
-    if (call->read ? index < operation->answered_index : index <= operation->answered_index) {
+    bool is_too_early =
+        call->read ? index < operation->answered_index : index <= operation->answered_index;
+    if (is_too_early) {
         report(s, audit, call, number, "took effect before an operation that was answered earlier");
     } else if (got.status != want.status || got.value != want.value) {
         report(s, audit, call, number, "has another result than a key-value map would give");
@@ -261,6 +263,7 @@ static struct outcome run_cas(raft_index index, struct key *key,
     return (struct outcome){.ran = true, .status = RAFT_KV_OK};
 }
 
+/* Returns the index of a key in s->keys. Adds the key if it is new. */
 static size_t find_key(struct linear_state *s, struct raft_span name)
 {
     uint64_t hash = raft_hash_words(RAFT_HASH_SEED, name.data, name.bytes);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * A bank account: amounts are added to its balance or taken from it, and every answer tells the
- * balance. The balance is from 0 to INT64_MAX; a change that would leave this range is refused.
+ * The model of a bank account, for struct raft_history_model (history.h).
+ *
+ * Amounts are added to its balance or taken from it, and every answer tells the balance. The
+ * balance is from 0 to INT64_MAX; a change that would leave this range is refused.
  *
  * The account may have had money before the history begins, so the first answer decides what the
  * balance was. Before it, operations of unknown outcome change nothing that could be seen.
@@ -15,7 +17,7 @@ struct account {
 };
 
 /* Changes the balance, unless the bank refuses that. */
-static bool change(int64_t *balance, enum raft_history_action action, int64_t amount)
+static bool change_balance(int64_t *balance, enum raft_history_action action, int64_t amount)
 {
     bool is_credit = action == RAFT_HISTORY_CREDIT;
     if (amount <= 0 || amount > (is_credit ? INT64_MAX - *balance : *balance)) {
@@ -25,7 +27,7 @@ static bool change(int64_t *balance, enum raft_history_action action, int64_t am
     return true;
 }
 
-/* The operation must have an answer. */
+/* Returns the balance before an operation that has an answer, by undoing its change. */
 static int64_t find_balance_before(const struct raft_history_operation *operation)
 {
     int64_t balance = (int64_t)operation->result;
@@ -33,12 +35,14 @@ static int64_t find_balance_before(const struct raft_history_operation *operatio
         operation->status != RAFT_HISTORY_OK) {
         return balance;
     }
-    enum raft_history_action back =
+    enum raft_history_action inverse =
         operation->action == RAFT_HISTORY_CREDIT ? RAFT_HISTORY_DEBIT : RAFT_HISTORY_CREDIT;
-    (void)change(&balance, back, (int64_t)operation->argument); /* If refused, step() fails too. */
+    (void)change_balance(&balance, inverse,
+                         (int64_t)operation->argument); /* If refused, step() fails too. */
     return balance;
 }
 
+/* Applies an operation to the account. Returns false if its answer does not fit. */
 static bool step(void *state, const struct raft_history_operation *operation)
 {
     struct account *account = state;
@@ -57,8 +61,8 @@ static bool step(void *state, const struct raft_history_operation *operation)
     if (account->balance < 0) {
         return false;
     }
-    bool is_done =
-        is_query || change(&account->balance, operation->action, (int64_t)operation->argument);
+    bool is_done = is_query || change_balance(&account->balance, operation->action,
+                                              (int64_t)operation->argument);
     return !has_answer || (is_done == (operation->status == RAFT_HISTORY_OK) &&
                            account->balance == (int64_t)operation->result);
 }
@@ -70,6 +74,7 @@ static uint64_t hash(const void *state)
                          (uint64_t)account->balance);
 }
 
+/* Whether the others may have observed `unknown`, an operation without an answer. */
 static bool matters(const struct raft_history_operation *unknown,
                     const struct raft_history_operation *operations, uint32_t count)
 {

@@ -20,7 +20,7 @@ bool raft_history_hides_value(const struct raft_history_operation *operation)
 static bool step_cas(uint64_t *value, const struct raft_history_operation *operation)
 {
     enum raft_history_status status = RAFT_HISTORY_OK;
-    if (raft_history_hides_value(operation)) { /* Some servers say this for a missing key too. */
+    if (raft_history_hides_value(operation)) { /* Some servers say MISMATCH for no key too. */
         return *value != operation->expected;
     }
     if (*value == 0) {
@@ -34,23 +34,25 @@ static bool step_cas(uint64_t *value, const struct raft_history_operation *opera
     if (status == RAFT_HISTORY_OK) {
         *value = operation->argument;
     }
-    return !has_answer(operation) || status != RAFT_HISTORY_MISMATCH || operation->result == *value;
+    bool shows_value = has_answer(operation) && status == RAFT_HISTORY_MISMATCH;
+    return !shows_value || operation->result == *value;
 }
 
+/* Applies an operation to the value. Returns false if its answer does not fit. */
 static bool step(void *state, const struct raft_history_operation *operation)
 {
     uint64_t *value = state;
-    enum raft_history_status present = *value == 0 ? RAFT_HISTORY_ABSENT : RAFT_HISTORY_OK;
+    enum raft_history_status expected_status = *value == 0 ? RAFT_HISTORY_ABSENT : RAFT_HISTORY_OK;
     switch (operation->action) {
     case RAFT_HISTORY_GET:
         return !has_answer(operation) ||
-               (operation->status == present && operation->result == *value);
+               (operation->status == expected_status && operation->result == *value);
     case RAFT_HISTORY_PUT:
         *value = operation->argument;
         return !has_answer(operation) || operation->status == RAFT_HISTORY_OK;
     case RAFT_HISTORY_DEL:
         *value = 0;
-        return !has_answer(operation) || operation->status == present;
+        return !has_answer(operation) || operation->status == expected_status;
     case RAFT_HISTORY_CAS:
         return step_cas(value, operation);
     case RAFT_HISTORY_PUSH:
@@ -81,7 +83,7 @@ static bool uses_value(const struct raft_history_operation *operation, uint64_t 
            (operation->action == RAFT_HISTORY_DEL && operation->status == RAFT_HISTORY_OK);
 }
 
-/* Whether another operation may have observed this one, whose outcome is unknown. */
+/* Whether any of the operations may have observed `unknown`, an operation without an answer. */
 static bool matters(const struct raft_history_operation *unknown,
                     const struct raft_history_operation *operations, uint32_t count)
 {
@@ -89,12 +91,12 @@ static bool matters(const struct raft_history_operation *unknown,
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        bool helps =
+        bool may_have_observed =
             unknown->action == RAFT_HISTORY_DEL
                 ? raft_history_hides_value(&operations[i]) ||
                       (has_answer(&operations[i]) && operations[i].status == RAFT_HISTORY_ABSENT)
                 : uses_value(&operations[i], unknown->argument);
-        if (helps) {
+        if (may_have_observed) {
             return true;
         }
     }

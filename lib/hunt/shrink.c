@@ -16,14 +16,14 @@
 
 enum { HEAD_LINES = 2 }; /* `nodes ..` and `start all`, which are never left out */
 enum { RUNS_DEFAULT = 1000, LINE_BYTES = 512 };
-enum { STEPS_FEW = 10, SEEDS = 3 }; /* see raft_hunt_shrink() */
-enum { SHORT_LINES = 24 };          /* see leave_out() */
+enum { FEW_STEPS = 10, SEED_ROUNDS = 3 }; /* A story with more steps is tried with other seeds. */
+enum { SHORT_LINES = 24 }; /* Up to this length, the spans that are left out overlap. */
 
 struct shrinker {
     struct raft_hunt_shrink *shrink;
     char *story; /* the smallest one that fails; each line ends with \n; owned */
     uint32_t lines;
-    uint32_t round;   /* > 0: each try gets another seed */
+    uint32_t round;   /* of SEED_ROUNDS; from 1 on, each try gets another seed */
     uint64_t *passed; /* hashes of stories that do not fail */
     size_t passed_count;
     size_t passed_capacity;
@@ -83,7 +83,9 @@ static bool leave_out(struct shrinker *shrinker)
          size = size > 4 ? size / 2 : size - 1) {
         uint32_t stride = shrinker->lines > SHORT_LINES ? size : (size + 2) / 3;
         for (uint32_t first = HEAD_LINES; first + size <= shrinker->lines;) {
-            first += try_edit(shrinker, first, size, NULL) ? 0 : stride;
+            if (!try_edit(shrinker, first, size, NULL)) { /* Otherwise later steps move up. */
+                first += stride;
+            }
         }
     }
     return shrinker->lines < before;
@@ -109,7 +111,7 @@ static bool simplify(struct shrinker *shrinker, uint32_t place)
         (void)snprintf(plainer, sizeof plainer, "run for %" PRIu64 "ms", ms + more);
         return try_edit(shrinker, place, 2, plainer);
     }
-    /* The times and the seed of the head stay, and so do the filters of a breakpoint. */
+    /* Only these options may be left out, and none from a `break` line. */
     static const char *const options[] = {
         " key=",  " count=", " voters=", " within=", " keep=",
         " loss=", " dup=",   " jitter=", " batch=",  " inflight="};
@@ -147,7 +149,8 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     /* On bad links, removing a needless step changes which packets are lost, so the step seems
      * needed. If many steps remain, further rounds try other seeds. */
     bool has_changed = true;
-    while (has_changed || (shrinker.lines > HEAD_LINES + STEPS_FEW && shrinker.round++ < SEEDS)) {
+    while (has_changed ||
+           (shrinker.lines > HEAD_LINES + FEW_STEPS && shrinker.round++ < SEED_ROUNDS)) {
         has_changed = leave_out(&shrinker);
         for (uint32_t place = 0; place < shrinker.lines; place++) {
             while (simplify(&shrinker, place)) {

@@ -19,7 +19,7 @@ enum {
     ONE_OTHER = 0,       /* see write_replication(): the leader reaches one other node */
     ELECTION_EVENTS = 4, /* the first ones of `awaited` in write_aimed_faults() */
     BURST = 130,         /* more entries than most nodes put into one message */
-    BURST_KEY = 3        /* bursts have their own key, because they make its check give up */
+    BURST_KEY = 3        /* Bursts have their own key: the history check gives up on them. */
 };
 
 struct story_writer {
@@ -71,6 +71,7 @@ static bool may_inject(const struct story_writer *writer, enum raft_sim_fault fa
     return (writer->plan->faults >> fault & 1) != 0;
 }
 
+/* Writes the first two lines: the settings of the cluster, and `start all`. */
 static void write_head(struct story_writer *writer)
 {
     const struct raft_hunt_plan *plan = writer->plan;
@@ -110,8 +111,9 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
     bool can_elect = plan->nodes >= 3 && may_inject(&writer, RAFT_SIM_FAULT_PARTITION) &&
                      may_inject(&writer, RAFT_SIM_FAULT_CLOCK);
     uint32_t kind = plan->kind;
-    if (kind == RAFT_HUNT_MIXED || (kind >= RAFT_HUNT_REIGNS && !can_elect)) {
-        /* The last two kinds use `elect`. */
+    bool uses_elect = kind == RAFT_HUNT_REIGNS || kind == RAFT_HUNT_SEESAW;
+    if (kind == RAFT_HUNT_MIXED || (uses_elect && !can_elect)) {
+        /* Draws one of BLIND, AIMED, REIGNS and SEESAW, or only of the first two. */
         kind = RAFT_HUNT_BLIND + draw_below(&writer, can_elect ? 4 : 2);
     }
     generators[kind](&writer);
@@ -171,6 +173,7 @@ static void ask(struct story_writer *writer, const char *who)
     write_step(writer, "ask %s %s%s", who, what, chance(writer, 25) ? " key=2" : "");
 }
 
+/* Heals all faults, and then makes the links bad again if the story has bad links. */
 static void heal(struct story_writer *writer)
 {
     write_step(writer, "heal%s%s", writer->bad_links[0] != '\0' ? "\n" : "", writer->bad_links);
@@ -311,7 +314,7 @@ static void write_replication(struct story_writer *writer, uint32_t burst_percen
 {
     uint32_t nodes = writer->plan->nodes;
     const uint32_t sizes[] = {1, 1, nodes / 2 + 1, nodes / 2 + 1, nodes, ONE_OTHER};
-    uint32_t size = sizes[draw_below(writer, 6)];
+    uint32_t size = sizes[draw_below(writer, 6)]; /* of the leader's side */
     raft_id leader = writer->order[0];
     if (size == nodes) {
         heal(writer);
@@ -345,8 +348,8 @@ static void write_short_terms(struct story_writer *writer)
         write_bad_links(writer);
     }
     for (unsigned round = 0; round < ROUNDS; round++) {
-        raft_id last = writer->order[0];
-        while (writer->order[0] == last) {
+        raft_id last_leader = writer->order[0];
+        while (writer->order[0] == last_leader) {
             shuffle(writer);
         }
         if (chance(writer, rivals_percent)) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The branches of a player: each is a list of commands with their positions, and can be saved as a
- * story.
+ * The branches of a player: each is a script, a list of commands with their positions (`at`). A
+ * position counts the steps played: commands and events. A script can be saved as a story.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -91,7 +91,8 @@ void raft_player_switch(struct raft_player *player, uint32_t number)
     player->present = number - 1;
 }
 
-/* Returns the position at which two branches part. *command gets the first differing index. */
+/* Returns the position where two branches fork. *command gets the index of the first command that
+ * differs. */
 static uint64_t find_fork(const struct raft_player_script *one,
                           const struct raft_player_script *other, size_t *command)
 {
@@ -119,21 +120,22 @@ bool raft_player_save(const struct raft_player *player, FILE *out)
 {
     const struct raft_player_script *script = &player->scripts[player->present];
     uint64_t at = 0;
-    bool good = fprintf(out, "stepwise\n") > 0;
-    for (size_t i = 0; i < player->next && good; i++) {
+    bool is_written = fprintf(out, "stepwise\n") > 0;
+    for (size_t i = 0; i < player->next && is_written; i++) {
         const struct raft_player_command *command = &script->commands[i];
-        good = write_events(out, command->at - at);
-        if (command->waits && good) {
-            good = fprintf(out, "run to %" PRIu64 "us\n", command->time) > 0;
+        is_written = write_events(out, command->at - at);
+        if (command->waits && is_written) {
+            is_written = fprintf(out, "run to %" PRIu64 "us\n", command->time) > 0;
         }
-        good = good && fprintf(out, "%s\n", command->text) > 0;
+        is_written = is_written && fprintf(out, "%s\n", command->text) > 0;
         at = command->at + 1;
     }
-    good = good && write_events(out, player->position - at);
-    if (player->story.sim != NULL && good) {
-        good = fprintf(out, "expect hash=%016" PRIx64 "\n", raft_sim_hash(player->story.sim)) > 0;
+    is_written = is_written && write_events(out, player->position - at);
+    if (player->story.sim != NULL && is_written) {
+        is_written =
+            fprintf(out, "expect hash=%016" PRIx64 "\n", raft_sim_hash(player->story.sim)) > 0;
     }
-    return good;
+    return is_written;
 }
 
 static bool write_events(FILE *out, uint64_t count)

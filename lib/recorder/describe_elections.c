@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps about elections. See describe.h, and fact.h for the fields of a fact.
+ * Sentences for steps about elections. SAY appends to what has happened, WHY to its explanation
+ * (describe.h). fact.h has the fields of a fact; `refusal` is 0 for a yes, else 1 + the reason.
+ * recording->past is the state of all nodes before the step.
  */
 #include <inttypes.h>
 
@@ -213,7 +215,7 @@ void raft_describe_role(const struct raft_recording *recording, struct raft_desc
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
-    if (fact->role == 0 && fact->term == 0) {
+    if (fact->role == 0 && fact->term == 0) { /* 0 = not known */
         SAY(group.count == 1 ? "The role of %s is not known." : "The roles of %s are not known.",
             group.names);
         return;

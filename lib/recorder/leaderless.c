@@ -76,7 +76,7 @@ static struct interval *list_leads(const struct raft_timeline *timeline, size_t 
     return leads;
 }
 
-/* Keeps the longest gaps, the longest first. */
+/* Inserts a gap into the list, which is sorted longest first. A full list loses its shortest. */
 static void keep_longest(struct interval *gaps, size_t *count, struct interval gap)
 {
     uint64_t length = gap.end - gap.begin;
@@ -93,6 +93,7 @@ static void keep_longest(struct interval *gaps, size_t *count, struct interval g
     *count += *count < RAFT_LEADERLESS_MAX ? 1 : 0;
 }
 
+/* Fills `gaps` with the longest times in which no node may have led. Returns their number. */
 static size_t find_gaps(const struct raft_timeline *timeline, struct interval *gaps)
 {
     size_t leads_count = 0;
@@ -142,7 +143,8 @@ static const char *find_ending(const struct raft_elections *elections, raft_id i
 }
 
 /* Says how the last leader before the gap ended. */
-static void explain_former(const struct raft_leaderless_run *run, struct raft_leaderless *gap)
+static void explain_previous_leader(const struct raft_leaderless_run *run,
+                                    struct raft_leaderless *gap)
 {
     for (uint32_t i = 0; i < run->timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &run->timeline->nodes[i];
@@ -182,7 +184,7 @@ static uint32_t count_running(const struct raft_timeline *timeline, const struct
     return count;
 }
 
-/* The time after `from` at which a node stopped or started; the end of the gap if there is none. */
+/* Returns the first time after `from` at which a node stopped or started, or else the gap's end. */
 static uint64_t find_start_or_stop(const struct raft_timeline *timeline,
                                    const struct raft_leaderless *gap, uint64_t from)
 {
@@ -216,7 +218,7 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
         had_no_node |= running == 0;
         at = next;
     }
-    bool is_start = gap->begin == run->timeline->begin && had_no_node;
+    bool is_start = gap->begin == run->timeline->begin && had_no_node; /* of the cluster */
     if (sum * SHARE >= gap->end - gap->begin && !is_start) {
         add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", usual, voters,
                    run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1,
@@ -269,7 +271,7 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
 
 /* Leaves out the candidacies of a lost round that began outside the gap. A node that is cut off
  * may use the same term at another time. */
-static void cut_to_gap(struct raft_round *round, const struct raft_leaderless *gap)
+static void limit_to_gap(struct raft_round *round, const struct raft_leaderless *gap)
 {
     uint32_t count = 0;
     bool has_requested_votes = false;
@@ -301,9 +303,10 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
         if (round.result == RAFT_RESULT_ELECTED || raft_timeline_leader(run->timeline, term) != 0) {
             continue;
         }
-        cut_to_gap(&round, gap);
-        char *place = round.result != RAFT_RESULT_NOT_STARTED ? text : pre_vote_text;
-        count += place == text ? 1 : 0;
+        limit_to_gap(&round, gap);
+        bool is_pre_vote = round.result == RAFT_RESULT_NOT_STARTED;
+        char *place = is_pre_vote ? pre_vote_text : text;
+        count += is_pre_vote ? 0 : 1;
         if (place[0] == '\0') {
             raft_reasons_round(elections, &round, place, RAFT_LEADERLESS_TEXT / 2);
         }
@@ -362,7 +365,7 @@ static void explain(const struct raft_leaderless_run *run, struct raft_leaderles
     /* The view shows only the members at the end of the run. */
     bool is_known = !run->elections->has_changed && raft_view_knows_voters(run->view);
     uint32_t voters = is_known ? run->view->voters : 0;
-    explain_former(run, gap);
+    explain_previous_leader(run, gap);
     if (voters != 0) {
         explain_too_few_nodes(run, voters, gap);
     }

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "view/contact.h"
 
-/* A deadline from this time on means that no timer runs. */
+/* A deadline at or above this value means that no timer runs. */
 #define NEVER (UINT64_MAX / 2)
 
 #define SAY(...)  raft_text_append(reason->text, sizeof reason->text, __VA_ARGS__)
@@ -152,8 +152,8 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     return true;
 }
 
-/* Counts the votes that a candidate has got, also those whose messages have not arrived. */
-static uint32_t count_given(const struct raft_view *view, const struct raft_candidacy *candidacy)
+/* Counts the votes granted to a candidate, also those whose messages have not arrived. */
+static uint32_t count_granted(const struct raft_view *view, const struct raft_candidacy *candidacy)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -164,7 +164,7 @@ static uint32_t count_given(const struct raft_view *view, const struct raft_cand
 }
 
 /* Counts the voters that run and have not voted in this term. */
-static uint32_t count_left(const struct present *present)
+static uint32_t count_undecided(const struct present *present)
 {
     uint32_t left = 0;
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
@@ -187,14 +187,14 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
     uint32_t votes[RAFT_NODES_MAX];
     for (uint32_t i = 0; i < present->count; i++) {
         const struct raft_candidacy *candidacy = present->list[i];
-        votes[i] = count_given(view, candidacy);
+        votes[i] = count_granted(view, candidacy);
         if (!raft_elections_has_rival(present->elections, candidacy) || candidacy->is_elected ||
             candidacy->term != view->term) {
             return false;
         }
         most = votes[i] > most ? votes[i] : most;
     }
-    if (present->count < 2 || most + count_left(present) >= view->quorum) {
+    if (present->count < 2 || most + count_undecided(present) >= view->quorum) {
         return false;
     }
     reason->kind = RAFT_REASON_SPLIT;
@@ -205,16 +205,17 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
 
 /* Returns the votes that a candidate has counted. Prefers its record to the events, because its own
  * vote counts only when it is on disk. */
-static uint32_t count_counted(const struct raft_view_node *node,
-                              const struct raft_candidacy *candidacy)
+static uint32_t count_received(const struct raft_view_node *node,
+                               const struct raft_candidacy *candidacy)
 {
     const struct raft_shm_node *record = &node->node;
-    bool is_same = record->role == RAFT_ROLE_CANDIDATE &&
-                   (candidacy->has_requested_votes ? record->substate == RAFT_SUBSTATE_VOTING &&
-                                                         record->term == candidacy->term
-                                                   : record->substate == RAFT_SUBSTATE_PRE_VOTE);
-    return is_same ? (uint32_t)__builtin_popcountll(record->votes_granted)
-                   : raft_elections_votes(candidacy, !candidacy->has_requested_votes);
+    bool is_same_election =
+        record->role == RAFT_ROLE_CANDIDATE &&
+        (candidacy->has_requested_votes
+             ? record->substate == RAFT_SUBSTATE_VOTING && record->term == candidacy->term
+             : record->substate == RAFT_SUBSTATE_PRE_VOTE);
+    return is_same_election ? (uint32_t)__builtin_popcountll(record->votes_granted)
+                            : raft_elections_votes(candidacy, !candidacy->has_requested_votes);
 }
 
 /* Counts the answers that a node has sent and the candidate has not got. */
@@ -239,7 +240,7 @@ static void write_candidate(const struct present *present, const struct raft_can
                             struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
-    uint32_t counted = count_counted(raft_view_find(view, candidacy->id), candidacy);
+    uint32_t counted = count_received(raft_view_find(view, candidacy->id), candidacy);
     uint32_t sent = count_in_flight(view, candidacy);
     const char *pre = candidacy->has_requested_votes ? "" : "pre-";
     reason->kind = RAFT_REASON_VOTES;
@@ -257,6 +258,7 @@ static void write_candidate(const struct present *present, const struct raft_can
     }
 }
 
+/* Describes the running candidate with the most votes, if its election has not ended. */
 static bool explain_candidate(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_candidacy *best = NULL;
@@ -264,7 +266,7 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
     for (uint32_t i = 0; i < present->count; i++) {
         const struct raft_candidacy *candidacy = present->list[i];
         const struct raft_view_node *node = raft_view_find(present->view, candidacy->id);
-        uint32_t given = count_given(present->view, candidacy);
+        uint32_t given = count_granted(present->view, candidacy);
         if (node != NULL && raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
             candidacy->end == 0 && given > most) {
             best = candidacy;
@@ -286,11 +288,11 @@ const char *raft_reasons_step_down(uint64_t reason)
         [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
         [RAFT_STEP_DOWN_REMOVED] = "It is not a voter any more.",
         [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk does not answer."};
-    /* For the reason 0 the subtraction wraps around. */
+    /* `reason` is 1 + the enum value. For 0 (not known) the subtraction wraps around. */
     return reason - 1 < sizeof texts / sizeof texts[0] ? texts[reason - 1] : "";
 }
 
-static void explain_former(const struct raft_elected *leader, struct raft_reason *reason)
+static void explain_previous_leader(const struct raft_elected *leader, struct raft_reason *reason)
 {
     bool is_down = leader->ending.kind == RAFT_ENDING_PROCESS;
     if (leader->ending.kind == RAFT_ENDING_STEPPED_DOWN) {
@@ -329,6 +331,6 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     uint64_t left = deadline > view->now ? deadline - view->now : 0;
     reason->kind = RAFT_REASON_TIMEOUT;
     SAY("No leader is heard: n%u starts an election in %" PRIu64 " ms.", first->id, left / 1000);
-    explain_former(&present->elections->leader, reason);
+    explain_previous_leader(&present->elections->leader, reason);
     return true;
 }

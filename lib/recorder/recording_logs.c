@@ -3,6 +3,9 @@
  * Records how the logs of the nodes change: appends, truncations, snapshots and commits. The log of
  * a user's program is inferred from its messages, which may repeat entries or have gaps. Such a
  * node is recognised by its unknown timer (RAFT_KNOWN_TIMER).
+ *
+ * A change updates the scene, the state of all nodes. A fact describes it to the reader, as a part
+ * of a step of the recording.
  */
 #include "recorder/recording_internal.h"
 
@@ -15,11 +18,13 @@ static uint64_t find_type(struct raft_recording *recording, const struct raft_sc
     if (info->config_index >= first->index && info->config_index < first->index + count) {
         return 1 + RAFT_ENTRY_CONFIG;
     }
-    bool is_first = !recording->is_simulated && raft_terms_last(&leader->log) < leader->term;
-    if (!raft_scene_reports_log(leader) || (is_first && (count > 1 || info->won != leader->term))) {
+    bool is_first_of_term =
+        !recording->is_simulated && raft_terms_last(&leader->log) < leader->term;
+    if (!raft_scene_reports_log(leader) ||
+        (is_first_of_term && (count > 1 || info->won != leader->term))) {
         return 0;
     }
-    return is_first ? 1 + RAFT_ENTRY_NOOP : 1 + (uint64_t)first->type;
+    return is_first_of_term ? 1 + RAFT_ENTRY_NOOP : 1 + (uint64_t)first->type;
 }
 
 /* Returns true if the scene has these entries already, as happens after a program restarts. If a
@@ -31,7 +36,7 @@ static bool reconcile_entries(struct raft_recording *recording, const struct raf
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != first->term) {
             if (node->role == RAFT_SCENE_FOLLOWER) {
-                raft_recording_info(recording, node->id)->deleted = i;
+                raft_recording_info(recording, node->id)->deleted = i; /* a deletion, not a gap */
                 raft_recording_truncate(recording, node->id, i, time);
             }
             return false;
@@ -49,8 +54,8 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         return;
     }
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
-        reconcile_entries(recording, node, first, first->index + count - 1, time)) {
+    bool is_program = !raft_scene_knows(node, RAFT_KNOWN_TIMER);
+    if (is_program && reconcile_entries(recording, node, first, first->index + count - 1, time)) {
         return;
     }
     const struct raft_recording_change change = {
@@ -99,7 +104,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (info == NULL || first > node->log.last ||
         (info->deleted != first && !raft_scene_reports_log(node))) {
-        return; /* The log of a program also ends where its messages have a gap. */
+        return; /* A program's log is also cut at a gap in its messages; that deletes nothing. */
     }
     raft_term term = raft_terms_at(&node->log, first);
     const struct raft_recording_change change = {

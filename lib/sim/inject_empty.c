@@ -24,7 +24,7 @@ static bool draw_partition(struct raft_sim *sim)
 
 static bool has_clogged_link(const struct raft_sim *sim)
 {
-    size_t ends = (size_t)sim->options.nodes + 1;
+    size_t ends = (size_t)sim->options.nodes + 1; /* the nodes and the clients */
     for (size_t i = 0; i < ends * ends; i++) {
         if (sim->links[i].clog >= sim->now) {
             return true;
@@ -85,7 +85,7 @@ static void clog_empty_nodes(struct raft_sim *sim)
 }
 
 /* Wipes node `first`, and then a few of the lowest ids, because the founders have those. If a wipe
- * is skipped and members may change, adds one: a larger cluster may survive a later wipe. */
+ * is skipped and members may change, adds a member: a larger cluster may survive a later wipe. */
 void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
 {
     bool has_partition = draw_partition(sim);

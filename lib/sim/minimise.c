@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Shrinks the recorded choices of a failing trial (minimise.h). It edits a copy of the best
- * recording, the "candidate", and keeps the copy if it still fails. A span is a part of a track.
+ * recording, the "candidate", and keeps the copy if it still fails. A track is the list of choices
+ * of one stream, such as one client (choices.h). A span, or chunk, is a part of a track.
  */
 #include "sim/minimise.h"
 
@@ -10,7 +11,8 @@
 /* Spans of at least SPAN_COARSE choices are tried first, and the shortest ones last. */
 enum { SPAN_COARSE = 32, SHORT_SPAN_MAX = 8 };
 
-/* The size of a run is (choices + FEW_CHOICES) * lines * steps, so a last choice weighs little. */
+/* The size of a run is (choices + FEW_CHOICES) * lines * steps, so that the very last choices
+ * do not outweigh the lines of the trace and the steps. */
 enum { FEW_CHOICES = 16 };
 
 enum edit { EDIT_ZERO, EDIT_CUT, EDIT_LOWER };
@@ -43,33 +45,33 @@ static void lower_choices(struct work *work);
 static void lower_choice(struct work *work, uint32_t stream, size_t place);
 static bool may_cut(uint32_t stream);
 static bool is_out_of_runs(const struct work *work);
-static uint64_t count_choices(const struct raft_sim_recording *recording);
+static uint64_t count_nonzero_choices(const struct raft_sim_recording *recording);
 
 /* Searches twice, since a search may end in a local minimum: the second search accepts larger
  * candidates at first. With minimise->fails the size is unknown, so there is only one search. */
 void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_recording *recording)
 {
     struct raft_sim_recording other = {0};
-    bool twice = minimise->fails == NULL;
+    bool searches_twice = minimise->fails == NULL;
     struct work first = {.minimise = minimise, .best = recording, .size = UINT64_MAX};
-    first.runs_max = twice ? minimise->runs_max / 2 : minimise->runs_max;
+    first.runs_max = searches_twice ? minimise->runs_max / 2 : minimise->runs_max;
     first.stop = minimise->trial.stop;
     struct work second = first;
     second.best = &other;
     second.runs_max = minimise->runs_max;
     second.accepts_larger = true;
-    minimise->answers_before = count_choices(recording);
+    minimise->answers_before = count_nonzero_choices(recording);
     minimise->runs = 0;
     raft_sim_recording_copy(&other, recording);
     search(&first);
-    if (twice) {
+    if (searches_twice) {
         search(&second);
     }
     if (second.size < first.size) {
         raft_sim_recording_copy(recording, &other);
     }
     raft_sim_recording_finish(&other);
-    minimise->answers_after = count_choices(recording);
+    minimise->answers_after = count_nonzero_choices(recording);
 }
 
 static void search(struct work *work)
@@ -79,11 +81,11 @@ static void search(struct work *work)
     edit_track(work, raft_sim_stream(RAFT_SIM_STREAM_SWARM, 0), EDIT_ZERO, 1);
     work->accepts_larger = false;
     do {
-        before = count_choices(work->best);
+        before = count_nonzero_choices(work->best);
         edit_spans(work, SPAN_COARSE);
         edit_spans(work, 1);
         cut_short_spans(work);
-    } while (!is_out_of_runs(work) && count_choices(work->best) < before);
+    } while (!is_out_of_runs(work) && count_nonzero_choices(work->best) < before);
     lower_choices(work);
     raft_sim_recording_finish(&work->candidate);
     raft_sim_recording_finish(&work->used);
@@ -111,8 +113,8 @@ static bool keeps_failing(struct work *work)
     trial.line = count_line;
     trial.line_context = &lines;
     raft_sim_trial_run(&trial, &result);
-    uint64_t size =
-        (count_choices(&work->used) + FEW_CHOICES) * (lines + 1) * (result.counts.steps + 1);
+    uint64_t size = (count_nonzero_choices(&work->used) + FEW_CHOICES) * (lines + 1) *
+                    (result.counts.steps + 1);
     if (strcmp(result.checker, minimise->checker) != 0 ||
         (size > work->size && !work->accepts_larger)) {
         return false;
@@ -135,14 +137,14 @@ static void count_line(void *lines, const char *text)
 static void zero_tracks(struct work *work)
 {
     for (uint32_t kind = RAFT_SIM_STREAM_KINDS; kind-- > 0 && !is_out_of_runs(work);) {
-        bool any = false;
+        bool has_changed = false;
         raft_sim_recording_copy(&work->candidate, work->best);
         for (uint32_t number = 0; number < RAFT_SIM_STREAM_NUMBERS; number++) {
             struct raft_sim_track *track =
                 &work->candidate.tracks[raft_sim_stream((enum raft_sim_stream_kind)kind, number)];
-            any = apply_edit(work, track, EDIT_ZERO, 0, track->count) || any;
+            has_changed = apply_edit(work, track, EDIT_ZERO, 0, track->count) || has_changed;
         }
-        if (any) {
+        if (has_changed) {
             (void)keeps_failing(work); /* Either way the next kind is tried. */
         }
     }
@@ -174,8 +176,8 @@ static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_
     size_t first = 0;
     while (first < work->best->tracks[stream].count && !is_out_of_runs(work)) {
         size_t left = work->best->tracks[stream].count - first;
-        if (!try_edit(work, stream, edit, first, chunk < left ? chunk : left) ||
-            edit == EDIT_ZERO) {
+        bool is_edited = try_edit(work, stream, edit, first, chunk < left ? chunk : left);
+        if (!is_edited || edit == EDIT_ZERO) { /* After a cut, the next span has moved here. */
             first += chunk;
         }
     }
@@ -270,7 +272,7 @@ static void lower_choice(struct work *work, uint32_t stream, size_t place)
     }
 }
 
-/* In the other streams a cut would change the meaning of all later choices. */
+/* Only faults and clients may be cut. Elsewhere a cut changes the meaning of all later choices. */
 static bool may_cut(uint32_t stream)
 {
     enum raft_sim_stream_kind kind = (enum raft_sim_stream_kind)(stream / RAFT_SIM_STREAM_NUMBERS);
@@ -282,7 +284,7 @@ static bool is_out_of_runs(const struct work *work)
     return work->minimise->runs >= work->runs_max;
 }
 
-static uint64_t count_choices(const struct raft_sim_recording *recording)
+static uint64_t count_nonzero_choices(const struct raft_sim_recording *recording)
 {
     uint64_t count = 0;
     for (uint32_t stream = 0; stream < RAFT_SIM_STREAMS_MAX; stream++) {

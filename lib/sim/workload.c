@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The names of the simulated faults, and lists of them as text.
+ * Names the simulated faults and kinds of founding. Prints and parses lists such as "all,-crash".
  */
 #include "sim/workload.h"
 
@@ -56,24 +56,25 @@ bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size
         char word[WORD_BYTES];
         uint64_t bits;
         int length = (int)strcspn(at, ",");
-        bool minus = *at == '-';
-        (void)snprintf(word, sizeof word, "%.*s", length - minus, at + minus);
+        bool is_minus = *at == '-';
+        (void)snprintf(word, sizeof word, "%.*s", length - is_minus, at + is_minus);
         if (!find_mask(word, &bits)) {
             (void)snprintf(message, message_bytes,
                            "no fault is called \"%s\" (raftctl help sim lists them)", word);
             return false;
         }
-        if (minus && at == text) {
+        if (is_minus && at == text) {
             (void)snprintf(message, message_bytes,
                            "-%s leaves a fault out of a list: write all,-%s", word, word);
             return false;
         }
-        *mask = minus ? *mask & ~bits : *mask | bits;
+        *mask = is_minus ? *mask & ~bits : *mask | bits;
         at += length;
     } while (*at++ == ',');
     return true;
 }
 
+/* Sets *mask for the name of a fault, "all" or "none". Returns false for any other word. */
 static bool find_mask(const char *word, uint64_t *mask)
 {
     *mask = strcmp(word, "all") == 0 ? all_faults : 0;

@@ -64,6 +64,7 @@ bool raft_story_until(struct raft_story *story)
     if (!raft_story_duration_option(story, "within", &within)) {
         return false;
     }
+    /* `sender` stores the node, so that later commands can name it. */
     raft_id sender = wait_for(story, event, 0, within);
     return story->why[0] == '\0' && (sender == 0 || play_command(story, "sender n%u", sender));
 }
@@ -107,7 +108,7 @@ bool raft_story_elect(struct raft_story *story)
         !raft_story_nodes(story, word != NULL ? word : "all", &voters)) {
         return false;
     }
-    bool leads = raft_sim_leader(sim) == id;
+    bool leads = raft_sim_leader(sim) == id; /* and no voter may have a higher term */
     for (raft_id voter = 1; voter <= story->options.nodes; voter++) {
         if (voter != id && (voters >> (voter - 1) & 1) != 0) {
             raft_text_append(group, sizeof group, ",n%u", voter);
@@ -141,7 +142,7 @@ static bool is_majority(const struct raft_config *config, uint32_t flag, raft_st
     return voters == 0 || present > voters / 2;
 }
 
-/* Does a majority run, by the configuration of any node? */
+/* Does a majority run, by the configuration of at least one running node? */
 static bool has_majority(struct raft_sim *sim)
 {
     struct raft_node_status status;
@@ -251,7 +252,7 @@ static bool demand_success(struct raft_story *story, bool is_read, unsigned key,
     struct raft_story_asked *asked = raft_story_asked(story);
     struct raft_story_errors *errors = &asked->errors[is_read];
     const uint32_t *newest = &(is_read ? asked->answered : asked->written)[key];
-    uint32_t before = asked->count;
+    uint32_t before = asked->count; /* *newest exceeds it once a new request has succeeded. */
     raft_time pause = 2 * story->options.heartbeat_interval + round_trip(story);
     raft_time until = raft_sim_now(story->sim) + time;
     *errors = (struct raft_story_errors){.count = 0};
@@ -292,14 +293,15 @@ bool raft_story_verify(struct raft_story *story)
 {
     (void)raft_story_world(story); /* It creates the world. */
     const struct raft_story_asked *asked = raft_story_asked(story);
-    /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
     raft_time beat = story->options.heartbeat_interval;
     raft_time timeout = story->options.election_timeout;
     raft_time slowest = MAX(timeout, MAX(2 * beat, round_trip(story)));
+    /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
     raft_time time = VERIFY_TIMEOUTS * slowest + 3 * beat * asked->count;
     bool good = end_faults(story);
     for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
-        good = (key > 1 && asked->newest[key] == 0) || demand_success(story, true, key, time);
+        bool is_unused = key > 1 && asked->newest[key] == 0;
+        good = is_unused || demand_success(story, true, key, time);
     }
     if (good && story->guest != NULL && demand_success(story, false, 1, time)) {
         (void)demand_success(story, true, 1, time); /* It fails the run itself. */

@@ -12,7 +12,7 @@
 #include "raft/known.h"
 #include "story/story.h"
 
-enum { TERMS_MAX = 4096 };
+enum { TERMS_MAX = 4096 }; /* Raft terms in "log=1,1,2" */
 
 /* One word that must be true of one node, such as "follower" or "term=3". */
 struct claim {
@@ -77,9 +77,9 @@ int raft_story_measure_term(int argc, const char *const *argv)
 {
     static const char *const beginnings[] = {"hash=", "packets<=", "bytes<=", "installs>="};
     int end = 1;
-    bool is_named = strcmp(argv[0], "leader") == 0 || strcmp(argv[0], "leader?") == 0 ||
+    bool is_alias = strcmp(argv[0], "leader") == 0 || strcmp(argv[0], "leader?") == 0 ||
                     strcmp(argv[0], "sender") == 0;
-    if (is_node_set(argv[0]) || (is_named && is_claim_at(argc, argv, 1))) {
+    if (is_node_set(argv[0]) || (is_alias && is_claim_at(argc, argv, 1))) {
         while (end < argc && is_node_set(argv[end])) {
             end++;
         }
@@ -91,7 +91,7 @@ int raft_story_measure_term(int argc, const char *const *argv)
         bool compares =
             end < argc && (strncmp(argv[end], "term", 4) == 0 ||
                            (strncmp(argv[end], "commit", 6) == 0 && argv[end][6] != '+'));
-        if (is_node_set(argv[end - 1])) {
+        if (is_node_set(argv[end - 1])) { /* No claim: includes the next word, for the message. */
             return end < argc ? -(end + 1) : -end;
         }
         return end + (compares ? 1 : 0);
@@ -108,6 +108,7 @@ static void judge_converged(struct raft_sim *sim, struct raft_story_judgement *r
 {
     const uint32_t needs = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
     struct raft_node_status status;
+    /* Only a program (guest) has unknown fields, and they matter only if all voters are up. */
     bool are_up = sim->guest != NULL && sim->options.voters > 1; /* One voter always agrees. */
     for (raft_id id = 1; are_up && id <= sim->options.voters; id++) {
         are_up = raft_sim_status(sim, id, &status);
@@ -176,7 +177,7 @@ static bool is_unknown(const struct claim *claim)
     return false;
 }
 
-/* All claims must hold. So one that is false decides, also after one that is unknown. */
+/* Adds a claim to the result. All claims must hold, so a false one overrides an unknown one. */
 static void add_claim(const struct claim *claim, struct raft_story_judgement *result)
 {
     if (is_unknown(claim) && result->holds) {
@@ -202,7 +203,7 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         set = 1; /* The claims are judged for n1, only to refuse invalid ones. */
         first++;
     }
-    for (; is_node_set(story->words[first]) || set == 0; first++) {
+    for (; is_node_set(story->words[first]) || set == 0; first++) { /* The first may be "leader". */
         raft_story_set more;
         if (!raft_story_nodes(story, story->words[first], &more)) {
             return false;

@@ -22,6 +22,7 @@ struct expectation {
 
 static struct raft_view view; /* static because it is large */
 
+/* Parses the words from expectation->first up to `end` into expectation->condition. */
 static bool parse(struct expectation *expectation, unsigned end)
 {
     struct raft_story *story = expectation->story;
@@ -103,6 +104,7 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
         term++;
     }
     story->is_unmet = true;
+    /* A term of story_claims.c has its own text, which does not fit if `not` made it fail. */
     if (update_term(expectation, term, &result) && result.text[0] != '\0' &&
         (!term->negated || result.is_unknown)) {
         return raft_story_fail(story, "%s%s", before, result.text);
@@ -145,8 +147,10 @@ static bool advance(const struct expectation *expectation, raft_time until)
     return fail_unmet(expectation, before);
 }
 
-/* Judges the condition in the words [first, end). If `until` is given, waits for it so long. */
-static bool demand(struct raft_story *story, unsigned first, unsigned end, const raft_time *until)
+/* Judges the condition in the words [first, end). If `until` is not NULL, runs the world until
+ * the condition holds, but not beyond that time. */
+static bool require_condition(struct raft_story *story, unsigned first, unsigned end,
+                              const raft_time *until)
 {
     struct expectation expectation = {.story = story, .first = first};
     char message[TEXT_BYTES];
@@ -170,7 +174,7 @@ bool raft_story_expect(struct raft_story *story)
                             story->words[i]);
         }
     }
-    return demand(story, 1, story->words_count, NULL);
+    return require_condition(story, 1, story->words_count, NULL);
 }
 
 bool raft_story_run_until(struct raft_story *story)
@@ -184,5 +188,5 @@ bool raft_story_run_until(struct raft_story *story)
         }
     }
     raft_time until = raft_sim_now(raft_story_world(story)) + within;
-    return demand(story, 2, end, &until);
+    return require_condition(story, 2, end, &until);
 }

@@ -15,7 +15,7 @@ static raft_story_set all_nodes(const struct raft_story *story)
     return (UINT64_C(1) << story->options.nodes) - 1;
 }
 
-/* Adds the fault. Its text consists of the words from `first` on, without options and qualities. */
+/* Adds the fault. Its text is the words from `first` on, except those with "=". */
 static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsigned first)
 {
     const char *duration = raft_story_value(story, "for");
@@ -42,7 +42,7 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
            raft_story_fail(story, "more than %d faults", RAFT_FAULTS_MAX);
 }
 
-/* "n1>n2"; "n3" means all links of n3. */
+/* Adds the links of a word such as "n1>n2". A node alone, "n3", means all its links. */
 static bool add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
 {
     char links[2 * RAFT_LINK_SIDE_BYTES];
@@ -80,7 +80,8 @@ static bool read_cut_links(struct raft_story *story, bool is_one_way, struct raf
     char link[RAFT_STORY_LINE_MAX];
     unsigned end = raft_story_first_option(story);
     const char *separators = is_one_way ? ":>" : ":>-";
-    if (end == 4 && strpbrk(story->words[2], separators) == NULL &&
+    bool has_two_words = end == 4; /* after "partition cut" */
+    if (has_two_words && strpbrk(story->words[2], separators) == NULL &&
         strpbrk(story->words[3], separators) == NULL) {
         (void)snprintf(link, sizeof link, "%.200s%c%.200s", story->words[2], is_one_way ? ':' : '-',
                        story->words[3]);
@@ -128,7 +129,7 @@ bool raft_story_partition(struct raft_story *story)
 {
     struct raft_fault fault = {.kind = "groups"};
     enum raft_partition kind = RAFT_PARTITION_GROUPS;
-    unsigned first = raft_partition_parse(story->words[1], &kind) ? 2 : 1;
+    unsigned first = raft_partition_parse(story->words[1], &kind) ? 2 : 1; /* after the kind */
     (void)snprintf(fault.kind, sizeof fault.kind, "%s", raft_partition_name(kind));
     bool is_one_way = kind == RAFT_PARTITION_ONE_WAY;
     bool good;
@@ -201,11 +202,11 @@ bool raft_story_isolate(struct raft_story *story)
     return add_fault(story, &fault, 1);
 }
 
-/* Heals the faults "f1" in the words before `end`, and then those of all nodes "n1,n2" together. */
+/* Heals what the words before `end` name: each fault ("f1"), then those of the nodes ("n1,n2"). */
 static bool heal_words(struct raft_story *story, struct raft_faults *faults, unsigned end)
 {
     raft_story_set nodes = 0;
-    const char *named = NULL;
+    const char *first_nodes = NULL; /* for the message */
     for (unsigned i = 1; i < end; i++) {
         const char *word = story->words[i];
         raft_story_set set = 0;
@@ -219,10 +220,10 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
             return raft_story_fail(story, "no such fault: %s", word);
         }
         nodes |= set;
-        named = named == NULL && !is_fault ? word : named;
+        first_nodes = first_nodes == NULL && !is_fault ? word : first_nodes;
     }
-    return named == NULL || raft_faults_heal(faults, 0, nodes) > 0 ||
-           raft_story_fail(story, "no such fault: %s", named);
+    return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 ||
+           raft_story_fail(story, "no such fault: %s", first_nodes);
 }
 
 bool raft_story_heal(struct raft_story *story)
@@ -238,7 +239,7 @@ bool raft_story_heal(struct raft_story *story)
     if (end > 1 && end < story->words_count) {
         return raft_story_fail(story, "heal some faults, or --all, or --newest");
     }
-    if (end == 1) { /* There may be none. */
+    if (end == 1) { /* No fault is named. The id 0 heals all; there may be none. */
         (void)raft_faults_heal(faults, raft_story_has(story, "newest=1") ? newest : 0, 0);
     }
     return heal_words(story, faults, end);

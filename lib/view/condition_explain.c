@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Prints the present value of each term of a condition, such as `leader=n3` (condition_term.h).
+ * Also finds terms that hold only because their node does not exist.
  */
 #include <inttypes.h>
 
@@ -8,7 +9,7 @@
 #include "view/fields.h"
 #include "view/target.h"
 
-/* Without a leader also prints the candidates and stale leaders. */
+/* Prints the leader. If there is none, prints the paused nodes, stale leaders and candidates. */
 static void print_leader(const struct raft_view *view, FILE *file)
 {
     char term[RAFT_FIELD_NUMBER_BYTES];
@@ -20,10 +21,11 @@ static void print_leader(const struct raft_view *view, FILE *file)
               file);
         return;
     }
-    bool is_known = raft_view_knows_voters(view);
+    bool knows_voters = raft_view_knows_voters(view);
     fprintf(file, "%s (term %s, %u of %u up",
             (view->unknown & RAFT_KNOWN_LEADER) != 0 ? "not known" : "none", term,
-            is_known ? view->voters_up : view->up, is_known ? view->voters : view->nodes_count);
+            knows_voters ? view->voters_up : view->up,
+            knows_voters ? view->voters : view->nodes_count);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_PAUSED) {
@@ -52,8 +54,10 @@ static void print_converged(const struct raft_view *view, FILE *file)
         }
     }
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader != NULL && !raft_view_is_polled(leader) && raft_view_knows(leader, RAFT_KNOWN_LOG) &&
-        raft_view_knows(leader, RAFT_KNOWN_COMMIT) && leader->node.last > leader->node.commit) {
+    bool knows_indexes = leader != NULL && !raft_view_is_polled(leader) &&
+                         raft_view_knows(leader, RAFT_KNOWN_LOG) &&
+                         raft_view_knows(leader, RAFT_KNOWN_COMMIT);
+    if (knows_indexes && leader->node.last > leader->node.commit) {
         fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed",
                 leader->node.last);
     }
@@ -72,8 +76,9 @@ static void print_node(const struct raft_condition_term *term, const struct raft
     if (!node->has_record || node->process == RAFT_SHM_PROCESS_DOWN) {
         return;
     }
-    if (term->kind == RAFT_CONDITION_FROZEN) {
-        fprintf(file, "%s", node->parked ? " frozen" : node->frozen ? " still works" : " runs");
+    if (term->kind == RAFT_CONDITION_FROZEN) { /* frozen: told to stop; parked: has stopped */
+        const char *unparked = node->frozen ? " still works" : " runs";
+        fprintf(file, "%s", node->parked ? " frozen" : unparked);
     }
     if (term->kind == RAFT_CONDITION_STATE || term->kind == RAFT_CONDITION_SUBSTATE) {
         bool is_role = term->kind == RAFT_CONDITION_STATE;
