@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the topics of the queue app and keeps their digest up to date. */
+/* Stores the topics of the queue app. Their digest, topics->sum, is the sum of one hash (share)
+ * for each topic, so a change of one topic updates it at once. */
 #include "app/queue_topics.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ bool raft_queue_topics_shrink(struct raft_queue_topics *topics, size_t bytes)
     while (topics->count > 0 && freed < bytes) {
         struct raft_queue_topic *topic = topics->all[topics->count - 1];
         size_t block_bytes = raft_fifo_shrink(&topic->messages);
-        if (block_bytes == 0) {
+        if (block_bytes == 0) { /* Its messages are all freed. */
             block_bytes = sizeof *topic + topic->name_bytes;
             free(topic);
             topics->count--;
@@ -36,7 +37,7 @@ struct raft_queue_topic *raft_queue_topics_find(const struct raft_queue_topics *
                                                 struct raft_span name)
 {
     struct raft_queue_topic *topic = NULL;
-    struct raft_span address;
+    struct raft_span address; /* The values of the map are pointers to topics. */
     if (topics->count > 0 && raft_kv_map_get(&topics->names, name, &address)) {
         memcpy(&topic, address.data, sizeof topic);
     }
@@ -92,7 +93,7 @@ struct raft_span raft_queue_topic_span(const struct raft_queue_topic *topic)
     return (struct raft_span){topic->name, topic->name_bytes};
 }
 
-/* Updates the topic's part of the sum. */
+/* Computes the topic's share anew, and replaces the old one in the sum. */
 static void update_share(struct raft_queue_topics *topics, struct raft_queue_topic *topic)
 {
     topics->sum -= topic->share;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes, authenticates and fragments the datagrams of a client. */
+/* Sends and receives the datagrams of a client: encodes, authenticates and fragments them. */
 #include "client/wire.h"
 
 #include <errno.h>
@@ -12,13 +12,13 @@
 #include "base/random.h"
 #include "base/text.h"
 
-/* Small enough that several clients together do not fill the socket buffer of a node. */
+/* The size of a fragment. It is small, so that several clients do not fill a node's socket. */
 enum { PART_BYTES = 16 * 1024 };
 
 /* Verifies a datagram by its seal or checksum. Answers a greeting, the first step of the handshake
  * (comms/seal.h); the caller does not get it. */
-static bool verify_datagram(struct raft_client_wire *wire, uint32_t slot, struct raft_span datagram,
-                            const struct raft_datagram_header *header)
+static bool authenticate(struct raft_client_wire *wire, uint32_t slot, struct raft_span datagram,
+                         const struct raft_datagram_header *header)
 {
     struct raft_seal_verdict verdict;
     enum raft_drop drop = raft_sealed_verify(wire->seal, datagram, header, &verdict);
@@ -43,7 +43,7 @@ static bool check_datagram(struct raft_client_wire *wire, uint32_t slot, struct 
            header->to == 0 &&
            (header->type == RAFT_PACKET_REPLY || header->type == RAFT_DATAGRAM_REPORT ||
             header->type == RAFT_DATAGRAM_GREETING) &&
-           verify_datagram(wire, slot, *datagram, header);
+           authenticate(wire, slot, *datagram, header);
 }
 
 /* Adds the checksum or the seal, and sends the datagram. */
@@ -55,7 +55,7 @@ static bool send_outgoing(struct raft_client_wire *wire, uint32_t slot, size_t b
     return raft_client_members_send(&wire->members, slot, datagram);
 }
 
-/* Sends a datagram of a large packet. */
+/* Sends one fragment of a large packet. */
 static void send_part(void *context, const struct raft_node_address *to,
                       const struct raft_datagram_header *header, struct raft_span head,
                       struct raft_span part)
@@ -73,7 +73,7 @@ static void send_part(void *context, const struct raft_node_address *to,
     uint8_t *end = raft_bytes_put_span(wire->outgoing + RAFT_HEADER_BYTES, head);
     end = raft_bytes_put_span(end, part);
     wire->members.list[slot].has_sent_more = true;
-    /* Without room in the socket the part is lost, and is sent again. */
+    /* A full socket is no refusal: the part counts as lost, and is sent again. */
     wire->is_refused = !send_outgoing(wire, slot, (size_t)(end - wire->outgoing)) &&
                        errno != EAGAIN && errno != ENOBUFS;
 }
@@ -97,6 +97,7 @@ enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
                                     message, message_bytes);
 }
 
+/* Begins to send a large packet in fragments, through send_part(). */
 static bool send_bulk(struct raft_client_wire *wire, uint32_t slot,
                       const struct raft_packet *packet)
 {

@@ -82,8 +82,8 @@ static struct raft_tcp_link *prepare_link(struct raft_tcp_links *links,
         link = NULL;
     }
     if (link == NULL) {
-        link = find_link(links, 0);
-        ASSERT(link != NULL); /* There are as many links as nodes. */
+        link = find_link(links, 0); /* a free one */
+        ASSERT(link != NULL);       /* There are as many links as nodes. */
         link->id = node->id;
         link->address = node->address;
     }
@@ -131,8 +131,8 @@ static bool is_stalled(struct raft_tcp_lane_state *lane, uint64_t now)
     return was_late && lane->is_late;
 }
 
-/* The flag stays set when the connection fails, because close_lane() needs it. */
-static void note_connected(struct raft_tcp_lane_state *lane)
+/* Sets is_connected, but never clears it: close_lane() needs it after a failure. */
+static void update_connected(struct raft_tcp_lane_state *lane)
 {
     lane->is_connected = lane->is_connected || raft_stream_is_connected(&lane->stream);
 }
@@ -144,7 +144,7 @@ static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_
 {
     uint64_t now = raft_clock_ms();
     uint64_t limit_ms = (uint64_t)CONNECT_MS << (lane->attempts % 4);
-    note_connected(lane);
+    update_connected(lane);
     bool has_failed = lane->is_connected ? is_stalled(lane, now) : now - lane->began_ms >= limit_ms;
     if (lane->stream.fd >= 0 && has_failed) {
         close_lane(lane);
@@ -166,7 +166,7 @@ static void update_lane(const struct raft_tcp_links *links, const struct raft_tc
                         struct raft_tcp_lane_state *lane, bool is_intact)
 {
     ptrdiff_t tag = (link - links->list) * RAFT_TCP_LANES + (lane - link->lanes);
-    note_connected(lane);
+    update_connected(lane);
     if (!is_intact || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)tag)) {
         close_lane(lane);
     }
@@ -178,6 +178,7 @@ bool raft_tcp_links_is_bulk(const struct raft_packet *packet)
            (raft_bulk_is_append(packet) && packet->message.append.count > 0);
 }
 
+/* Entries and snapshots use the bulk lane. So does a heartbeat, if that lane is open and idle. */
 static enum raft_tcp_lane choose_lane(const struct raft_tcp_link *link,
                                       const struct raft_packet *packet)
 {
@@ -205,7 +206,7 @@ struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raf
 
 /* Extends the range of queued entries by those of an append. An append that leaves a gap after the
  * range is not recorded; at worst it is sent twice. */
-static void note_waiting(struct raft_bulk_append *waiting, struct raft_bulk_append added)
+static void extend_waiting(struct raft_bulk_append *waiting, struct raft_bulk_append added)
 {
     if (waiting->term != added.term || added.last < waiting->prev_index) {
         *waiting = added;
@@ -231,14 +232,14 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
     if (which == RAFT_TCP_BULK && !raft_stream_has_queue(&lane->stream)) {
         link->waiting = (struct raft_bulk_append){.term = 0};
     }
-    uint64_t lost = links->counts->lost;
+    uint64_t lost_before = links->counts->lost;
     /* A full queue drops its oldest urgent messages, or the newest entries. */
     bool is_intact =
         raft_stream_send(&lane->stream, datagram,
                          which == RAFT_TCP_URGENT ? RAFT_STREAM_DROP_OLD : RAFT_STREAM_DROP_NEW);
     if (which == RAFT_TCP_BULK && packet->kind == RAFT_PACKET_MESSAGE &&
-        links->counts->lost == lost) {
-        note_waiting(&link->waiting, raft_bulk_entries(packet));
+        links->counts->lost == lost_before) {
+        extend_waiting(&link->waiting, raft_bulk_entries(packet));
     }
     update_lane(links, link, lane, is_intact);
 }

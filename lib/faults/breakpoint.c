@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks whether an event of a node (a "moment") matches a breakpoint. Implements compare.h too. */
+/* Checks whether an event of a node (a "moment") matches a breakpoint. Also parses and
+ * applies comparisons such as ">=" (compare.h). */
 #include "faults/breakpoint.h"
 
 #include <string.h>
@@ -12,6 +13,7 @@ static bool is_value_reached(const struct raft_break *breakpoint, const struct r
 bool raft_break_matches(const struct raft_breaks *breaks, const struct raft_break *breakpoint,
                         const struct raft_moment *moment)
 {
+    /* id 0 is a free entry of the list. An empty mask of types means all types. */
     if (breakpoint->id == 0 || breakpoint->point != (uint32_t)moment->point ||
         !has_slot(breaks, breakpoint->nodes, moment->node) ||
         !has_slot(breaks, breakpoint->peers, moment->peer) ||

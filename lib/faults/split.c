@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the sides of a partition, and describes faults in words. */
+/* Finds the sides of a partition, and describes faults in words. A set of links has one row for
+ * each sender: bit d of rows[s] is the link from slot s to slot d. */
 #include "faults/split.h"
 
 #include <string.h>
@@ -28,9 +29,8 @@ static bool is_affected(const uint64_t *rows, uint32_t from, uint32_t to)
     return from != to && (rows[from] >> to & 1) != 0;
 }
 
-/* Bit d of cut[s]: the link from slot s to slot d is cut. Each node joins the side of the first
- * node that reaches it. `sides` is empty unless exactly the links between sides are cut. Returns
- * whether any link is cut. */
+/* Fills `sides` from the cut links. Each node joins the side of the first node that reaches it.
+ * `sides` is empty unless exactly the links between sides are cut. Returns whether any is cut. */
 static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_sides *sides)
 {
     uint32_t slots[RAFT_NODES_MAX];
@@ -59,7 +59,7 @@ static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_side
 void raft_sides_of_fault(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                          struct raft_sides *sides)
 {
-    static const uint64_t none[RAFT_NODES_MAX];
+    static const uint64_t none[RAFT_NODES_MAX]; /* A shaped (slow or lossy) link is not cut. */
     (void)find_sides(raft_link_is_shaped(&fault->link) ? none : fault->row, ids, sides);
 }
 
@@ -70,7 +70,8 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
     for (uint64_t left = faults->used & ~faults->shaping; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-            cut[slot] |= fault->until == 0 || now < fault->until ? fault->row[slot] : 0;
+            bool is_in_force = fault->until == 0 || now < fault->until;
+            cut[slot] |= is_in_force ? fault->row[slot] : 0;
         }
     }
     return find_sides(cut, faults->ids, sides);
@@ -120,7 +121,7 @@ uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side)
 
 void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes)
 {
-    enum { RANGE_MIN = 4 };
+    enum { RANGE_MIN = 4 }; /* So many consecutive ids are written as "n1-n4". */
     text[0] = '\0';
     for (uint32_t side = 0; side < sides->count; side++) {
         const char *before = side > 0 ? " | " : "";
@@ -195,7 +196,7 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     struct raft_sides sides = {.count = 0};
     size_t length = strnlen(fault->target, RAFT_FAULT_TEXT - 1);
     bool is_truncated = length == RAFT_FAULT_TEXT - 1;
-    if (length == 0 || is_truncated) {
+    if (length == 0 || is_truncated) { /* Prefers the sides to an incomplete text. */
         raft_sides_of_fault(fault, ids, &sides);
     }
     raft_sides_text(&sides, false, text, bytes);

@@ -6,9 +6,9 @@
 static bool count_hit(struct raft_gate *gate, uint32_t position)
 {
     const struct raft_break *breakpoint = &gate->options.breaks->list[position];
-    uint64_t before = gate->options.count(gate->options.context, position);
-    return before >= breakpoint->skip &&
-           (breakpoint->count == 0 || before - breakpoint->skip < breakpoint->count);
+    uint64_t earlier_hits = gate->options.count(gate->options.context, position);
+    return earlier_hits >= breakpoint->skip &&
+           (breakpoint->count == 0 || earlier_hits - breakpoint->skip < breakpoint->count);
 }
 
 static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
@@ -39,6 +39,7 @@ static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
     }
 }
 
+/* Reads the values that the condition of a breakpoint can test. They are 0 without a node. */
 static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK_FIELD_COUNT])
 {
     struct raft_node_status status = {.events = 0};
@@ -55,7 +56,7 @@ static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK
 }
 
 /* Runs each matching breakpoint in the order of the list, and adds its effect to `verdict`. Skips
- * `freeze` for an input that a user passes by hand, and actions on messages without a packet. */
+ * `freeze` for an input that a user passes by hand, and actions such as `drop` without a packet. */
 void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
                             struct raft_packet *packet, struct raft_gate_verdict *verdict)
 {

@@ -19,11 +19,12 @@ typedef unsigned long long ull;
 /* Adds "7^2" for entry 7 of term 2, "7^-" if its term is not known, or "-". */
 static void add_entry(raft_index index, raft_term term, char *text, size_t bytes)
 {
-    const char *unread = index != 0 ? "%llu^-" : "-";
-    raft_text_append(text, bytes, term == RAFT_UNREAD ? unread : "%llu^%llu", (ull)index,
+    const char *without_term = index != 0 ? "%llu^-" : "-";
+    raft_text_append(text, bytes, term == RAFT_UNREAD ? without_term : "%llu^%llu", (ull)index,
                      (ull)term);
 }
 
+/* Adds ", 2 after 7^2, commit 5": the number of entries, the previous entry, the commit index. */
 static void add_append(const struct raft_append *append, char *text, size_t bytes)
 {
     bool is_unread = append->prev_term == RAFT_UNREAD && append->prev_index + append->count == 0;
@@ -52,8 +53,8 @@ void raft_gate_message_text(const struct raft_message *message, char *text, size
 {
     enum raft_message_type type = message->type;
     bool is_reply = type == RAFT_MESSAGE_VOTE_REPLY || type == RAFT_MESSAGE_APPEND_REPLY;
-    /* In both kinds of reply, RAFT_UNREAD in hint_index marks a program's message, and in hint_term
-     * an unknown result (raft/known.h). */
+    /* Both kinds of reply use the hints of append_reply (raft/known.h). hint_index is RAFT_UNREAD
+     * in a program's message, and hint_term is RAFT_UNREAD if its result is unknown. */
     bool lacks_term =
         is_reply && message->term == 0 && message->append_reply.hint_index == RAFT_UNREAD;
     (void)snprintf(text, bytes, lacks_term ? "no term" : "term %llu", (ull)message->term);
@@ -152,7 +153,7 @@ uint32_t raft_gate_describe(const struct raft_packet *packet, bool is_outgoing, 
         }
         break;
     case RAFT_PACKET_REQUEST:
-        if (packet->request.seq == 0 && packet->request.read == RAFT_READ_NOT) {
+        if (packet->request.seq == 0 && packet->request.read == RAFT_READ_NOT) { /* a hello */
             (void)snprintf(text, bytes, "question of a client: who is the leader");
             return 0;
         }

@@ -8,19 +8,19 @@
 
 #include "base/array.h"
 
-/* Of the lines before and after a chunk, only further bytes count against the header limit. */
+/* So many bytes of each line before or after a chunk do not count against the header limit. */
 enum { CHUNK_LINE_BYTES = 8 };
 
 static size_t take_data(struct raft_http_reader *reader, const char *data, size_t bytes);
 static size_t take_line(struct raft_http_reader *reader, const char *data, size_t bytes);
-static bool end_line(struct raft_http_reader *reader);
+static bool trim_and_check_line(struct raft_http_reader *reader);
 static void read_line(struct raft_http_reader *reader);
 static void read_chunk_size(struct raft_http_reader *reader);
 
 size_t raft_http_reader_take(struct raft_http_reader *reader, const char *data, size_t bytes)
 {
     size_t taken = 0;
-    while (taken < bytes && reader->part < RAFT_HTTP_WHOLE) {
+    while (taken < bytes && reader->part != RAFT_HTTP_WHOLE && reader->part != RAFT_HTTP_REFUSED) {
         bool is_data = reader->part == RAFT_HTTP_BODY || reader->part == RAFT_HTTP_CHUNK_DATA;
         taken += is_data ? take_data(reader, data + taken, bytes - taken)
                          : take_line(reader, data + taken, bytes - taken);
@@ -33,7 +33,7 @@ bool raft_http_reader_is_awaited(struct raft_http_reader *reader)
     bool has_begun = reader->body.bytes > 0 || reader->line.bytes > 0;
     bool is_body_next = reader->part == RAFT_HTTP_BODY || reader->part == RAFT_HTTP_CHUNK_SIZE;
     bool is_awaited = reader->expects_continue && is_body_next && !has_begun;
-    reader->expects_continue = reader->expects_continue && !is_body_next;
+    reader->expects_continue = reader->expects_continue && !is_body_next; /* true only once */
     return is_awaited;
 }
 
@@ -94,6 +94,7 @@ static void refuse_too_long(struct raft_http_reader *reader)
     }
 }
 
+/* Adds bytes to the current line, and parses it once it is complete. Returns the bytes used. */
 static size_t take_line(struct raft_http_reader *reader, const char *data, size_t bytes)
 {
     const char *end = memchr(data, '\n', bytes);
@@ -101,7 +102,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
     raft_http_text_add(&reader->line, data, taken);
     if (reader->head_bytes + reader->line.bytes > RAFT_HTTP_HEADER_BYTES_MAX) {
         refuse_too_long(reader);
-    } else if (end != NULL && end_line(reader)) {
+    } else if (end != NULL && trim_and_check_line(reader)) {
         read_line(reader);
         reader->line.bytes = 0;
     }
@@ -110,7 +111,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
 
 /* Removes the line's end and checks its characters. RFC 9112, 2.2 allows LF alone, which people
  * type by hand. If only some lines end that way, a proxy may have read two of them as one. */
-static bool end_line(struct raft_http_reader *reader)
+static bool trim_and_check_line(struct raft_http_reader *reader)
 {
     struct raft_http_text *line = &reader->line;
     size_t size = line->bytes;
@@ -119,7 +120,7 @@ static bool end_line(struct raft_http_reader *reader)
     line->bytes -= has_bare_lf ? 0 : 1;
     line->data[line->bytes] = '\0';
     if (reader->part == RAFT_HTTP_START && !reader->has_blank_line) {
-        reader->has_bare_lf = has_bare_lf;
+        reader->has_bare_lf = has_bare_lf; /* The first line sets the style for all. */
     }
     if (reader->part != RAFT_HTTP_CHUNK_SIZE && reader->part != RAFT_HTTP_CHUNK_END) {
         reader->head_bytes += size;

@@ -88,6 +88,7 @@ static enum raft_error make_environment(const struct raft_table_options *options
             error = open_databases(self);
             raft_environment_count_use(-1);
         }
+        /* The caller reads the message only after an error. */
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
                  raft_error_text(error));
     }
@@ -187,14 +188,14 @@ static struct raft_environment *find_open(const char *directory)
     }
     struct raft_environment *found = environments;
     while (found != NULL && (found->device != file.st_dev || found->inode != file.st_ino ||
-                             found->process != getpid())) {
+                             found->process != getpid())) { /* A forked child needs its own. */
         found = found->next;
     }
     return found;
 }
 
-/* LMDB maps a new lock file without blocks, so a full disk would raise SIGBUS. Returns 0 or errno;
- * LMDB reports other errors itself. */
+/* Allocates the lock file's blocks: LMDB maps it without them, so a full disk would raise SIGBUS.
+ * Returns ENOSPC, EDQUOT or 0; LMDB reports other errors itself. */
 static int reserve_lock_file(const char *directory)
 {
     char path[PATH_MAX];
@@ -223,7 +224,7 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
     if (code != 0) {
         return code;
     }
-    code = mdb_env_set_maxdbs(self->env, 2);
+    code = mdb_env_set_maxdbs(self->env, 2); /* "named" and "numbered" */
     code = code == 0 ? mdb_env_set_mapsize(self->env, map_bytes) : code;
     code = code == 0 ? mdb_env_open(self->env, options->directory, flags, 0600) : code;
     if (code != 0) {

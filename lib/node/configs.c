@@ -18,7 +18,7 @@ enum raft_error raft_node_configs_load(struct raft_native *node, const struct ra
     uint32_t max = node->options.limits.configs_max;
     raft_index *indexes = raft_calloc(max, sizeof *indexes);
     *configs = raft_calloc(max, sizeof **configs);
-    raft_metadata_list_truncate(&node->metadata, 0); /* A former start may have failed. */
+    raft_metadata_list_truncate(&node->metadata, 0); /* An earlier start may have failed. */
     enum raft_error error =
         raft_log_configs(node->ports.log, state->snapshot.index, indexes, max, count);
     for (uint32_t i = 0; error == RAFT_OK && i < *count; i++) {
@@ -40,6 +40,7 @@ static enum raft_error read_config(struct raft_native *node, raft_index index,
         return error;
     }
     config->index = index;
+    /* No valid configuration is larger than `bytes`. */
     if (error == RAFT_TOO_LARGE || !raft_config_decode(entry.data, entry.bytes, &config->config)) {
         return RAFT_CORRUPT;
     }
@@ -55,7 +56,7 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
     const struct raft_native *node = raft_native_of(base);
     struct raft_status status;
     uint32_t capable_voters = 0; /* voters that can decode addresses */
-    raft_id old = 0;
+    raft_id old = 0;             /* an old member that `target` removes */
     /* Without options.compares the features of the members are unknown. A cluster with a founding
      * id (folders.h), or with addresses in its configuration, has no old member. */
     if (!node->options.compares || node->folders.label.founding != 0 ||
@@ -91,6 +92,7 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
                                           .has_notes = request->places != NULL,
                                           .heard_within_ms = request->heard_within_ms}};
     ASSERT(!node->busy);
+    /* places: the endpoints of the members. An old member could not decode them. */
     if (request->places != NULL && node->leading && !node->founding.is_requested &&
         raft_node_find_old(&node->base, request->target) != 0) {
         return RAFT_REFUSAL_OLD_MEMBER;

@@ -27,6 +27,7 @@ enum raft_error raft_node_durable_app_find(struct raft_native *node, struct raft
     raft_index index = 0;
     node->is_app_durable = raft_app_applied(node->ports.app, &index);
     node->app_index = node->is_app_durable ? index : 0;
+    /* RAFT_NOT_FOUND: the app has applied entries beyond the known end of the log. */
     if (state->lost.index != 0) { /* The disk has lost entries, so the commit index stays. */
         return node->app_index <= state->lost.index ? RAFT_OK : RAFT_NOT_FOUND;
     }
@@ -59,7 +60,7 @@ void raft_node_durable_app_stored(struct raft_native *node)
     }
 }
 
-/* Takes the configuration and the sessions from the stored snapshot. */
+/* Loads the configuration and the sessions from the stored snapshot. */
 static enum raft_error load_sessions(struct raft_native *node, const struct raft_snapshot *snapshot,
                                      struct raft_event *start)
 {
@@ -138,9 +139,11 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     struct raft_session_name name;
     ASSERT(entry->index == node->applied + 1);
-    if (entry->type == RAFT_ENTRY_COMMAND &&
+    bool has_session =
+        entry->type == RAFT_ENTRY_COMMAND &&
         raft_session_name_take((struct raft_span){entry->data, entry->bytes}, &name) &&
-        name.seq != 0 && raft_sessions_judge(node->sessions, &name, &answer) == RAFT_SESSION_RUN) {
+        name.seq != 0;
+    if (has_session && raft_sessions_judge(node->sessions, &name, &answer) == RAFT_SESSION_RUN) {
         answer.result.data = node->result;
         answer.result.bytes = app->ops->recall(app, entry->index, node->result);
         ASSERT(answer.result.bytes <= sizeof node->result);
@@ -148,6 +151,6 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
     }
     node->applied = entry->index;
     node->applied_term = entry->term;
-    node->taking.bytes += entry->bytes;
+    node->taking.bytes += entry->bytes; /* counts towards the next snapshot */
     node->is_ahead = node->applied < node->app_index;
 }

@@ -20,7 +20,7 @@ enum {
     LOSS_LIMIT = 32,        /* lost requests in a row, after which the window shrinks */
     CHUNKS_AFTER_LOSS = 4,  /* the window then */
     HALVINGS_MAX = 5,       /* of the chunk size, for older versions */
-    TIMEOUTS_MAX = 4,       /* without a chunk; then another snapshot may be better */
+    TIMEOUTS_MAX = 4,       /* election timeouts without a chunk; then it counts as stuck */
     JOIN_BYTES = 512 * 1024 /* added to the checksum in one turn: less than a millisecond */
 };
 
@@ -57,7 +57,7 @@ void raft_node_chunks_request_from(struct raft_native *node, raft_id from)
         /* Gives up the requests that were sent to the former node. */
         (void)raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
-    /* An offer has come, so the node can be reached: a timeout that has grown ends early. */
+    /* The node has just offered its snapshot, so it is reachable: a grown timeout ends early. */
     if (fetch->losses >= LOSS_LIMIT && node->now - fetch->asked_at >= RAFT_RTO_FIRST_US) {
         fetch->losses += raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
@@ -125,6 +125,7 @@ static raft_time request_timeout(const struct raft_node_fetch *fetch)
     return fetch->rto.wait_us > twice ? fetch->rto.wait_us : twice;
 }
 
+/* Updates the round trip time and the window from an answer with `bytes` new bytes. */
 static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes)
 {
     struct raft_node_fetch *fetch = &node->fetch;
@@ -211,7 +212,7 @@ static void request_chunk(struct raft_native *node, uint64_t offset, uint32_t by
     raft_node_send(node, &packet, NULL);
 }
 
-/* Returns how many bytes are new. */
+/* Copies the missing units (RAFT_DOWNLOAD_UNIT) of a chunk into the image. Returns their bytes. */
 static uint32_t store_units(struct raft_node_fetch *fetch, const struct raft_chunk *chunk)
 {
     const uint8_t *data = chunk->data.data;

@@ -25,7 +25,7 @@ static enum raft_error force_role(const struct raft_native *node, struct raft_ev
 static void run_event(struct raft_native *node, struct raft_event *event);
 static uint64_t draw_entropy(struct raft_native *node);
 static void read_clock(struct raft_native *node);
-static void note_source(struct raft_native *node, const struct raft_event *event);
+static void remember_source(struct raft_native *node, const struct raft_event *event);
 static void complete_persists(struct raft_native *node, uint64_t seq);
 
 struct raft_node *raft_native_create(void *context, const struct raft_node_options *options,
@@ -106,7 +106,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
         }
         break;
     case RAFT_PACKET_REQUEST:
-        if (packet->from != 0) {
+        if (packet->from != 0) { /* from a node, not from a client */
             raft_node_take_forwarded(node, packet);
         } else if (packet->request.read == RAFT_READ_NOT) {
             (void)raft_node_request(node, packet, from);
@@ -148,7 +148,7 @@ void raft_native_destroy(struct raft_node *base)
     raft_image_buffer_finish(&node->fetch.buffer);
     raft_download_finish(&node->fetch.download);
     raft_image_buffer_finish(&node->install.buffer);
-    while (raft_node_image_free_part(node)) {
+    while (raft_node_image_free_part(node)) { /* Each call frees only a part. */
     }
     raft_clients_finish(&node->clients);
     raft_proposals_finish(&node->gathered);
@@ -166,7 +166,7 @@ void raft_native_destroy(struct raft_node *base)
 void raft_node_step(struct raft_native *node, struct raft_event *event)
 {
     ASSERT(node->started);
-    if (node->busy) {
+    if (node->busy) { /* An effect has caused this event: it waits in a ring for the loop below. */
         ASSERT(event->type == RAFT_EVENT_SENT || event->type == RAFT_EVENT_PERSISTED ||
                event->type == RAFT_EVENT_DIFFERS || event->type == RAFT_EVENT_READ ||
                event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
@@ -269,7 +269,8 @@ static enum raft_error force_role(const struct raft_native *node, struct raft_ev
     return is_valid ? RAFT_OK : RAFT_INVALID;
 }
 
-/* A node with a full disk cannot campaign. It abstains, so that it forgets a silent leader. */
+/* Updates is_full, and returns what the core may do in an election. A node with a full disk cannot
+ * campaign. It abstains, so that it forgets a silent leader. */
 static enum raft_standing find_standing(struct raft_native *node, enum raft_event_type type)
 {
     enum raft_standing standing = raft_node_folders_begin_step(node);
@@ -279,6 +280,7 @@ static enum raft_standing find_standing(struct raft_native *node, enum raft_even
     return abstains ? RAFT_STANDING_ABSTAINS : standing;
 }
 
+/* Gives one event to the core, and executes its effects. */
 static void run_event(struct raft_native *node, struct raft_event *event)
 {
     struct raft_effects effects;
@@ -289,7 +291,7 @@ static void run_event(struct raft_native *node, struct raft_event *event)
     event->now = node->now;
     event->entropy = draw_entropy(node);
     event->standing = find_standing(node, event->type);
-    note_source(node, event);
+    remember_source(node, event);
     if (event->type == RAFT_EVENT_PERSISTED) {
         complete_persists(node, event->persisted.seq);
     }
@@ -307,7 +309,7 @@ static void run_event(struct raft_native *node, struct raft_event *event)
         raft_node_replicate_retry(node);
     }
     if (event->type == RAFT_EVENT_PERSISTED && node->is_app_durable) {
-        raft_node_apply(node); /* It waits for the writes. */
+        raft_node_apply(node); /* A durable app gets only entries that are written. */
     }
     const char *broken = node->options.check ? raft_check(node->core) : NULL;
     if (broken != NULL) {
@@ -316,7 +318,8 @@ static void run_event(struct raft_native *node, struct raft_event *event)
 }
 
 /* With pre-vote, election timeouts lie in [T, 1.5 T) instead of [T, 2 T): a dead leader is replaced
- * sooner, and split votes stay rare (tests/bench/README.md). Without it, as in the Raft paper. */
+ * sooner, and split votes stay rare (tests/bench/README.md). Without pre-vote, the range is that of
+ * the Raft paper. */
 static uint64_t draw_entropy(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -328,7 +331,7 @@ static uint64_t draw_entropy(struct raft_native *node)
                : raft_random_next(&node->random);
 }
 
-/* Reads the clock after an input was taken. The process may have stood still since the host set the
+/* Reads the clock after an input has arrived. The process may have stalled since the host set the
  * time, and a lease must not begin before its message arrived (raft/lease.c). Timers use the host's
  * time, so that messages that already wait in the socket come first. */
 static void read_clock(struct raft_native *node)
@@ -340,7 +343,7 @@ static void read_clock(struct raft_native *node)
 }
 
 /* Remembers the entries of this event: the core's persist effect names them only by index. */
-static void note_source(struct raft_native *node, const struct raft_event *event)
+static void remember_source(struct raft_native *node, const struct raft_event *event)
 {
     if (event->type == RAFT_EVENT_PROPOSE) {
         node->source = event->propose.entries;

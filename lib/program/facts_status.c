@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the status of a node from its facts. facts->known collects the fields that messages have
- * shown (RAFT_KNOWN_* of raft/known.h), and find_unknown() removes those that are in doubt.
+ * Builds the status of a user's program from its facts: the state that its messages show.
+ * facts->known collects the fields that they have shown (RAFT_KNOWN_* of raft/known.h), and
+ * find_unknown() removes those that are in doubt. "Unread" means seen but not understood.
  */
 #include <string.h>
 
 #include "program/facts_state.h"
 
+/* `missing` is the mask of the fields that the program has left out of its request. */
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request)
 {
@@ -23,24 +25,24 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
         return;
     }
     /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
-    bool is_unread =
+    bool hides_term =
         meaning->term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
     /* Some candidates raise their own term only when they have won. */
     bool is_older =
         facts->role == RAFT_ROLE_CANDIDATE && meaning->term != 0 && meaning->term < facts->term;
     if (request != NULL &&
-        (is_older || (is_unread && !request->is_pre && request->term > facts->term))) {
+        (is_older || (hides_term && !request->is_pre && request->term > facts->term))) {
         facts->known &= ~state_fields;
         return;
     }
-    /* A term of 0 counts only in the first leader, since terms may count from 0. If an earlier
-     * leader had it too, the program does not fill in the field. */
+    /* Term 0 is believed only of the first leader, since a program may count terms from 0. If an
+     * earlier leader had it too, the program just does not fill in the field. */
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
                        facts->rules.asked != 0 && facts->rules.appends_seq == 0;
     facts->known |= request != NULL || meaning->term != 0 || leads_first ? state_fields : 0;
     if (meaning->type == RAFT_MESSAGE_SNAPSHOT && meaning->term == facts->term &&
         meaning->snapshot.index > raft_program_log_last(&facts->log)) {
-        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT); /* Both reach further. */
+        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT); /* Both are stale. */
     }
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
@@ -61,7 +63,8 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
 /* A follower sends requests only to its leader, so one to another node may ask for a vote. */
 void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message)
 {
-    if (message->has_term && message->reply_to < 0 && message->to != facts->leader &&
+    bool is_request = message->reply_to < 0;
+    if (message->has_term && is_request && message->to != facts->leader &&
         facts->role == RAFT_ROLE_FOLLOWER && facts->rules.asked == 0) {
         facts->may_campaign = true;
         facts->known &= ~(uint32_t)RAFT_KNOWN_TERM;

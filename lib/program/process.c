@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The caller's side of the keeper (keeper.h). It sends times over a socket and reads the answers.
+ * Starts and ends a user's program, sets its clock, and tests whether clocks can be stopped here.
+ * A helper process, the keeper (keeper.h), does the work; this file talks to it over a socket.
  */
 #include "program/process.h"
 
@@ -24,6 +25,8 @@
 enum { SERVE_MS = 10 };   /* between two calls of `serve` while the program is busy */
 enum { REST_MS = 2 };     /* Threads that sleep so long count as idle. */
 enum { TEST_MS = 10000 }; /* The self-test fails after this time. */
+
+#define REAL_RATE (UINT64_C(1) << 32) /* of a clock that runs as fast as real time */
 
 struct raft_program {
     int socket; /* to the keeper */
@@ -142,17 +145,17 @@ bool raft_program_set_time(struct raft_program *program, const struct raft_progr
 bool raft_program_rest(struct raft_program *program, uint32_t ms)
 {
     uint64_t end = raft_clock_ms() + ms;
-    uint64_t former_work = 0; /* 0 never matches: each thread counts at least 1. */
+    uint64_t previous_work = 0; /* 0 never matches: each thread counts at least 1. */
     uint64_t work;
     for (;;) {
         bool sleeps = raft_family_sleeps(program->pid, &work);
-        if (sleeps && work == former_work) {
+        if (sleeps && work == previous_work) {
             return true;
         }
         if (raft_clock_ms() >= end) {
             return false;
         }
-        former_work = sleeps ? work : 0;
+        previous_work = sleeps ? work : 0;
         poll(NULL, 0, REST_MS);
     }
 }
@@ -195,11 +198,11 @@ uint32_t raft_program_pid(const struct raft_program *program)
 void raft_program_terminate(struct raft_program *program, uint64_t shown)
 {
     const struct raft_program_time time = {
-        .real = raft_clock_read(CLOCK_BOOTTIME), .shown = shown, .rate = UINT64_C(1) << 32};
+        .real = raft_clock_read(CLOCK_BOOTTIME), .shown = shown, .rate = REAL_RATE};
     kill(program->keeper, SIGTERM); /* First, so that it waits for all processes (keeper.h). */
     raft_process_signal_below(getpid(), SIGTERM);
     raft_process_signal_below(getpid(), SIGCONT);
-    raft_program_set_time(program, &time);
+    raft_program_set_time(program, &time); /* Its clock runs, so that it can shut down. */
 }
 
 /* The kernel reuses a pid only after its process group has ended too. */
@@ -281,6 +284,7 @@ bool raft_program_test(char *why, size_t why_bytes)
         raft_program_has_ended(program, &code, &signal);
     }
     raft_program_end(&program);
+    /* The caller uses this text only after a failure. */
     snprintf(why, why_bytes, "Freeze is off: the clock of programs cannot be stopped here.");
     return code == 0;
 }

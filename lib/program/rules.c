@@ -4,6 +4,9 @@
  * newest entry that it certainly had (rules.had). They report a later message that contradicts one
  * of these. A "process" is one run of the program, so a restart begins the next one. rules.h says
  * what the rules may assume, and rules_leader.c has those for leaders.
+ *
+ * An "unread" field is one that raftctl does not understand; unread_hash is the hash of those of a
+ * message, or 0. A message id of -1 means none.
  */
 #include "program/rules.h"
 
@@ -21,8 +24,8 @@ void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdi
                        const char *format, ...)
 {
     char text[400];
-    if (facts->rules.reported[verdict->rule] == verdict->term + 1 ||
-        facts->options.broken == NULL) {
+    bool is_reported = facts->rules.reported[verdict->rule] == verdict->term + 1; /* 0 = never */
+    if (is_reported || facts->options.broken == NULL) {
         return;
     }
     facts->rules.reported[verdict->rule] = verdict->term + 1;
@@ -212,10 +215,11 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
 {
     const struct raft_program_had *had = &facts->rules.had;
     bool is_same_process = had->process == facts->rules.process;
-    char told[PHRASE_BYTES] = "";
+    char source[PHRASE_BYTES] = "";
     char late[PHRASE_BYTES] = "";
     if (had->id >= 0) {
-        (void)snprintf(told, sizeof told, " (message %s of n%u)", ID_TEXT(had->id), had->leader);
+        (void)snprintf(source, sizeof source, " (message %s of n%u)", ID_TEXT(had->id),
+                       had->leader);
     }
     if (is_same_process && had->late >= 0) {
         (void)snprintf(late, sizeof late, "; between them it accepted the shorter message %s",
@@ -228,7 +232,7 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
         facts, verdict,
         "n%u %s entry %llu, or reports its log wrongly: it %s the entry%s, but %s%s%s",
         facts->options.self, is_same_process ? "lost" : "forgot", (ull)had->last.index,
-        had->leader == facts->options.self ? "sent" : "acknowledged", told,
+        had->leader == facts->options.self ? "sent" : "acknowledged", source,
         is_same_process ? "" : "after a restart ", proof, late);
 }
 
@@ -249,7 +253,8 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
                                  facts->options.self, message->id)) {
         return;
     }
-    if (rules->campaign == 0 && rules->process == 1 && rules->restart_term > 0) {
+    bool has_unseen_past = rules->process == 1 && rules->restart_term > 0;
+    if (rules->campaign == 0 && has_unseen_past) {
         rules->unread_term = meaning->term; /* An earlier process may have got votes. */
     }
     bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
@@ -295,9 +300,9 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
     return is_next && facts->rules.appends_term <= had->term && facts->term <= had->term;
 }
 
-/* Notes a reply with "success", and returns whether it is certainly an acknowledgement. It is if
- * all its fields are understood, if the request fits the program's log, or if its other fields are
- * the same as in all such replies. */
+/* Records a reply with "success", and returns whether it is certainly an acknowledgement. One of
+ * these is enough: all its fields are understood; the request fits the program's log; its unread
+ * fields are the same as in earlier such replies. */
 static bool note_success(struct raft_facts *facts, const struct raft_program_message *message,
                          const struct raft_program_request *request)
 {

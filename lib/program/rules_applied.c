@@ -42,12 +42,13 @@ bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program
                           (long long)index, (long long)after);
         return false;
     }
-    if (digest < 0) {
+    if (digest < 0) { /* It is absent or no number: hashes the text instead. */
         char *text = raft_json_text_sorted(find_compared(body));
         digest = (int64_t)(raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) >> 1);
         free(text);
     }
-    /* The entry is "uncompared" if a leader's commit index has covered it (rules.explained), but no
+    /* A follower may commit only entries that an append has compared with the leader's log. The
+     * entry is "uncompared" if a leader's commit index has covered it (rules.explained), but no
      * append with such a commit index has reached as far as the entry (rules.bound). */
     bool is_beyond_bound = (raft_index)index > facts->rules.bound && facts->rules.bound > 0 &&
                            raft_program_log_at(&facts->log, (raft_index)index) != NULL;
@@ -65,6 +66,7 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
                                    const struct raft_program_applied *second,
                                    struct raft_program_verdict *verdict, char *text, size_t bytes)
 {
+    /* Blames the second report, unless only the first one is uncompared. */
     const struct raft_program_applied *wrong =
         first->is_uncompared && !second->is_uncompared ? first : second;
     const struct raft_program_applied *other = wrong == first ? second : first;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sets the seccomp filter of sockets.h on a new thread, which starts the program. The second half
- * takes the calls that the filter has stopped, and answers them.
+ * receives the calls that the filter has stopped, and answers them.
  */
 #include "program/sockets.h"
 
@@ -32,10 +32,11 @@
 #define OWN_ARCH 0
 #endif
 
-/* Older headers lack them. With WAIT_KILLABLE (Linux 5.19), a signal does not repeat a call that we
- * have taken. OF_THREAD is PIDFD_THREAD (Linux 6.9). */
+/* Older kernel headers lack these. With WAIT_KILLABLE (Linux 5.19), a signal does not repeat a call
+ * that we have received. OF_THREAD is PIDFD_THREAD (Linux 6.9). */
 enum { CALL_PIDFD_OPEN = 434, CALL_PIDFD_GETFD = 438, WAIT_KILLABLE = 1 << 5, OF_THREAD = O_EXCL };
 
+/* Instructions of the filter. IF and IF_NOT guard only the next one. */
 #define LOAD(field)     BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(action)  BPF_STMT(BPF_RET | BPF_K, action)
 #define IF(value)       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, 1)
@@ -47,11 +48,12 @@ enum { CALL_PIDFD_OPEN = 434, CALL_PIDFD_GETFD = 438, WAIT_KILLABLE = 1 << 5, OF
 struct job {
     void (*start)(void *context);
     void *context;
-    int calls;
-    const char *refusal;
+    int calls;           /* delivers the stopped calls; -1 = there is no filter */
+    const char *refusal; /* why there is none */
 };
 
-/* Sets the filter for this thread. io_uring would bypass it; on ENOSYS programs use other calls. */
+/* Sets the filter for this thread. Returns the descriptor that delivers the stopped calls, or -1.
+ * io_uring would bypass the filter, so it gets ENOSYS: then programs use other calls. */
 static int set_filter(void)
 {
     struct sock_filter lines[] = {LOAD(arch),
@@ -184,7 +186,7 @@ int raft_sockets_copy(const struct raft_sockets_call *call)
     pid_t pid = (pid_t)raft_family_read_number(path, "\nTgid:", 10);
     int copy = copy_descriptor(raft_process_open(pid != 0 ? pid : call->thread), fd);
     if (copy < 0 && (errno == EBADF || errno == ESRCH)) {
-        /* This way fails also for a valid descriptor, if the main thread has ended. */
+        /* If the main thread has ended, the copy fails also for a valid descriptor: ENOTSUP. */
         snprintf(path, sizeof path, "/proc/%d/fd/%d", call->thread, fd);
         errno = readlink(path, text, sizeof text) > 0 ? ENOTSUP : EBADF;
     }

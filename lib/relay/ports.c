@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Converts addresses, publishes the ports of this node, and finds the node of a port.
+ * Converts addresses, opens sockets, publishes the ports of this node, and finds the node of a
+ * port. A "name" is a socket address. A "claim" is a node's entry for a port in the status table.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -119,12 +120,12 @@ bool raft_relay_is_local(const struct raft_shm_port *port)
 /* How well a claim fits an address. The highest rank owns the port. */
 enum { NO_RANK, FALLBACK_RANK, SAME_FAMILY_RANK, SAME_ADDRESS_RANK };
 
-/* A claim with another address counts only if it is for all interfaces. Such a socket is bound to
- * ::1 only if it takes no IPv4. */
+/* Ranks a claim for the address `port`. A claim with another address counts only if the program has
+ * asked for all interfaces (is_any). Its socket is bound to ::1 only if it accepts no IPv4. */
 static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_port *port)
 {
     const struct raft_shm_port bound = {.ip = claim->ip};
-    if (claim->pid == 0 || kill(claim->pid, 0) != 0) {
+    if (claim->pid == 0 || kill(claim->pid, 0) != 0) { /* released, or its process has ended */
         return NO_RANK;
     }
     if (IN6_ARE_ADDR_EQUAL(&claim->ip, &port->ip)) {
@@ -143,13 +144,14 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
 {
     struct raft_relay_target target = {.port = *port};
     struct raft_shm_claim best = {.node = 0};
-    int best_rank = 0;
+    int best_rank = NO_RANK;
     for (uint32_t slot = 0; slot < relay->options.slots_count; slot++) {
         struct raft_shm_claim claim = {.made = 1}; /* made 0 ends the claims of a slot */
         for (uint32_t place = 0; claim.made != 0; place++) {
             claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);
-            int rank = claim.node != ignored ? rank_claim(&claim, port) : 0;
-            if (rank > best_rank || (rank > 0 && rank == best_rank && claim.made > best.made)) {
+            int rank = claim.node != ignored ? rank_claim(&claim, port) : NO_RANK;
+            bool is_newer_tie = rank != NO_RANK && rank == best_rank && claim.made > best.made;
+            if (rank > best_rank || is_newer_tie) {
                 best = claim;
                 best_rank = rank;
                 target.slot = slot;
@@ -211,7 +213,8 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
     return own;
 }
 
-/* close() is not watched. A port that can be bound was closed, and a client may get it next. */
+/* The relay does not see close(). So it releases each port that it can bind: the program has closed
+ * that one, and a client may get it next. */
 void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
 {
     for (struct raft_relay_port **at = &relay->ports; *at != NULL;) {

@@ -19,7 +19,7 @@
 
 enum { EVENTS_MAX = 64, CHECK_MS = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
 
-static void note_timer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void on_timer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
 {
     (void)watch;
     (void)events;
@@ -31,7 +31,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
 {
     struct raft_relay *relay = raft_calloc(1, sizeof *relay);
     relay->options = *options;
-    relay->id = raft_random_system() >> 1;
+    relay->id = raft_random_system() >> 1; /* Connections and datagrams count up from here. */
     relay->timer_at = UINT64_MAX;
     relay->listeners[0] = relay->listeners[1] = -1;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -42,7 +42,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     relay->epoll = epoll_create1(EPOLL_CLOEXEC);
     relay->calls = (struct raft_relay_watch){raft_relay_take_calls, calls};
     relay->timer = (struct raft_relay_watch){
-        note_timer, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)};
+        on_timer, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)};
     raft_relay_watch(relay, &relay->calls, EPOLLIN);
     raft_relay_watch(relay, &relay->timer, EPOLLIN);
     *opened = relay;
@@ -111,7 +111,7 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
         struct raft_relay_watch *watch = events[i].data.ptr;
         if (watch != NULL) {
             watch->ready(relay, watch, events[i].events);
-        } else {
+        } else { /* a descriptor that the caller has added to the epoll set */
             relay->found |= RAFT_RELAY_CALLER_READY;
         }
     }
@@ -152,7 +152,7 @@ void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, co
 {
     char text[RAFT_SHM_DETAIL];
     va_list arguments;
-    if ((relay->reported >> kind & 1) == 0) {
+    if ((relay->reported >> kind & 1) == 0) { /* Each kind is reported once. */
         relay->reported |= 1U << kind;
         va_start(arguments, format);
         vsnprintf(text, sizeof text, format, arguments);
@@ -172,12 +172,12 @@ bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, r
                        uint64_t jitter_draw)
 {
     raft_time jitter = link->quality[RAFT_LINK_JITTER];
-    /* It is due at sent + delay +/- jitter. Both sides add `jitter`, so that none is below 0. */
+    /* It is due at sent + delay +/- jitter. Both sides add `jitter`, so that neither is below 0. */
     raft_time shifted_due = sent + link->quality[RAFT_LINK_DELAY] + jitter_draw % (2 * jitter + 1);
     if (relay->now + jitter >= shifted_due) {
         return true;
     }
-    raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
+    raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS); /* The fault may be healed before that. */
     raft_relay_wake_in(relay, raft_shm_real_until(relay->options.shm, shifted_due - jitter));
     return false;
 }

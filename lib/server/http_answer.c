@@ -121,10 +121,11 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
         bytes = evbuffer_add_printf(connection->out, "Content-Type: %s\r\n", type);
         ASSERT(bytes > 0);
     }
-    connection->http->answers[code / 100]++;
+    connection->http->answers[code / 100]++; /* for the metrics */
 }
 
-/* HTTP/1.0 keeps a connection only if both sides say so. */
+/* Ends the headers. is_last: the connection closes after this answer. HTTP/1.0 keeps a connection
+ * only if both sides say so. */
 static void end_head(const struct raft_http_connection *connection, bool is_last)
 {
     const char *ending = connection->reader.is_http_1_0 ? "Connection: keep-alive\r\n\r\n" : "\r\n";
@@ -235,7 +236,8 @@ void raft_http_refuse_for(struct raft_http_call *call, int code, const char *rea
     raft_http_answer(call, code, "application/json");
 }
 
-/* HTTP/1.0 has no chunks: there the end of the connection ends the body. */
+/* Moves call->out to the connection as one chunk. HTTP/1.0 has no chunks: there the end of the
+ * connection ends the body. */
 static void add_piece(struct raft_http_call *call)
 {
     struct raft_http_connection *connection = call->connection;
@@ -257,7 +259,7 @@ void raft_http_answer_more(struct raft_http_call *call)
         return;
     }
     if (!connection->reader.is_http_1_0) {
-        int failed = evbuffer_add(connection->out, "0\r\n\r\n", 5);
+        int failed = evbuffer_add(connection->out, "0\r\n\r\n", 5); /* the last chunk */
         ASSERT(failed == 0);
     }
     end_answer(call);
@@ -269,8 +271,9 @@ void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
 {
     struct raft_http_connection *connection = call->connection;
     call->context = context;
-    if (!write_piece(call, context) || raft_http_evaluate_conditions(&connection->reader) != 200) {
-        raft_http_answer(call, 200, type);
+    bool has_more = write_piece(call, context);
+    if (!has_more || raft_http_evaluate_conditions(&connection->reader) != 200) {
+        raft_http_answer(call, 200, type); /* It replaces 200 if a condition fails. */
         return;
     }
     call->write_piece = write_piece;

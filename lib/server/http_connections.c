@@ -25,7 +25,7 @@ enum {
     SWEEP_USEC = 250000, /* between two sweeps, which check the time limits */
     ACCEPTED_MAX = 64,   /* in one callback; then other events can run */
     LARGE_BYTES = 64 * 1024,
-    LARGE_MAX = 64,  /* requests with a larger body at a time, which limits their memory */
+    LARGE_MAX = 64,  /* requests above LARGE_BYTES at a time; this limits their memory */
     EXTENTS_MAX = 16 /* buffers in one sendmsg() */
 };
 
@@ -61,8 +61,8 @@ static void open_connection(struct raft_http *http, int fd)
     connection->since = raft_clock_ms();
     LIST_INSERT_HEAD(&http->connections, connection, link);
     http->connections_count++;
-    /* Answers are written at once or in large pieces, so that delaying small packets has no use. An
-     * error only makes it slower. */
+    /* Answers are written at once or in large pieces, so delaying small packets gains nothing. If
+     * this call fails, answers are only slower. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     raft_http_guard_identify(connection);
     begin_sweeping(http);
@@ -155,7 +155,7 @@ static void limit_large_requests(struct raft_http_connection *connection)
     connection->http->large_count++;
 }
 
-/* Parses one request, or a part of it, and keeps what follows it. */
+/* Parses one request, or a part of it. Bytes of the next request wait in connection->later. */
 static void read_request(struct raft_http_connection *connection, const char *data, size_t bytes)
 {
     struct raft_http_reader *reader = &connection->reader;
@@ -213,7 +213,7 @@ static void note_input(evutil_socket_t fd, short what, void *context)
 
 /* -- output -------------------------------------------------------------------------------------*/
 
-/* Writes what the kernel takes at once. False: the client has left. */
+/* Sends as much as possible without blocking. Returns false if the client has left. */
 static bool write_out(struct raft_http_connection *connection)
 {
     struct evbuffer *out = connection->out;
@@ -290,7 +290,7 @@ static void handle_writable(evutil_socket_t fd, short what, void *context)
     } else if (connection->is_ending) {
         raft_http_connection_close(connection);
     } else if (connection->phase == RAFT_HTTP_CLOSING) {
-        (void)shutdown(fd, SHUT_WR); /* After an error note_input closes the connection. */
+        (void)shutdown(fd, SHUT_WR); /* If this fails, note_input() closes the connection. */
     } else {
         begin_next(connection);
     }

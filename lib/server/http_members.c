@@ -63,7 +63,8 @@ static const char *find_unknown_key(const struct raft_json *object, const char *
     return key;
 }
 
-/* An unknown key and a repeated id (NULL = none) are no errors, because scripts may send them. */
+/* Warns of an unknown key, and of the id `repeated` (NULL = none). They are no errors, because
+ * scripts may send them. */
 static void add_warning(struct raft_json *answer, const struct raft_json *body,
                         const char *repeated)
 {
@@ -93,7 +94,7 @@ static void add_warning(struct raft_json *answer, const struct raft_json *body,
 
 /* Requests the change, and repeats it until the leader has heard from enough voters. Only their
  * answers since the HTTP request count: a voter may have crashed or lost its disk just before.
- * call->context holds the time of the request. raft_http_pause() needs the second parameter. */
+ * call->context holds the time of the request. `unused` is there for raft_http_pause(). */
 static void try_change(struct raft_http_call *call, bool unused)
 {
     struct raft_server *server = call->http->server;

@@ -7,25 +7,25 @@
 #include "raft/known.h"
 #include "server/http.h"
 
-static void put_help_and_type(struct raft_http_call *call, const char *name, const char *type,
-                              const char *help)
+static void print_help_and_type(struct raft_http_call *call, const char *name, const char *type,
+                                const char *help)
 {
     raft_http_print(call, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-static void put_metric(struct raft_http_call *call, const char *name, const char *type,
-                       const char *help, uint64_t value)
+static void print_metric(struct raft_http_call *call, const char *name, const char *type,
+                         const char *help, uint64_t value)
 {
-    put_help_and_type(call, name, type, help);
+    print_help_and_type(call, name, type, help);
     raft_http_print(call, "%s %" PRIu64 "\n", name, value);
 }
 
 /* Omits the series of fields that are not known (raft/known.h). */
-static void put_gauges(struct raft_http_call *call, const struct raft_node_status *status)
+static void print_gauges(struct raft_http_call *call, const struct raft_node_status *status)
 {
     const struct raft_status *core = &status->core;
     const struct {
-        uint32_t field;
+        uint32_t field; /* RAFT_KNOWN_*; 0 = always known */
         const char *name;
         const char *help;
         uint64_t value;
@@ -48,14 +48,14 @@ static void put_gauges(struct raft_http_call *call, const struct raft_node_statu
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if ((status->unknown & rows[i].field) == 0) {
-            put_metric(call, rows[i].name, "gauge", rows[i].help, rows[i].value);
+            print_metric(call, rows[i].name, "gauge", rows[i].help, rows[i].value);
         }
     }
 }
 
-static void put_role(struct raft_http_call *call, const struct raft_node_status *status)
+static void print_role(struct raft_http_call *call, const struct raft_node_status *status)
 {
-    put_help_and_type(call, "raft_role", "gauge", "1 for the role that this node has.");
+    print_help_and_type(call, "raft_role", "gauge", "1 for the role that this node has.");
     for (uint32_t role = RAFT_ROLE_FOLLOWER; role <= RAFT_ROLE_LEADER; role++) {
         raft_http_print(call, "raft_role{role=\"%s\"} %d\n", raft_role_name((enum raft_role)role),
                         status->core.role == (enum raft_role)role);
@@ -73,13 +73,13 @@ static bool has_difference(const struct raft_node_difference *list, raft_id id, 
     return i < RAFT_NODES_MAX;
 }
 
-static void put_peer_flags(struct raft_http_call *call, const struct raft_node_status *status,
-                           const struct raft_node_difference *list, bool lost)
+static void print_peer_flags(struct raft_http_call *call, const struct raft_node_status *status,
+                             const struct raft_node_difference *list, bool lost)
 {
     const char *name = lost ? "raft_peer_data_lost" : "raft_peer_state_differs";
-    put_help_and_type(call, name, "gauge",
-                      lost ? "1 if a peer of a leader came back without its data."
-                           : "1 if a peer of a leader has another state after the same entries.");
+    print_help_and_type(call, name, "gauge",
+                        lost ? "1 if a peer of a leader came back without its data."
+                             : "1 if a peer of a leader has another state after the same entries.");
     for (uint32_t i = 0; i < status->core.peers_count; i++) {
         raft_id peer = status->core.peers[i].id;
         raft_http_print(call, "%s{peer=\"n%u\"} %d\n", name, peer,
@@ -87,10 +87,10 @@ static void put_peer_flags(struct raft_http_call *call, const struct raft_node_s
     }
 }
 
-static void put_peers(struct raft_http_call *call, const struct raft_node_status *status)
+static void print_peers(struct raft_http_call *call, const struct raft_node_status *status)
 {
-    put_help_and_type(call, "raft_peer_match_index", "gauge",
-                      "A leader's knowledge of a peer's log.");
+    print_help_and_type(call, "raft_peer_match_index", "gauge",
+                        "A leader's knowledge of a peer's log.");
     for (uint32_t i = 0; i < status->core.peers_count; i++) {
         const struct raft_peer_status *peer = &status->core.peers[i];
         raft_http_print(call, "raft_peer_match_index{peer=\"n%u\"} %" PRIu64 "\n", peer->id,
@@ -98,53 +98,55 @@ static void put_peers(struct raft_http_call *call, const struct raft_node_status
     }
 }
 
-static void put_differences(struct raft_http_call *call, const struct raft_node_status *status)
+static void print_differences(struct raft_http_call *call, const struct raft_node_status *status)
 {
     struct raft_node_difference list[RAFT_NODES_MAX] = {{.node = 0}};
     (void)raft_server_differences(call->http->server, list);
-    put_peer_flags(call, status, list, false);
-    put_peer_flags(call, status, list, true);
-    put_metric(call, "raft_state_differs", "gauge",
-               "1 if the majority has another state after the same entries.",
-               has_difference(list, status->core.id, false));
-    put_metric(call, "raft_data_lost", "gauge",
-               "1 if this node has learned that it came back without its data.",
-               has_difference(list, status->core.id, true));
+    print_peer_flags(call, status, list, false);
+    print_peer_flags(call, status, list, true);
+    print_metric(call, "raft_state_differs", "gauge",
+                 "1 if the majority has another state after the same entries.",
+                 has_difference(list, status->core.id, false));
+    print_metric(call, "raft_data_lost", "gauge",
+                 "1 if this node has learned that it came back without its data.",
+                 has_difference(list, status->core.id, true));
 }
 
-static void put_messages(struct raft_http_call *call)
+static void print_messages(struct raft_http_call *call)
 {
     struct raft_comms_counters counters;
     raft_comms_counters(call->http->server->comms, &counters);
-    put_metric(call, "raft_messages_sent_total", "counter", "Datagrams sent.", counters.sent);
-    put_metric(call, "raft_messages_received_total", "counter", "Datagrams received and good.",
-               counters.received);
-    put_metric(call, "raft_bytes_sent_total", "counter", "Bytes of datagrams sent.",
-               counters.bytes_sent);
-    put_metric(call, "raft_bytes_received_total", "counter", "Bytes of datagrams received.",
-               counters.bytes_received);
-    put_help_and_type(call, "raft_messages_dropped_total", "counter",
-                      "Datagrams dropped, by reason.");
+    print_metric(call, "raft_messages_sent_total", "counter", "Datagrams sent.", counters.sent);
+    print_metric(call, "raft_messages_received_total", "counter", "Datagrams received and good.",
+                 counters.received);
+    print_metric(call, "raft_bytes_sent_total", "counter", "Bytes of datagrams sent.",
+                 counters.bytes_sent);
+    print_metric(call, "raft_bytes_received_total", "counter", "Bytes of datagrams received.",
+                 counters.bytes_received);
+    print_help_and_type(call, "raft_messages_dropped_total", "counter",
+                        "Datagrams dropped, by reason.");
     for (uint32_t i = 0; i < RAFT_DROP_COUNT; i++) {
         raft_http_print(call, "raft_messages_dropped_total{reason=\"%s\"} %" PRIu64 "\n",
                         raft_drop_name((enum raft_drop)i), counters.dropped[i]);
     }
-    put_help_and_type(call, "raft_messages_shaped_total", "counter",
-                      "Datagrams that a bad link delayed, duplicated, reordered or corrupted.");
+    print_help_and_type(call, "raft_messages_shaped_total", "counter",
+                        "Datagrams that a bad link delayed, duplicated, reordered or corrupted.");
     for (uint32_t i = 0; i < RAFT_SHAPE_COUNT; i++) {
         raft_http_print(call, "raft_messages_shaped_total{how=\"%s\"} %" PRIu64 "\n",
                         raft_shape_name((enum raft_shape)i), counters.shaped[i]);
     }
 }
 
-static void put_http(struct raft_http_call *call)
+static void print_http(struct raft_http_call *call)
 {
     const struct raft_http *http = call->http;
-    put_metric(call, "raft_http_connections", "gauge", "HTTP connections that are open.",
-               http->connections_count);
-    put_metric(call, "raft_http_requests_total", "counter", "HTTP requests taken.", http->requests);
-    put_help_and_type(call, "raft_http_answers_total", "counter",
-                      "HTTP answers, by class of their code.");
+    print_metric(call, "raft_http_connections", "gauge", "HTTP connections that are open.",
+                 http->connections_count);
+    print_metric(call, "raft_http_requests_total", "counter", "HTTP requests taken.",
+                 http->requests);
+    print_help_and_type(call, "raft_http_answers_total", "counter",
+                        "HTTP answers, by class of their code.");
+    /* The index is the first digit of the code; 1xx is not counted. */
     for (uint32_t i = 2; i < sizeof http->answers / sizeof http->answers[0]; i++) {
         raft_http_print(call, "raft_http_answers_total{code=\"%uxx\"} %" PRIu64 "\n", i,
                         http->answers[i]);
@@ -157,22 +159,22 @@ void raft_http_metrics(struct raft_http_call *call)
     raft_node_status(call->http->server->node, &status);
     uint32_t known = ~status.unknown;
     if (known & RAFT_KNOWN_ROLE) {
-        put_role(call, &status);
+        print_role(call, &status);
     }
-    put_help_and_type(call, "raft_node_info", "gauge", "1, with the name of this node.");
+    print_help_and_type(call, "raft_node_info", "gauge", "1, with the name of this node.");
     raft_http_print(call, "raft_node_info{node=\"n%u\"} 1\n", status.core.id);
-    put_gauges(call, &status);
+    print_gauges(call, &status);
     if (known & RAFT_KNOWN_STORE) {
-        put_metric(call, "raft_boots_total", "counter", "Starts of this node on its data.",
-                   status.boots);
+        print_metric(call, "raft_boots_total", "counter", "Starts of this node on its data.",
+                     status.boots);
     }
     if (known & RAFT_KNOWN_MATCH) {
-        put_peers(call, &status);
+        print_peers(call, &status);
     }
     if (known & RAFT_KNOWN_INVARIANTS) { /* Only our own Raft compares states. */
-        put_differences(call, &status);
+        print_differences(call, &status);
     }
-    put_messages(call);
-    put_http(call);
+    print_messages(call);
+    print_http(call);
     raft_http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Looks up nodes in a cluster's description, and validates the description. */
+/* Looks up named timings, and nodes in a cluster's description. Validates the description. */
 #include "spec/spec.h"
 
 #include <stdio.h>
@@ -88,12 +88,13 @@ static bool is_reserved(const char *text)
 
 bool raft_spec_is_node_name(const char *text)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
     size_t bytes = strlen(text);
     /* n1 is the id of a node, f1 that of a fault. */
-    bool is_id = (text[0] == 'n' || text[0] == 'f') && strspn(text + 1, "0123456789") == bytes - 1;
-    return bytes >= 1 && bytes <= RAFT_SPEC_NODE_NAME_MAX && strspn(text, letters) == bytes &&
-           strchr("0123456789_", text[0]) == NULL && !(is_id && bytes > 1) && !is_reserved(text);
+    bool is_id = (text[0] == 'n' || text[0] == 'f') && bytes > 1 &&
+                 strspn(text + 1, "0123456789") == bytes - 1;
+    return bytes >= 1 && bytes <= RAFT_SPEC_NODE_NAME_MAX && strspn(text, allowed) == bytes &&
+           strchr("0123456789_", text[0]) == NULL && !is_id && !is_reserved(text);
 }
 
 static bool is_host(const struct raft_endpoint *endpoint)
@@ -182,14 +183,14 @@ static const char *find_node_problem(const struct raft_spec *spec,
 
 static bool are_founders_ascending(const struct raft_spec *spec)
 {
-    raft_id former = 0;
+    raft_id previous = 0;
     for (uint32_t i = 0; i < spec->founders_count; i++) {
-        if (spec->founders[i] <= former) {
+        if (spec->founders[i] <= previous) {
             return false;
         }
-        former = spec->founders[i];
+        previous = spec->founders[i];
     }
-    return spec->founders_count >= 1;
+    return spec->founders_count >= 1; /* An empty list is invalid too. */
 }
 
 /* Returns what is wrong with the settings; NULL if nothing. */
@@ -212,8 +213,8 @@ static const char *find_settings_problem(const struct raft_spec *spec)
     if (spec->lease_reads && !spec->check_quorum) {
         return "lease_reads: needs check_quorum: a leader without a majority must step down";
     }
-    /* Programs and servers need the app kv. The exception is remote raftnodes (`connect`): only
-     * their recipe has the ability RAFT_CAN_ASK_LEADER. */
+    /* Programs and servers need the app kv. Remote raftnodes (`connect`) have a recipe too, but may
+     * run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
     if (strcmp(spec->app, "kv") != 0 &&
         (spec->program[0] != 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) != 0)) {
         return "app: a program of your own has the app kv: read, write and cas";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The verb `break`: adds and removes breakpoints. The nodes evaluate them (gate/gate.h).
+ * The request `break`: adds and removes breakpoints. The nodes evaluate them (gate/gate.h).
  *
  * A breakpoint names nodes by their slots. When a node leaves, its slot is removed from all
  * breakpoints before another node can take it.
@@ -19,7 +19,7 @@ enum { ONCE_ADDED = 1, ONCE_ARMED = 2 };
 
 /* Writes an event such as "b1 added: before-process --type append". For each change but ADDED, also
  * removes the breakpoint from the list. */
-static void change_break(struct raft_supervisor *supervisor, const struct raft_break *breakpoint,
+static void apply_change(struct raft_supervisor *supervisor, const struct raft_break *breakpoint,
                          enum raft_shm_change change)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
@@ -35,10 +35,10 @@ static void change_break(struct raft_supervisor *supervisor, const struct raft_b
 
 /* Returns the mask `nodes` after the node `id` has taken the slot; id 0: the slot is free. The slot
  * is in the result only if it has a node and the mask includes nodes that are added later. */
-static uint64_t update_set(uint64_t nodes, uint32_t slot, raft_id id)
+static uint64_t update_mask(uint64_t nodes, uint32_t slot, raft_id id)
 {
-    bool is_in = id != 0 && (nodes & RAFT_FAULT_LATER_BIT) != 0;
-    return (nodes & ~(UINT64_C(1) << slot)) | (is_in ? UINT64_C(1) << slot : 0);
+    bool includes_node = id != 0 && (nodes & RAFT_FAULT_LATER_BIT) != 0;
+    return (nodes & ~(UINT64_C(1) << slot)) | (includes_node ? UINT64_C(1) << slot : 0);
 }
 
 void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id)
@@ -50,10 +50,10 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
         /* Removes a breakpoint that names only this node: an empty mask would mean all nodes. */
         bool is_only_node = (breakpoint->nodes != 0 && (breakpoint->nodes & others) == 0) ||
                             (breakpoint->peers != 0 && (breakpoint->peers & others) == 0);
-        breakpoint->nodes = update_set(breakpoint->nodes, slot, id);
-        breakpoint->peers = update_set(breakpoint->peers, slot, id);
+        breakpoint->nodes = update_mask(breakpoint->nodes, slot, id);
+        breakpoint->peers = update_mask(breakpoint->peers, slot, id);
         if (breakpoint->id != 0 && is_only_node) {
-            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_NODE_LEFT);
+            apply_change(supervisor, breakpoint, RAFT_SHM_CHANGE_NODE_LEFT);
         }
     }
     breaks->ids[slot] = id;
@@ -67,7 +67,7 @@ void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor)
         if (breakpoint->is_once == ONCE_ADDED) {
             breakpoint->is_once = ONCE_ARMED;
         } else if (breakpoint->id != 0 && breakpoint->is_once != 0) {
-            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
+            apply_change(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
         }
     }
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
@@ -141,10 +141,10 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
         breakpoint.is_once = raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED : ONCE_ARMED;
     }
     const char *text = raft_json_string(json, "text", raft_json_string(json, "point", ""));
-    size_t prefix =
+    size_t prefix_bytes =
         strncmp(text, "break add ", strlen("break add ")) == 0 ? strlen("break add ") : 0;
     snprintf(breakpoint.text, sizeof breakpoint.text, "%.*s", (int)sizeof breakpoint.text - 1,
-             text + prefix);
+             text + prefix_bytes);
     breakpoint.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
     enum raft_error added =
         raft_breaks_add(&supervisor->breaks, &breakpoint, &breakpoint.id, message, sizeof message);
@@ -154,7 +154,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     }
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
-    change_break(supervisor, &breakpoint, RAFT_SHM_CHANGE_ADDED);
+    apply_change(supervisor, &breakpoint, RAFT_SHM_CHANGE_ADDED);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_id(answer, "break", 'b', breakpoint.id);
     raft_json_add_count(answer, "id", breakpoint.id);
@@ -174,7 +174,7 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
         const struct raft_break *breakpoint = &breaks->list[i];
         if (breakpoint->id != 0 && (id == 0 || breakpoint->id == (uint64_t)id)) {
-            change_break(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED);
+            apply_change(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED);
             removed++;
         }
     }

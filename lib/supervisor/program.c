@@ -33,12 +33,12 @@ bool raft_program_is_missing(const struct raft_supervisor *supervisor, char *why
 /* Reads the line that the process prints, "" if it prints none in time, and ends the process. */
 static void read_answer(const struct raft_process *process, char *line, size_t line_bytes)
 {
-    struct pollfd end = {.fd = process->pidfd, .events = POLLIN};
+    struct pollfd exited = {.fd = process->pidfd, .events = POLLIN};
     int code;
     int signal;
     raft_spawn_read_ready(process->ready, ANSWER_MS, line, line_bytes);
     raft_process_signal(process->pidfd, SIGKILL);
-    (void)poll(&end, 1, ANSWER_MS);
+    (void)poll(&exited, 1, ANSWER_MS);
     (void)raft_spawn_reap(process->pidfd, &code, &signal); /* Only its output matters. */
     close(process->ready);
     close(process->pidfd);
@@ -57,6 +57,7 @@ bool raft_program_fits(const struct raft_supervisor *supervisor, raft_id id, cha
         .program = supervisor->options->raftnode, .argv = command.argv, .log = log};
     struct raft_process process;
     struct raft_keys keys;
+    /* The key is read only to check that a node could read it. */
     bool can_start = !raft_program_is_missing(supervisor, why, why_bytes) &&
                      raft_paths_read_key(paths, &keys, why, why_bytes) == RAFT_OK;
     explicit_bzero(&keys, sizeof keys);
@@ -70,6 +71,6 @@ bool raft_program_fits(const struct raft_supervisor *supervisor, raft_id id, cha
     }
     raft_text_mark_cut(line, sizeof line);
     raft_text_format(why, why_bytes, "%s (another version of raftctl was installed: down, then up)",
-                     line + 6);
+                     line + strlen("error "));
     return false;
 }

@@ -4,7 +4,8 @@
 
 #include "base/assert.h"
 
-/* Read the table as: AT this state, ON this event, go TO (next state, action). */
+/* Read the table as: AT this state, ON this event, go TO (next state, action). A missing cell is
+ * illegal. NOTE writes an event, and ARM sets the time of the next start. */
 #define TO(state, action)                                                                          \
     {                                                                                              \
         true, RAFT_SHM_PROCESS_##state, RAFT_SERVICE_DO_##action                                   \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Starts and reaps processes: nodes, the supervisor, and copies of raftctl itself. spawn.h says
- * which descriptors and signals each kind gets. */
+ * which descriptors and signals each kind gets. A copy of raftctl returns its result and its
+ * warnings in a memory file. */
 #include "supervisor/spawn.h"
 
 #include <errno.h>
@@ -65,12 +66,12 @@ _Noreturn static void exec_program(const struct raft_spawn *spawn, int log, int 
 {
     int first_free = RAFT_SPAWN_READY_FD + 1 + (int)spawn->sockets_count;
     int null = open("/dev/null", O_RDONLY);
-    int moved = fcntl(ready, F_DUPFD, first_free);
+    int ready_copy = fcntl(ready, F_DUPFD, first_free);
     int out = fcntl(log, F_DUPFD, first_free);
     /* The sockets move before 1 to 3 are replaced: one of them may be there. */
-    if (null < 0 || moved < 0 || out < 0 || dup2(null, 0) < 0 ||
+    if (null < 0 || ready_copy < 0 || out < 0 || dup2(null, 0) < 0 ||
         !place_sockets(spawn, first_free) || dup2(out, 1) < 0 || dup2(out, 2) < 0 ||
-        dup2(moved, RAFT_SPAWN_READY_FD) < 0) {
+        dup2(ready_copy, RAFT_SPAWN_READY_FD) < 0) {
         exit_with_error(ready, "cannot set up descriptors");
     }
     raft_process_close(first_free, INT_MAX);
@@ -155,7 +156,7 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
     }
     while (waitpid(process->pid, NULL, 0) < 0 && errno == EINTR) {
     }
-    process->pid = 0;
+    process->pid = 0; /* That was the process in between. The pid of the daemon is not known. */
     return RAFT_OK;
 }
 
@@ -186,7 +187,7 @@ _Noreturn static void exec_self(char *const *argv, int output, int kept, pid_t p
         raft_process_close(kept >= 0 ? KEPT_FD + 1 : KEPT_FD, INT_MAX);
         reset_signals();
         if (parent != 0 && prctl(PR_SET_PDEATHSIG, SIGINT) == 0 && getppid() != parent) {
-            _exit(126);
+            _exit(126); /* The parent has ended before prctl(). */
         }
         execv("/proc/self/exe", argv);
     }
@@ -305,7 +306,7 @@ bool raft_spawn_reap(int pidfd, int *code, int *signal)
     if (waitid((idtype_t)WAIT_PIDFD, (id_t)pidfd, &info, WEXITED | WNOHANG) != 0) {
         return poll(&watched, 1, 0) > 0; /* Not our child. */
     }
-    if (info.si_pid == 0) {
+    if (info.si_pid == 0) { /* It still runs. */
         return false;
     }
     if (info.si_code == CLD_EXITED) {

@@ -98,14 +98,14 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
 /* Refuses what exceeds a limit and what neither format allows. */
 static void check_value(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
-    const struct raft_tree *former =
+    const struct raft_tree *duplicate =
         scalar->key != NULL ? raft_tree_find(builder->open, scalar->key) : NULL;
     bool is_container = scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP;
     char key[64] = "";
-    if (former != NULL) {
+    if (duplicate != NULL) {
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
         raft_tree_complain(builder, scalar->line, "%s is here twice, first in line %u", key,
-                           former->line);
+                           duplicate->line);
     } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL) {
         raft_tree_complain(builder, scalar->line, "a text with a NUL byte in it");
     } else if (scalar->key != NULL && builder->open->count == RAFT_TREE_FIELDS_MAX) {
@@ -119,6 +119,7 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
 
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
+    /* the last value so far in the open list or map; NULL = this value is the root */
     struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
     check_value(builder, scalar);
     if (builder->complaint[0] != 0) {
@@ -158,16 +159,17 @@ void raft_tree_close(struct raft_tree_builder *builder)
 
 /* -- reading a file -----------------------------------------------------------------------------*/
 
-static bool ends_in(const char *path, const char *end)
+static bool ends_with(const char *path, const char *end)
 {
     size_t bytes = strlen(path);
     return bytes >= strlen(end) && strcmp(path + bytes - strlen(end), end) == 0;
 }
 
+/* Decides by the extension, or else by the first character that is not blank. */
 static bool is_json(const char *path, const char *text)
 {
-    if (ends_in(path, ".json") || ends_in(path, ".yaml") || ends_in(path, ".yml")) {
-        return ends_in(path, ".json");
+    if (ends_with(path, ".json") || ends_with(path, ".yaml") || ends_with(path, ".yml")) {
+        return ends_with(path, ".json");
     }
     return text[strspn(text, " \t\r\n")] == '{';
 }
@@ -195,9 +197,9 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
     return error;
 }
 
-/* Returns a likely cause of a syntax error: characters that copying from a document or a web page
- * leaves in a text. A parser reports them in the same line or in the next one; those right after
- * the colon of a key also much later. NULL: none found. */
+/* Returns a likely cause of a syntax error in `line`, or NULL: a character that was copied from a
+ * document or a web page. It looks in this line and the one before. In earlier lines it looks only
+ * right after a colon, because a parser reports a character there much later. */
 static const char *find_cause(const char *text, size_t bytes, uint32_t line)
 {
     uint32_t at_line = 1;

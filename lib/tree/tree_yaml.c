@@ -44,8 +44,8 @@ static enum raft_tree_kind find_number_kind(const char *at)
     return at[whole] == 0 ? RAFT_TREE_INTEGER : RAFT_TREE_NUMBER;
 }
 
-/* Applies the core schema of YAML 1.2. Hexadecimal, octal and infinite numbers stay text, so they
- * are refused where a number is expected. */
+/* Returns the kind of an unquoted value, by the core schema of YAML 1.2. Hexadecimal, octal and
+ * infinite numbers stay text, so they are refused where a number is expected. */
 static enum raft_tree_kind find_plain_kind(const char *text, size_t bytes)
 {
     static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
@@ -64,8 +64,8 @@ static uint32_t line_of(const yaml_event_t *event)
     return (uint32_t)event->start_mark.line + 1;
 }
 
-/* Keeps the key of a pair in a map until its value follows. */
-static bool keep_key(struct reading *reading, const yaml_event_t *event)
+/* Stores the key of a map's field until its value follows. */
+static bool remember_key(struct reading *reading, const yaml_event_t *event)
 {
     size_t bytes = event->data.scalar.length;
     if (bytes >= sizeof reading->key || memchr(event->data.scalar.value, 0, bytes) != NULL) {
@@ -106,7 +106,7 @@ static bool is_tagged(const yaml_event_t *event)
            (event->type == YAML_MAPPING_START_EVENT && event->data.mapping_start.tag != NULL);
 }
 
-/* False: there is an error. */
+/* Adds one event of the parser to the tree. Returns false after an error. */
 static bool handle_event(struct reading *reading, const yaml_event_t *event)
 {
     struct raft_tree_builder *builder = reading->builder;
@@ -129,7 +129,7 @@ static bool handle_event(struct reading *reading, const yaml_event_t *event)
                            "an alias (*); aliases are not read, write the value out");
         break;
     case YAML_SCALAR_EVENT:
-        return wants_key ? keep_key(reading, event) : add_scalar(reading, event);
+        return wants_key ? remember_key(reading, event) : add_scalar(reading, event);
     case YAML_SEQUENCE_START_EVENT:
     case YAML_MAPPING_START_EVENT:
         if (wants_key) {
@@ -151,7 +151,7 @@ static bool handle_event(struct reading *reading, const yaml_event_t *event)
     return builder->complaint[0] == 0;
 }
 
-/* Is there a tab in the indentation of a line (from 0)? */
+/* Is there a tab in the indentation of a line? The first line is 0. */
 static bool is_indented_by_tab(const char *text, size_t bytes, size_t line)
 {
     size_t at = 0;

@@ -19,11 +19,12 @@
 #include "base/process.h"
 #include "virtual/parts.h"
 
-enum { POLL_MS = 50, STUCK_MS = 600000, GUARD_FD = 3 };
+enum { POLL_MS = 50, GUARD_FD = 3 }; /* GUARD_FD: where raftshim gets start->guard */
+enum { STUCK_MS = 600000 }; /* the longest time without a system call, even if it is not asleep */
 
 /* What a process has done since its last system call. */
 struct raft_template_progress {
-    int64_t calls_left;
+    int64_t calls_left; /* of the channel; each system call changes it */
     pid_t pid;
     uint64_t used_ns; /* processor time at that call */
     uint32_t slept_ms;
@@ -103,7 +104,8 @@ void raft_template_wake(_Atomic uint32_t *counter)
     syscall(SYS_futex, counter, FUTEX_WAKE, 1, NULL, NULL, 0);
 }
 
-/* Fills *end from the channel. If the shim has stored no cause, the program was killed. */
+/* Fills *end from the channel. If the shim has stored no cause, the program was killed. After an
+ * exit or a signal, a system call that the shim has denied is named as the likely reason. */
 static void explain_end(const struct raft_channel *channel, struct raft_virtual_end *end)
 {
     char detail[sizeof channel->detail + 1] = "";
@@ -162,9 +164,9 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
     end->number = number;
     if ((cause == RAFT_VIRTUAL_EXITED || cause == RAFT_VIRTUAL_SIGNALED) &&
         channel->denied[0] != 0) {
-        const struct raft_virtual_end own = *end;
+        const struct raft_virtual_end plain = *end;
         memcpy(detail, channel->denied, sizeof channel->denied);
-        raft_virtual_fail(end, RAFT_VIRTUAL_DENIED, RAFT_VIRTUAL_DENIAL "%s", detail, own.text);
+        raft_virtual_fail(end, RAFT_VIRTUAL_DENIED, RAFT_VIRTUAL_DENIAL "%s", detail, plain.text);
     }
 }
 
@@ -222,7 +224,7 @@ bool raft_template_await(struct raft_template *template, const struct raft_virtu
             errno == EAGAIN) {
             continue;
         }
-        if (waitpid(template->pid, NULL, WNOHANG) != 0) {
+        if (waitpid(template->pid, NULL, WNOHANG) != 0) { /* The template has ended. */
             template->pid = 0;
             channel->replies |= RAFT_CHANNEL_ENDED;
         } else if (!makes_progress(channel, program->spin_ms, &progress, end)) {
