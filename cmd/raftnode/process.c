@@ -20,7 +20,7 @@
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 
-/* Static, because it is large and end_by_assert() gets no context. */
+/* All that the node has opened, and the error message. Static: end_by_assert() needs it. */
 static struct parts parts;
 static bool is_open; /* parts has a table and a server */
 
@@ -38,7 +38,7 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
         (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
     }
     (void)fprintf(stderr, "raftnode: %s\n", report);
-    (void)raft_assert_set_hook(NULL); /* a second failure aborts */
+    (void)raft_assert_set_hook(NULL); /* A second failure aborts. */
     if (is_open && shortage == NULL) {
         raft_server_note_invariant(parts.server, report);
     }
@@ -69,7 +69,7 @@ static void close_inherited(const struct node_options *options)
     int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
     low = low > STDERR_FILENO ? low : STDERR_FILENO;
     high = high > STDERR_FILENO ? high : STDERR_FILENO;
-    raft_process_close(STDERR_FILENO + 1, low - 1); /* These three ranges skip low and high. */
+    raft_process_close(STDERR_FILENO + 1, low - 1); /* The two descriptors of options stay. */
     raft_process_close(low + 1, high - 1);
     raft_process_close(high + 1, INT_MAX);
 }
@@ -102,6 +102,7 @@ static bool has_other_voter(void)
     return raft_config_count(&record.config, RAFT_MEMBER_VOTER) > 1;
 }
 
+/* Has an earlier process left the file that says that committed entries were lost? */
 static bool has_lost_commit(const struct node_options *options)
 {
     char path[PATH_MAX];
@@ -190,10 +191,10 @@ static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record;
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/data.mdb", options->data);
+    (void)snprintf(path, sizeof path, "%s/data.mdb", options->data); /* the log's file */
     enum raft_error error = open_table(options, &parts);
     bool lacks_log = access(path, F_OK) != 0;
-    if (error == RAFT_OK && options->table == NULL) { /* raftctl has named the loss before. */
+    if (error == RAFT_OK && options->table == NULL) { /* With --table, raftctl has warned. */
         copy_warn_of_loss(options->data, "accept-loss");
     }
     if (error == RAFT_OK) {
@@ -206,7 +207,7 @@ static int accept_loss(struct node_options *options)
         record.promised_term = 0;
         record.promised_vote = 0;
         record.promised_index = 0;
-        record.edited = 1;
+        record.edited = 1; /* Raft's guarantees may not hold any more. */
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
     if (error != RAFT_OK) {

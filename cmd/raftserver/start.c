@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts the server, and waits until it has opened a port.
+ * Starts the server and the relay for its traffic, and waits until it has opened a port. Also
+ * notices if its folder was edited while it was down, and records traffic that faults cannot reach
+ * ("missed"). `server`, `adapter` and `probes` are globals of this process.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -58,8 +60,8 @@ void server_note_missed(const char *key, const char *text)
 {
     struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
     note = note != NULL ? note : raft_json_object();
-    raft_json_add_string(note, key, raft_json_string(note, key, text));
-    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* The event remains. */
+    raft_json_add_string(note, key, raft_json_string(note, key, text)); /* An earlier text stays. */
+    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* An error is ignored. */
 }
 
 static void report_missed(uint32_t kind, const char *text)
@@ -76,10 +78,10 @@ static bool is_later(struct timespec a, struct timespec b)
 }
 
 /* Marks the node as edited if its folder has changed since its server ended, as by a restore. Lost
- * data is then not the server's mistake. The file FOLDER.ended gets a byte when the server ends, so
- * it has that time; the status table has too early a time if raftserver was killed.
+ * data is then not the server's mistake. The time of that end is the ctime of FOLDER.ended, which
+ * gets a byte then. (The time in the status table is too early if raftserver was killed.)
  * Then creates an empty FOLDER.ended for the next server, and returns its descriptor or -1. */
-static int note_edited_folder(void)
+static int check_folder_for_edits(void)
 {
     char path[PATH_MAX];
     char *roots[] = {(char *)adapter.common.folder, NULL};
@@ -107,9 +109,9 @@ static int note_edited_folder(void)
     return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-/* Records the time of the server's end, unless the keeper has done so: it may have been killed, or
- * never started. The next start compares the folder with that time. */
-static void note_end(void)
+/* Gives FOLDER.ended its byte. Usually the keeper (program/keeper.h) has done so, but it may have
+ * been killed, or never started. */
+static void record_end_time(void)
 {
     struct stat end;
     if (end_file >= 0 && fstat(end_file, &end) == 0 && end.st_size == 0) {
@@ -121,7 +123,7 @@ static void note_end(void)
 void server_end_program(void)
 {
     lines_end(&adapter.lines);
-    note_end();
+    record_end_time();
 }
 
 /* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
@@ -133,7 +135,7 @@ static void yield_to_programs(void)
     }
 }
 
-static enum raft_error open_relay(struct parts *parts, int calls)
+static enum raft_error open_relay(struct parts *parts, int socket_calls)
 {
     struct raft_relay_options options = {.self = adapter.common.id,
                                          .slot = adapter.slot,
@@ -147,7 +149,7 @@ static enum raft_error open_relay(struct parts *parts, int calls)
         uint32_t end = parts->spec.nodes[i].slot + 1;
         options.slots_count = end > options.slots_count ? end : options.slots_count;
     }
-    if (raft_relay_open(&options, calls, &server.relay) != RAFT_OK) {
+    if (raft_relay_open(&options, socket_calls, &server.relay) != RAFT_OK) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_EXISTS,
                               "cannot open the socket of its relay: %s", strerror(errno));
     }
@@ -155,27 +157,28 @@ static enum raft_error open_relay(struct parts *parts, int calls)
     return RAFT_OK;
 }
 
+/* Waits until the server has started (see SETTLE_MS), or until etcd needs the node to run. */
 static enum raft_error await_port(char *why, size_t why_bytes)
 {
     pid_t pid = (pid_t)raft_program_pid(adapter.lines.program);
     uint64_t now = raft_clock_ms();
     uint64_t end = now + START_MS;
-    uint64_t worked = now; /* when it was last seen at work */
+    uint64_t last_active = now;
     uint64_t checked = now;
     uint64_t work = 0;
-    for (; now < end && now < worked + IDLE_MS && !wire_is_awaited(); now = raft_clock_ms()) {
+    for (; now < end && now < last_active + IDLE_MS && !wire_is_awaited(); now = raft_clock_ms()) {
         server_wait(CHECK_MS);
         lines_check_sigterm(&adapter.lines);
         adapter_follow_clock();
-        if (server_read_output(why, why_bytes)) {
-            return server.is_removed ? RAFT_OK : RAFT_INVALID; /* The first poll reports it. */
+        if (server_read_output(why, why_bytes)) {              /* It has ended. */
+            return server.is_removed ? RAFT_OK : RAFT_INVALID; /* A removal is reported later. */
         }
         if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
             end = now + SETTLE_MS < end ? now + SETTLE_MS : end;
         }
         if (now >= checked + CHECK_MS) {
             checked = now;
-            worked = raft_family_sleeps(pid, &work) ? worked : now;
+            last_active = raft_family_sleeps(pid, &work) ? last_active : now;
         }
     }
     return RAFT_OK;
@@ -185,23 +188,23 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
 {
     char why[RAFT_SHM_DETAIL];
     struct launch launch = {.parts = parts};
-    end_file = note_edited_folder();
+    end_file = check_folder_for_edits();
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
-        note_end();
+        record_end_time();
         return error;
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     lines_block_sigterm();
-    int calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
+    int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
     free(launch.command);
     error = launch.error;
     if (error != RAFT_OK) {
-        raft_file_close(&calls);
-    } else if (calls >= 0) {
-        error = open_relay(parts, calls);
+        raft_file_close(&socket_calls);
+    } else if (socket_calls >= 0) {
+        error = open_relay(parts, socket_calls);
     } else {
         server_note_missed(RAFT_SOCKETS_OFF, why);
         adapter_tell(&adapter.common, 0, why);

@@ -3,6 +3,8 @@
  * The signal handlers. on_call() gets each system call as SIGSYS and offers it to the other files,
  * until one returns something other than NOT_OURS. on_fault() emulates rdtsc and cpuid, which raise
  * SIGSEGV. This file also answers the calls for memory and signals, and those that are refused.
+ * `a` has the arguments of a call: .n is a long, .i an int, .p a pointer. REAL() calls the kernel.
+ * end_life() ends the node's process with a cause, and does not return.
  */
 #include <asm/prctl.h>
 #include <cpuid.h>
@@ -39,7 +41,8 @@ static long copy_out(void *to, const void *from, size_t bytes)
     return 0;
 }
 
-static long set_break(long wanted)
+/* Answers brk() from a heap of our own. Returns the end of the heap. */
+static long answer_brk(long wanted)
 {
     static long begin;
     static long end;
@@ -55,10 +58,10 @@ static long set_break(long wanted)
     return end;
 }
 
-/* Answers mmap(). Tries the program's hint, then an address of ours: the kernel's is random. */
+/* Answers mmap(). Tries the program's hint, then our next address: the kernel's would be random. */
 static long map_memory(const union shim_word *a)
 {
-    long at = -EEXIST;
+    long at = -EEXIST; /* negative: not mapped yet */
     if ((a[3].n & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0) {
         return NOT_OURS;
     }
@@ -69,7 +72,7 @@ static long map_memory(const union shim_word *a)
     return at >= 0 ? at : REAL(mmap, next_address(a[1].n), a[1].n, a[2].n, a[3].n, a[4].n, a[5].n);
 }
 
-static long set_action(const union shim_word *a)
+static long answer_sigaction(const union shim_word *a)
 {
     if (a[0].i < 1 || a[0].i > SIGNALS) {
         return -EINVAL;
@@ -97,8 +100,8 @@ static long send_signal(int tid, int signal)
     return 0;
 }
 
-/* Answers timer_create(). Ruby's timer repeats a lost SIGVTALRM. None is lost here, so the timer
- * never fires. Any other timer ends the life. */
+/* Answers timer_create(). Ruby makes a timer that repeats SIGVTALRM in case one was lost. None is
+ * lost here, so that timer is accepted and never fires. Any other timer ends the life. */
 static long make_timer(const struct sigevent *event, int *id)
 {
     if (event == NULL || event->sigev_signo != SIGVTALRM) {
@@ -108,7 +111,8 @@ static long make_timer(const struct sigevent *event, int *id)
     return 0;
 }
 
-/* Libraries try the sockets of services such as nscd, uuidd and syslog, and work without them. */
+/* Answers connect(). Libraries try the sockets of services such as nscd, uuidd and syslog, and work
+ * without them: these get ENOENT. Any other address ends the life. */
 static long connect_socket(const struct sockaddr_un *address)
 {
     if (address->sun_family != AF_UNIX || (skip_prefix(address->sun_path, "/var/run/") == NULL &&
@@ -138,7 +142,7 @@ static long machine_call(long number, const union shim_word *a)
     case SYS_getrusage: return copy_out(a[1].p, NULL, sizeof(struct rusage));
     case SYS_times: return copy_out(a[0].p, NULL, sizeof(struct tms)), now / (10 * MS);
     case SYS_sysinfo: return copy_out(a[0].p, &machine, sizeof machine);
-    case SYS_brk: return set_break(a[0].n);
+    case SYS_brk: return answer_brk(a[0].n);
     case SYS_mmap: return map_memory(a);
     case SYS_mremap:
         return a[3].i != MREMAP_MAYMOVE ? NOT_OURS
@@ -146,7 +150,7 @@ static long machine_call(long number, const union shim_word *a)
                                                MREMAP_MAYMOVE | MREMAP_FIXED, next_address(a[2].n));
     case SYS_madvise: /* Other advice is ignored: it may hinder a fork, or make it slow. */
         return a[2].i == MADV_DONTNEED ? NOT_OURS : 0;
-    case SYS_rt_sigaction: return set_action(a);
+    case SYS_rt_sigaction: return answer_sigaction(a);
     case SYS_rt_sigprocmask: return copy_out(a[2].p, NULL, MASK_BYTES);
     case SYS_sigaltstack:
         return copy_out(a[1].p, &(stack_t){current->signal_stack, 0, SIGNAL_STACK},
@@ -169,7 +173,7 @@ static long refused_call(long number, const union shim_word *a)
     static const struct {
         short number;
         char name[20];
-    } missing[] = {
+    } unsupported[] = {
 #define X(name) {SYS_##name, #name "()"}
         X(io_uring_setup),
         X(pidfd_open),
@@ -182,10 +186,10 @@ static long refused_call(long number, const union shim_word *a)
         X(openat2)
 #undef X
     };
-    for (size_t i = 0; i < sizeof missing / sizeof *missing; i++) {
-        if (number == missing[i].number) {
+    for (size_t i = 0; i < sizeof unsupported / sizeof *unsupported; i++) {
+        if (number == unsupported[i].number) {
             bool is_probed = i < 3; /* Node.js only asks whether the first three exist. */
-            return deny(ENOSYS, missing[i].name, is_probed && is_large_runtime());
+            return deny(ENOSYS, unsupported[i].name, is_probed && is_large_runtime());
         }
     }
     for (size_t i = 0; i < sizeof without_effect / sizeof *without_effect; i++) {
@@ -203,7 +207,7 @@ static long refused_call(long number, const union shim_word *a)
     case SYS_execve:
     case SYS_execveat: end_life(RAFT_VIRTUAL_CHILDREN, 0, "");
     case SYS_alarm:
-    case SYS_setitimer: /* The kernel may answer a call that stops the timer: none runs. */
+    case SYS_setitimer: /* Starting a timer ends the life. Stopping one is harmless. */
         if (number == SYS_alarm ? a[0].i != 0 : timer != NULL && timerisset(&timer->it_value)) {
             end_life(RAFT_VIRTUAL_SIGNALS, SIGALRM, "");
         }
@@ -253,8 +257,8 @@ static void answer_cpuid(greg_t *r)
     r[REG_RDX] = leaf == 0xb || leaf == 0x1f ? 0 : out[3];
 }
 
-/* Threads must not change before the program's handler runs: only sigreturn tells the kernel which
- * signal stack is in use, and the handler may make system calls. */
+/* Emulates the instruction, or calls the program's handler. It must not switch threads before that
+ * call: only sigreturn tells the kernel the signal stack, and the handler may make system calls. */
 static void on_fault(int signal, siginfo_t *info, void *context)
 {
     greg_t *r = ((ucontext_t *)context)->uc_mcontext.gregs;
@@ -269,7 +273,7 @@ static void on_fault(int signal, siginfo_t *info, void *context)
     } else if (traps_cpuid && skip_prefix(code, "\x0f\xa2") != NULL) { /* cpuid */
         answer_cpuid(r);
         r[REG_RIP] += 2;
-    } else if ((long)actions[signal].handler > (long)SIG_IGN) {
+    } else if ((long)actions[signal].handler > (long)SIG_IGN) { /* neither SIG_DFL nor SIG_IGN */
         actions[signal].handler(signal, info, context); /* Go and Java make an exception of it. */
     } else {
         end_life(RAFT_VIRTUAL_SIGNALED, signal, "");

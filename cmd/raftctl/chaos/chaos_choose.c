@@ -17,7 +17,7 @@ void chaos_choose(struct chaos *chaos)
     const struct call *call = chaos->call;
     const char *given = options_text(&call->options, "faults", NULL);
     char message[512];
-    if (raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) { /* It takes all faults. */
+    if (raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) { /* no server: all faults apply */
         return;
     }
     must(call_spec(call, &spec));
@@ -25,8 +25,10 @@ void chaos_choose(struct chaos *chaos)
     if (raft_recipe_read(&spec, "the recipe", chaos->recipe, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
     }
-    /* A correct server may rely on TCP against these two: etcd runs a repeated put twice. */
+    /* These two are off by default. TCP prevents them, so a correct server need not survive them:
+     * etcd runs a duplicated put twice. */
     uint64_t excluded = given == NULL ? CHAOS_BIT(DUPLICATE) | CHAOS_BIT(CORRUPT) : 0;
+    /* On plain TCP streams the only fault of a link is a delay, which counts as REORDER. */
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
     excluded |= chaos->plan.is_stream ? CHAOS_LINKS & ~CHAOS_BIT(REORDER) : 0;
     if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
@@ -48,7 +50,8 @@ void chaos_choose(struct chaos *chaos)
 static bool names_file(const struct raft_recipe_words *words, const char *text, const char *path)
 {
     char *name = raft_recipe_text(words, text + (strncmp(text, "./", 2) == 0 ? 2 : 0));
-    bool is_same = strcmp(name, path + (name[0] == '/' ? 0 : strlen(words->folder) + 1)) == 0;
+    const char *path_in_folder = path + strlen(words->folder) + 1;
+    bool is_same = strcmp(name, name[0] == '/' ? path : path_in_folder) == 0;
     free(name);
     return is_same;
 }
@@ -68,7 +71,7 @@ static bool is_recipe_file(const struct raft_recipe_words *words, const char *pa
 }
 
 /* Has a node written a file into its folder? The files of raftctl begin with .raftctl. */
-static bool has_file(const struct chaos *chaos, raft_id id)
+static bool has_written_file(const struct chaos *chaos, raft_id id)
 {
     char folder[PATH_MAX];
     char *roots[] = {folder, NULL};
@@ -89,11 +92,11 @@ static bool has_file(const struct chaos *chaos, raft_id id)
 }
 
 /* Raft does not survive a crash without a disk. So crashes are left out until a node has written a
- * file, unless --faults is given. */
+ * file. With --faults, lacks_files is false from the start. */
 uint64_t chaos_choose_faults(struct chaos *chaos)
 {
     for (uint32_t i = 0; i < chaos->before.nodes.count && chaos->lacks_files; i++) {
-        chaos->lacks_files = !has_file(chaos, chaos->before.nodes.ids[i]);
+        chaos->lacks_files = !has_written_file(chaos, chaos->before.nodes.ids[i]);
     }
     return chaos->faults & ~(chaos->lacks_files ? CHAOS_BIT(CRASH) : 0);
 }

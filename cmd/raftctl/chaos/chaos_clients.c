@@ -17,7 +17,7 @@ enum {
     COSTLY_PAUSE_MS = 2000, /* if each request starts a program */
     NUMBER_BYTES = 24,
     FIRST_KEY_MIN = 1000001,
-    FIRST_KEYS = 1000000000 /* Keys fit into 31 bits. */
+    FIRST_KEY_CHOICES = 1000000000 /* Keys fit into 31 bits. */
 };
 
 /* Returns the position of the next node to ask: the one that took this worker's last write, else
@@ -27,9 +27,9 @@ static uint32_t choose_node(const struct chaos_worker *worker)
     struct chaos_clients *clients = worker->clients;
     struct raft_random *random = &clients->answers.random;
     bool must_stay = clients->asks_leader || (clients->is_healed && worker->node != 0);
-    bool is_any = !must_stay && raft_random_below(random, 2) == 0;
+    bool picks_any = !must_stay && raft_random_below(random, 2) == 0;
     raft_id wanted = clients->asks_leader || worker->node == 0 ? clients->leader : worker->node;
-    for (uint32_t i = 0; !is_any && i < clients->nodes.count; i++) {
+    for (uint32_t i = 0; !picks_any && i < clients->nodes.count; i++) {
         if (clients->nodes.ids[i] == wanted) {
             return i;
         }
@@ -44,7 +44,7 @@ void chaos_clients_send(struct raft_client *client, const struct raft_history_op
     char words[3][NUMBER_BYTES] = {""};
     uint8_t bytes[256];
     for (int i = 0; i < 3; i++) {
-        append(words[i], NUMBER_BYTES, "%.0" PRIu64, numbers[i]); /* 0 gives no digit. */
+        append(words[i], NUMBER_BYTES, "%.0" PRIu64, numbers[i]); /* 0 gives an empty text. */
     }
     const struct raft_kv_command kv = {.op = request->expected != 0   ? RAFT_KV_CAS
                                              : request->argument != 0 ? RAFT_KV_PUT
@@ -73,15 +73,18 @@ void chaos_clients_describe(char *text, bool is_done, const struct raft_client_a
     }
 }
 
-/* Updates clients->unclear. was_healed: the request was sent after the faults had ended. */
-static void note_unclear(struct chaos_clients *clients, enum raft_history_action action,
-                         bool is_done, bool was_healed, const struct raft_client_answer *answer)
+/* Keeps the server's text of an answer that was neither a success nor a refusal. Faults may cause
+ * such answers, so it counts only after they ended (was_healed), or while no cas has succeeded. */
+static void record_unclear_answer(struct chaos_clients *clients, enum raft_history_action action,
+                                  bool is_done, bool was_healed,
+                                  const struct raft_client_answer *answer)
 {
-    bool is_first_cas = action == RAFT_HISTORY_CAS && clients->answers.succeeded[action] == 0;
+    bool has_cas_never_succeeded =
+        action == RAFT_HISTORY_CAS && clients->answers.succeeded[action] == 0;
     bool is_unclear = answer->status == RAFT_REPLY_UNKNOWN && answer->said[0] != 0;
     if (is_done) {
         clients->unclear[action][0] = '\0';
-    } else if (is_unclear && (was_healed || is_first_cas)) {
+    } else if (is_unclear && (was_healed || has_cas_never_succeeded)) {
         (void)snprintf(clients->unclear[action], CHAOS_SAID_BYTES, "%s", answer->said);
     }
 }
@@ -115,8 +118,8 @@ static void run_request(struct chaos_worker *worker)
         chaos_clients_describe(clients->last_outcome[node_index][is_get], is_done, &answer);
         atomic_store(&clients->has_healed_outcome, true);
     }
-    note_unclear(clients, request.action, is_done, was_healed, &answer);
-    /* The refusal of a follower says nothing about the key. */
+    record_unclear_answer(clients, request.action, is_done, was_healed, &answer);
+    /* Keeps why a get failed at the leader. A follower's refusal says nothing about the key. */
     raft_id likely_leader = clients->leader != 0 ? clients->leader : worker->node;
     struct chaos_key *key = &clients->answers.keys[request.object % CHAOS_KEYS];
     if (is_get && !is_done && key->number == request.object && target.only == likely_leader) {
@@ -135,7 +138,7 @@ static void *run_worker(void *context)
     struct chaos_worker *worker = context;
     while (!atomic_load(&worker->clients->is_over)) {
         run_request(worker);
-        /* Sets the rate; a signal may shorten it. */
+        /* Pauses between requests. A signal may end the pause early. */
         (void)poll(NULL, 0, worker->clients->runs_programs ? COSTLY_PAUSE_MS : PAUSE_MS);
     }
     return NULL;
@@ -144,7 +147,7 @@ static void *run_worker(void *context)
 /* Does not use the seed: the keys of an earlier run with the same seed may still exist. */
 uint64_t chaos_clients_draw_key(void)
 {
-    return FIRST_KEY_MIN + raft_random_system() % FIRST_KEYS;
+    return FIRST_KEY_MIN + raft_random_system() % FIRST_KEY_CHOICES;
 }
 
 struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_target *nodes,

@@ -10,8 +10,8 @@
 #include "data/ask.h"
 
 enum { ANSWER_MS = 30 * 1000 };
-enum { KEYS = 2 };       /* that one trial uses */
-enum { LATE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
+enum { KEYS = 2 };        /* that one trial uses */
+enum { STALE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
 
 /* The requests of one trial, with their expected results. `object` is added to the trial's first
  * key. The status RAFT_HISTORY_ABSENT marks a request that must fail. */
@@ -37,20 +37,21 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
     struct raft_client_answer answer;
     struct chaos_request seen = {.facts = step};
     bool must_fail = step.status == RAFT_HISTORY_ABSENT;
-    char said[CHAOS_SAID_BYTES];
-    seen.facts.result = seen.facts.status = 0;
+    char reason[CHAOS_SAID_BYTES];
+    seen.facts.result = seen.facts.status = 0; /* The answer replaces the expected outcome. */
     chaos_clients_send(client, &step, &target, &answer);
     bool is_done = chaos_answers_read(&seen, &answer);
-    chaos_clients_describe(said, is_done, &answer);
+    chaos_clients_describe(reason, is_done, &answer);
     bool has_only_status = answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1;
     const char *result = seen.result[0] != 0 ? seen.result : "an empty value";
-    /* The precision 0 prints nothing for an argument that is 0. */
+    /* "put 7 101 at n1: RESULT". The precision .0 prints nothing for a number that is 0. */
     (void)snprintf(line, line_bytes, "%s %" PRIu64 "%s%.0" PRIu64 "%s%.0" PRIu64 " at n%u: %s",
                    raft_history_action_name(step.action), step.object, step.expected ? " " : "",
                    step.expected, step.argument ? " " : "", step.argument, node,
-                   is_done || has_only_status ? result : said);
-    if (must_fail) { /* A recipe needs no rule for a missing key or another value. */
-        return is_done && seen.facts.status != RAFT_HISTORY_ABSENT ? WRONG : AS_EXPECTED;
+                   is_done || has_only_status ? result : reason);
+    if (must_fail) { /* Any error will do: a recipe need not recognize its cause. */
+        bool has_succeeded = is_done && seen.facts.status != RAFT_HISTORY_ABSENT;
+        return has_succeeded ? WRONG : AS_EXPECTED;
     }
     if (answer.outcome != RAFT_CLIENT_OK) {
         return UNANSWERED;
@@ -58,7 +59,8 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
     return is_done && seen.facts.result == step.result ? AS_EXPECTED : WRONG;
 }
 
-static _Noreturn void refuse(struct chaos *chaos, enum trial_outcome outcome, const char *lines)
+static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome outcome,
+                                        const char *lines)
 {
     chaos_guard_end(&chaos->guard);
     complain(chaos->call, outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE,
@@ -69,14 +71,15 @@ static _Noreturn void refuse(struct chaos *chaos, enum trial_outcome outcome, co
     end_program(outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
 }
 
-/* A write without an answer may take effect later, so the trial begins again with new keys. */
+/* Sends all steps to one node. A request without an answer may take effect later, so the trial then
+ * begins again, with new keys and at the next node. */
 int chaos_trial(struct chaos *chaos)
 {
     uint64_t patience_ms = chaos_patience_ms(chaos);
     const struct raft_target *nodes = &chaos->before.nodes;
     struct raft_client *client = NULL;
     char lines[STEPS * 2 * CHAOS_SAID_BYTES] = "";
-    uint64_t key = chaos_clients_draw_key();
+    uint64_t first_key = chaos_clients_draw_key();
     uint64_t began = raft_clock_ms();
     uint64_t last_step_ms = began; /* when the previous step ended */
     uint32_t trials = 0;
@@ -88,19 +91,19 @@ int chaos_trial(struct chaos *chaos)
         if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
             break;
         }
-        step.object += key + (uint64_t)trials * KEYS;
+        step.object += first_key + (uint64_t)trials * KEYS;
         enum trial_outcome outcome =
             try_step(client, step, nodes->ids[trials % nodes->count], line, sizeof line);
         uint64_t now = raft_clock_ms();
-        uint64_t late_ms = LATE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
-        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < last_step_ms + late_ms) {
-            code = chaos_watch(chaos);
-            continue; /* repeats the get */
+        uint64_t stale_ms = STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
+        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < last_step_ms + stale_ms) {
+            code = chaos_watch(chaos); /* Waits briefly; then the get is repeated. */
+            continue;
         }
         raft_text_escape(ask_span(line), shown, sizeof shown);
         append(lines, sizeof lines, "  %s\n", shown);
         if (outcome == WRONG || (outcome == UNANSWERED && now > began + patience_ms)) {
-            refuse(chaos, outcome, lines);
+            exit_with_answers(chaos, outcome, lines);
         }
         last_step_ms = now;
         i++;

@@ -56,7 +56,7 @@ static uint64_t find_newest(const struct raft_faults *faults)
 static int run_heal(struct call *call)
 {
     struct heal_targets wanted = {.faults_count = 0};
-    char what[ARGUMENTS_TEXT];
+    char arguments_text[ARGUMENTS_TEXT];
     uint32_t healed = 0;
     bool wants_all = options_given(&call->options, "all");
     bool wants_newest = options_given(&call->options, "newest");
@@ -65,33 +65,34 @@ static int run_heal(struct call *call)
         fatal(call, EXIT_USAGE, "either %s or \"%s\"", wants_newest ? "--newest" : "--all",
               call->argc > 0 ? call->argv[0] : "--all");
     }
-    if (!arguments_join(call->argc, call->argv, what, sizeof what)) {
+    if (!arguments_join(call->argc, call->argv, arguments_text, sizeof arguments_text)) {
         fatal(call, EXIT_USAGE, "too many arguments: %d", call->argc);
     }
     must(call_open(call, false));
     read_arguments(call, &wanted);
     if (wants_newest && find_newest(&call->view->faults) != 0) {
         wanted.faults[wanted.faults_count++] = find_newest(&call->view->faults);
-        (void)snprintf(what, sizeof what, "f%" PRIu64, wanted.faults[0]);
+        (void)snprintf(arguments_text, sizeof arguments_text, "f%" PRIu64, wanted.faults[0]);
     }
-    bool is_all = wanted.faults_count == 0 && wanted.nodes.count == 0;
-    uint32_t requests = wanted.faults_count + (wanted.nodes.count > 0 || is_all ? 1 : 0);
+    bool heals_all = wanted.faults_count == 0 && wanted.nodes.count == 0;
+    bool has_final_request = wanted.nodes.count > 0 || heals_all;
+    uint32_t requests = wanted.faults_count + (has_final_request ? 1 : 0);
     for (uint32_t i = 0; i < requests; i++) {
         healed += send_request(call, &wanted, i);
     }
     const struct raft_target *nodes = wanted.nodes.count > 0 ? &wanted.nodes : NULL;
     if (healed > 0) {
-        print_change(call, call->answer, nodes, "healed %s", is_all ? "all" : what);
-    } else if (is_all) {
+        print_change(call, call->answer, nodes, "healed %s", heals_all ? "all" : arguments_text);
+    } else if (heals_all) {
         print_change(call, call->answer, nodes, "nothing to heal: there is no fault");
     } else {
-        print_change(call, call->answer, nodes, "nothing to heal: %s %s", what,
+        print_change(call, call->answer, nodes, "nothing to heal: %s %s", arguments_text,
                      wanted.faults_count > 0 ? "ended before" : "has no fault");
     }
     return EXIT_DONE;
 }
 
-/* "f7"; 0 if it is not written like a fault's id. */
+/* Returns 7 for "f7", and 0 if the text is not written like a fault's id. */
 static uint64_t parse_fault(const char *text)
 {
     uint64_t id = 0;
@@ -161,7 +162,7 @@ static void read_arguments(const struct call *call, struct heal_targets *wanted)
 {
     for (int i = 0; i < call->argc; i++) {
         uint64_t id = parse_fault(call->argv[i]);
-        if (id >= call->view->faults.next_id) {
+        if (id >= call->view->faults.next_id) { /* No fault has ever had this id. */
             fatal(call, EXIT_NO_SUCH, "no fault %s in cluster %s (raftctl faults lists them)",
                   call->argv[i], call->paths.name);
         }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Turns the arguments of `partition` and `link` into a fault, and sends it to the supervisor. */
+/* Turns the arguments of `partition` and `link` into a fault, and sends it to the supervisor. A
+ * fault's `target` is a text for display, and its `rule` the command that makes it. "Later"
+ * means the nodes that are added later. "Missed" traffic is that which faults cannot reach. */
 #include "chaos/fault_make.h"
 
 #include <inttypes.h>
@@ -65,8 +67,8 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         fprintf(stderr, "  from n%u:", view->nodes[i].id);
         for (uint32_t j = 0; j < view->nodes_count; j++) {
-            bool hit = (fault->row[view->nodes[i].slot] >> view->nodes[j].slot & 1) != 0;
-            fprintf(stderr, " %c", i == j ? '\\' : hit ? letter : '.');
+            bool is_affected = (fault->row[view->nodes[i].slot] >> view->nodes[j].slot & 1) != 0;
+            fprintf(stderr, " %c", i == j ? '\\' : is_affected ? letter : '.');
         }
         fprintf(stderr, "\n");
     }
@@ -119,14 +121,14 @@ struct raft_json *fault_find_missed(const struct call *call)
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
 {
     struct raft_json *missed = fault_find_missed(call);
-    const char *off = raft_json_string(missed, RAFT_SOCKETS_OFF, NULL);
-    bool is_off = off != NULL;
-    if (is_off) {
+    const char *cause = raft_json_string(missed, RAFT_SOCKETS_OFF, NULL);
+    bool is_unwatched = cause != NULL;
+    if (is_unwatched) {
         snprintf(why, why_bytes,
-                 "%s That was so when it started; raftctl down, then up, tries again.", off);
+                 "%s That was so when it started; raftctl down, then up, tries again.", cause);
     }
     raft_json_free(&missed);
-    return !is_off &&
+    return !is_unwatched &&
            (raft_view_can(call->view, RAFT_CAN_CUT) || raft_sockets_test(why, why_bytes));
 }
 

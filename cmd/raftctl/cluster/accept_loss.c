@@ -7,13 +7,14 @@
 
 #include "cluster/node_program.h"
 
-/* The entries after `last` up to `end` are missing. */
+/* The log ends at `last`. The entries after it, up to `lost_last`, are missing. */
 struct loss {
     uint64_t last;
-    uint64_t end;
-    bool is_unknown; /* later entries may be missing too */
+    uint64_t lost_last;
+    bool is_unknown; /* lost_last is only a lower bound */
 };
 
+/* Asks raftnode what the store of a stopped node has lost. */
 static void read_loss(const struct call *call, const struct raft_view_node *node, struct loss *loss)
 {
     char directory[PATH_MAX];
@@ -25,15 +26,15 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     must(run_raftnode(call, argv, what, &lines));
     const struct raft_json *found = raft_json_at(lines, 0);
     loss->last = (uint64_t)raft_json_integer(found, "last", 0);
-    int64_t lost = raft_json_integer(found, "lost", -1);
+    int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
     loss->is_unknown = lost < 0;
-    loss->end = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
+    loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
     /* The store may not know its newest lost entry. The status table has the last index that the
      * node has acknowledged (promised_index). */
     if (node->has_record && node->node.promised_term == term &&
-        node->node.promised_index > loss->last && node->node.promised_index > loss->end) {
-        loss->end = node->node.promised_index;
+        node->node.promised_index > loss->last && node->node.promised_index > loss->lost_last) {
+        loss->lost_last = node->node.promised_index;
     }
     raft_json_free(&lines);
 }
@@ -42,22 +43,22 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
 static void describe_loss(const struct call *call, raft_id id, const struct loss *loss, char *text,
                           size_t bytes)
 {
-    uint64_t commit = 0;
+    uint64_t committed = 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->has_record) {
-            commit = node->node.commit > commit ? node->node.commit : commit;
+            committed = node->node.commit > committed ? node->node.commit : committed;
         }
         if (node->has_record && node->id != id && !loss->is_unknown &&
-            node->node.last >= loss->end) {
+            node->node.last >= loss->lost_last) {
             append(text, bytes, " n%u had as many entries when it ran last.", node->id);
         }
     }
-    if (commit > loss->last && loss->is_unknown) {
-        append(text, bytes, " The cluster has committed entries up to %" PRIu64 ".", commit);
-    } else if (commit > loss->last) {
+    if (committed > loss->last && loss->is_unknown) {
+        append(text, bytes, " The cluster has committed entries up to %" PRIu64 ".", committed);
+    } else if (committed > loss->last) {
         append(text, bytes, " They were committed up to entry %" PRIu64 ".",
-               commit < loss->end ? commit : loss->end);
+               committed < loss->lost_last ? committed : loss->lost_last);
     } else {
         append(text, bytes, " None of them is known to be committed.");
     }
@@ -95,7 +96,7 @@ void accept_loss(struct call *call)
               raft_shm_process_name(node->process), id);
     }
     read_loss(call, node, &loss);
-    if (loss.end <= loss.last) {
+    if (loss.lost_last <= loss.last) {
         fatal(call, EXIT_FALSE, "n%u has lost no entries: start it without --accept-loss", id);
     }
     if (loss.is_unknown) {
@@ -105,7 +106,7 @@ void accept_loss(struct call *call)
                  id, loss.last);
     } else {
         snprintf(question, sizeof question, "n%u has lost the entries %" PRIu64 " to %" PRIu64 ".",
-                 id, loss.last + 1, loss.end);
+                 id, loss.last + 1, loss.lost_last);
     }
     describe_loss(call, id, &loss, question, sizeof question);
     call_confirm(call, "%s Continue without them for ever?", question);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * export --update: checks a changed cluster file against the files that were exported before.
+ * export --update: checks a changed cluster file against the files that were exported before, and
+ * takes over the cluster's ids and first members from them.
  */
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +27,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
         return;
     }
     const char *host = old->endpoint.host;
-    bool is_in_container = plan->before[0] != 0;
+    bool is_in_container = plan->before[0] != 0; /* `before` is the prefix of their host names. */
     if (is_in_container && strncmp(node->endpoint.host, host, strlen(host)) != 0) {
         fatal(plan->call, EXIT_REFUSED,
               "n%u is %s in %s, and would be %s: give the format, --namespace and "
@@ -52,7 +53,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
 static void tighten_founding(struct export_plan *plan, const struct raft_spec *former)
 {
     struct raft_spec *spec = &plan->spec;
-    /* The later nodes may have been removed again. */
+    /* It stays "all" if a node has joined later, even if that node has left again. */
     bool has_grown =
         former->founding == RAFT_FOUNDING_ALL && !raft_spec_is_founder(spec, spec->next_id - 1);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
@@ -70,9 +71,9 @@ static void tighten_founding(struct export_plan *plan, const struct raft_spec *f
     }
 }
 
-/* Warns about the units of nodes that the cluster file has lost. They may have been edited, so
- * they are not deleted. */
-static void warn_of_left_units(const struct export_plan *plan, const struct raft_spec *former)
+/* Warns about the systemd units of nodes that were removed from the cluster file. They may have
+ * been edited, so they are not deleted. */
+static void warn_of_leftover_units(const struct export_plan *plan, const struct raft_spec *former)
 {
     for (uint32_t i = 0; i < former->nodes_count; i++) {
         char unit[sizeof former->name + 32];
@@ -98,19 +99,19 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     if (error != RAFT_OK) {
         fatal(plan->call, exit_of(error), "--update needs the folder of an export: %s", message);
     }
-    const struct export_format *found = format; /* the format of the earlier export */
+    const struct export_format *former_format = format; /* systemd has no file of a fixed name */
     if (has_file(plan, "compose.yaml")) {
-        found = &export_compose;
+        former_format = &export_compose;
     } else if (has_file(plan, "nodes.yaml")) {
-        found = &export_kubernetes;
+        former_format = &export_kubernetes;
     }
-    if (found != format || strcmp(former.name, spec->name) != 0 ||
+    if (former_format != format || strcmp(former.name, spec->name) != 0 ||
         strcmp(former.app, spec->app) != 0 || former.transport != spec->transport) {
         fatal(plan->call, EXIT_REFUSED,
               "%s has cluster %s with app %s over %s, for %s: an update changes none of "
               "these",
               plan->folder, former.name, former.app, raft_transport_name(former.transport),
-              found->name);
+              former_format->name);
     }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         check_node(plan, &former, &spec->nodes[i]);
@@ -123,5 +124,5 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
     tighten_founding(plan, &former);
-    warn_of_left_units(plan, &former);
+    warn_of_leftover_units(plan, &former);
 }

@@ -8,7 +8,8 @@
 #include "cluster/export.h"
 #include "cluster/node_program.h"
 
-/* systemd refuses quotes, backslashes and control characters in a program's path, even escaped. */
+/* Is it an absolute path of a file, in UTF-8? systemd also refuses quotes, backslashes and control
+ * characters in a program's path, even escaped. */
 static bool is_valid_path(const char *path)
 {
     struct raft_span text = {path, strlen(path)};
@@ -43,7 +44,7 @@ static void choose_program(struct export_plan *plan)
     }
 }
 
-/* In a unit, % begins a specifier. */
+/* Writes the path with each % doubled: in a unit, a single % begins a specifier. */
 static void write_program(FILE *file, const char *path)
 {
     for (const char *at = path; *at != 0; at++) {

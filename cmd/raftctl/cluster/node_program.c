@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds raftnode beside raftctl, runs it and reads its output. */
+/* Finds a program beside raftctl, such as raftnode. Runs a program and reads its output. */
 #include "cluster/node_program.h"
 
 #include <errno.h>
@@ -27,7 +27,7 @@ bool find_node_program(const char *name, char *path, size_t bytes)
 }
 
 /* Starts the program with its output in a pipe. Returns its pid, or 0. */
-static pid_t start(const char *program, char *const *argv, int *output)
+static pid_t start_with_pipe(const char *program, char *const *argv, int *output)
 {
     int ends[2];
     posix_spawn_file_actions_t actions;
@@ -55,16 +55,17 @@ int run_for_line(char *const *argv, char *line, size_t bytes)
     int output = -1;
     int status = 0;
     line[0] = 0;
-    pid_t pid = start(argv[0], argv, &output);
+    pid_t pid = start_with_pipe(argv[0], argv, &output);
     if (pid == 0) {
         return -1;
     }
-    raft_spawn_read_ready(output, -1, line, bytes);
+    raft_spawn_read_ready(output, -1, line, bytes); /* one line, without a timeout */
     close(output);
     return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static bool read_lines(int output, struct raft_json *lines)
+/* Adds the JSON value of each line to the array `lines`, and closes `output`. False: an error. */
+static bool read_json_lines(int output, struct raft_json *lines)
 {
     FILE *file = fdopen(output, "r");
     if (file == NULL) {
@@ -100,12 +101,12 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
                         "again)",
                         what);
     }
-    pid_t pid = start(raftnode, argv, &output);
+    pid_t pid = start_with_pipe(raftnode, argv, &output);
     if (pid == 0) {
         return complain(call, EXIT_FALSE, "cannot run %s: %s", raftnode, strerror(errno));
     }
     *lines = raft_json_array();
-    bool ok = read_lines(output, *lines);
+    bool ok = read_json_lines(output, *lines);
     pid_t ended = waitpid(pid, &status, 0);
     if (!ok || ended != pid || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         raft_json_free(lines);

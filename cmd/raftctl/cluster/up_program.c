@@ -17,27 +17,28 @@ int up_read_program(struct up *up)
     const struct call *call = up->call;
     const struct options *options = &call->options;
     const char *folder = options_text(options, "folder", NULL);
-    int count = options->argc - options->plain; /* `plain` words are before the `--`. */
+    int words = options->argc - options->plain; /* the words after `--` */
     uint64_t number = 0;
-    if (count == 1 && raft_text_number(options->argv[options->plain], &number)) {
-        count = 0; /* `up -- 3` gives the number of nodes, not a program. */
+    if (words == 1 && raft_text_number(options->argv[options->plain], &number)) {
+        words = 0; /* `up -- 3` gives the number of nodes, not a program. */
     }
     if (options_given(options, "lab") &&
-        (count > 0 || folder != NULL || options_given(options, "like"))) {
+        (words > 0 || folder != NULL || options_given(options, "like"))) {
         fatal(call, EXIT_USAGE, "--lab makes the program itself: leave out %s",
-              count > 0        ? "the words after --"
+              words > 0        ? "the words after --"
               : folder != NULL ? "--folder"
                                : "--like");
     }
-    if (raft_spec_program_make((char *const *)(options->argv + options->plain), (size_t)count, ".",
+    if (raft_spec_program_make((char *const *)(options->argv + options->plain), (size_t)words, ".",
                                up->program, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
-    if (raft_recipe_count_ports(up->program) > 0 &&
+    bool is_server = raft_recipe_count_ports(up->program) > 0; /* Its command line has {port}. */
+    if (is_server &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
-    if (folder != NULL && count == 0) {
+    if (folder != NULL && words == 0) {
         fatal(call, EXIT_USAGE,
               "--folder is where a program of your own runs: raftctl up 3 --folder %s -- PROGRAM",
               raft_quote_word(folder).text);
@@ -45,20 +46,21 @@ int up_read_program(struct up *up)
     if (folder != NULL && realpath(folder, up->folder) == NULL) {
         fatal(call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));
     }
-    return count;
+    return words;
 }
 
 bool up_program_differs(const struct up *up, const struct raft_spec *stored, char *text,
                         size_t bytes)
 {
     if (up->program[0] != 0 && !raft_spec_program_is_same(up->program, stored->program)) {
-        char old[PATH_MAX];
-        char new[PATH_MAX];
-        bool was_lab = lab_folder(stored->program, old);
-        bool is_lab = lab_folder(up->program, new);
-        const char *had = stored->program[0] != 0 ? stored->program : "of raftctl";
+        char stored_lab[PATH_MAX];
+        char given_lab[PATH_MAX];
+        bool was_lab = lab_folder(stored->program, stored_lab);
+        bool is_lab = lab_folder(up->program, given_lab);
+        const char *stored_program = stored->program[0] != 0 ? stored->program : "of raftctl";
         snprintf(text, bytes, "the %s %.90s, not %s%.90s", was_lab ? "lab in" : "program",
-                 was_lab ? old : had, is_lab ? "the lab in " : "", is_lab ? new : up->program);
+                 was_lab ? stored_lab : stored_program, is_lab ? "the lab in " : "",
+                 is_lab ? given_lab : up->program);
         return true;
     }
     if (up->folder[0] != 0 && strcmp(up->folder, stored->program_folder) != 0) {

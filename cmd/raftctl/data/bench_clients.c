@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs the client threads of `raftctl bench` and collects their latencies. */
+/* Runs the client threads of `raftctl bench` and collects their latencies. With a rate ("open
+ * loop"), requests are due at fixed times. With rate 0, each follows the previous answer. */
 #include "data/bench_clients.h"
 
 #include <errno.h>
@@ -18,7 +19,7 @@
 #include "base/lock.h"
 #include "data/workload.h"
 
-enum { SECOND_US = 1000000, PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
+enum { SECOND_US = 1000000, ERROR_PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
 
 struct bench_worker {
     struct bench *bench;
@@ -34,9 +35,9 @@ struct bench_worker {
 struct bench {
     struct bench_plan plan;
     uint64_t begin_us;
-    atomic_uint_fast64_t end_us; /* later requests are not sent */
-    int stop;                    /* eventfd; readable = end_us is earlier than planned */
-    atomic_uint_fast64_t taken;  /* requests that threads have taken; open loop only */
+    atomic_uint_fast64_t end_us;      /* later requests are not sent */
+    int stop;                         /* eventfd; readable = end_us is earlier than planned */
+    atomic_uint_fast64_t next_number; /* of the next request; open loop only */
     atomic_uint_fast64_t sent;
     pthread_mutex_t lock;
     struct bench_stats stats; /* under lock */
@@ -67,7 +68,7 @@ static bool wait_until_due(struct bench *bench, uint64_t *due_us)
         return false; /* also if requests are due that no thread had time for */
     }
     if (bench->plan.rate > 0) {
-        uint64_t number = atomic_fetch_add(&bench->taken, 1);
+        uint64_t number = atomic_fetch_add(&bench->next_number, 1);
         *due_us = bench->begin_us + number * SECOND_US / bench->plan.rate;
         sleep_until(bench, *due_us);
     }
@@ -112,8 +113,7 @@ static void *run_worker(void *context)
     pthread_mutex_unlock(&worker->bench->lock);
     while (wait_until_due(worker->bench, &due_us)) {
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {
-            /* Limits the rate after an error. */
-            sleep_until(worker->bench, workload_now_us() + PAUSE_US);
+            sleep_until(worker->bench, workload_now_us() + ERROR_PAUSE_US);
         }
     }
     return NULL;
@@ -149,7 +149,7 @@ static void open_workers(struct call *call, struct bench *bench)
                                              .name = worker->name,
                                              .value = {bench->value, bench->plan.value_bytes},
                                              .target = bench->plan.target};
-        worker->changes = 1;
+        worker->changes = 1; /* make_first_change() uses the number 1. */
         must(ask_open_client(call, NULL, &worker->workload.client));
     }
 }
@@ -221,6 +221,7 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     bench->count = plan->clients * plan->outstanding;
     bench->workers = raft_calloc(bench->count, sizeof *bench->workers);
     snprintf(bench->app, sizeof bench->app, "%s", call->view->cluster.app);
+    /* Some nodes take only numbers as keys and values. */
     memset(bench->value, raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? 'x' : '1',
            sizeof bench->value);
     (void)pthread_mutex_init(&bench->lock, NULL); /* Without attributes it cannot fail. */

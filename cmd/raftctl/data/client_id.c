@@ -57,17 +57,17 @@ static bool read_slot(const struct call *call, int fd, const char *path, unsigne
 {
     static const struct slot unused;
     ssize_t bytes = pread(fd, slot, sizeof *slot, (off_t)(number * sizeof *slot));
-    bool is_good = bytes == (ssize_t)sizeof *slot && slot->hash == hash_slot(slot);
+    bool is_valid = bytes == (ssize_t)sizeof *slot && slot->hash == hash_slot(slot);
     bool is_unused =
         bytes == 0 || (bytes == (ssize_t)sizeof *slot && memcmp(slot, &unused, sizeof unused) == 0);
-    if (!is_good && !is_unused) {
+    if (!is_valid && !is_unused) {
         (void)complain(call, EXIT_DONE, "%s is damaged at place %u: going on as a new client", path,
                        number);
     }
-    return is_good;
+    return is_valid;
 }
 
-/* Reserves the next sequence numbers of a slot for this command. */
+/* Reserves the next sequence numbers of a slot for this command. False: they are not on disk. */
 static bool advance_slot(int fd, unsigned number, struct slot *slot)
 {
     slot->seq += SEQS_PER_COMMAND;
@@ -83,7 +83,7 @@ static void give_to_owner(int fd, const char *folder)
     struct stat file_status;
     if (geteuid() == 0 && stat(folder, &owner) == 0 && fstat(fd, &file_status) == 0 &&
         file_status.st_uid != owner.st_uid) {
-        (void)!fchown(fd, owner.st_uid, owner.st_gid); /* without it the owner gets a warning */
+        (void)!fchown(fd, owner.st_uid, owner.st_gid); /* If it fails, the owner gets warnings. */
     }
 }
 
@@ -91,7 +91,7 @@ void client_id_take(const struct call *call, struct client_id *id)
 {
     char path[PATH_MAX + 16];
     struct slot slot;
-    client_id_make(id); /* for a slot that has none */
+    client_id_make(id); /* used if the slot needs a new client */
     raft_paths_clients(&call->paths, path, sizeof path);
     id->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (id->fd >= 0) {
@@ -110,7 +110,8 @@ void client_id_take(const struct call *call, struct client_id *id)
         id->seq = slot.seq - SEQS_PER_COMMAND + 1;
         return;
     }
-    if (number < SLOTS) {
+    bool are_all_slots_busy = number == SLOTS; /* That needs no warning. */
+    if (!are_all_slots_busy) {
         (void)complain(call, EXIT_DONE, "cannot keep a client id in %s: %s; using one once", path,
                        strerror(errno));
     }

@@ -26,6 +26,7 @@ const struct command command_bank = {
     .run = run_bank,
 };
 
+/* Name, operation, the number of arguments and their description, and whether it only reads. */
 static const struct ask_verb verbs[] = {
     {"query", RAFT_BANK_QUERY, 0, "nothing more", true},
     {"credit", RAFT_BANK_CREDIT, 1, "an amount", false},
@@ -52,13 +53,13 @@ static void print_json(const struct call *call, const struct raft_bank_command *
                        const struct raft_bank_result *result,
                        const struct raft_client_answer *answer)
 {
-    static const char *const names[] = {"ok", "not_positive", "overdrawn", "too_large", "bad"};
+    static const char *const statuses[] = {"ok", "not_positive", "overdrawn", "too_large", "bad"};
     char text[RAFT_BANK_TEXT_BYTES];
     raft_bank_text(command, result, text);
     struct raft_json *json = new_object("raftctl.bank/1", NULL);
     raft_json_add_string(json, "verb", call->argv[0]);
     raft_json_add_known(json, "amount", command->op != RAFT_BANK_QUERY, command->amount);
-    raft_json_add_string(json, "status", names[result->status]);
+    raft_json_add_string(json, "status", statuses[result->status]);
     raft_json_add_string(json, "text", text);
     raft_json_add_integer(json, "balance", result->balance);
     ask_add_place(call, answer, json);
@@ -104,6 +105,7 @@ static int run_bank(struct call *call)
         fatal(call, EXIT_USAGE, "--stale is for query: a %s goes through the log", verb->name);
     }
     ask_open(call, !verb->reads, &asking);
+    /* Only for a debit does EXIT_FALSE say something about the data: the balance is too low. */
     asking.is_never_false = command.op != RAFT_BANK_DEBIT;
     struct raft_span encoded = {bytes, raft_bank_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);

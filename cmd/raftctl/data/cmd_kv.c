@@ -109,7 +109,7 @@ static void print_json(const struct call *call, const struct raft_client_answer 
 }
 
 /* Complains that the key is missing or has another value. Keys and values may hold any bytes. */
-static int explain_state(const struct call *call, bool mismatch, struct raft_span value)
+static int explain_miss(const struct call *call, bool mismatch, struct raft_span value)
 {
     char key[256];
     char present[256];
@@ -120,7 +120,7 @@ static int explain_state(const struct call *call, bool mismatch, struct raft_spa
     }
     raft_text_escape(value, present, sizeof present);
     raft_text_escape(ask_span(call->argv[1]), expected, sizeof expected);
-    if (!raft_view_can(call->view, RAFT_CAN_SHOW_VALUE)) {
+    if (!raft_view_can(call->view, RAFT_CAN_SHOW_VALUE)) { /* `value` is an error text. */
         return complain(call, EXIT_FALSE, "\"%s\" is not \"%s\"%s%s", key, expected,
                         present[0] != 0 ? ": " : "", present);
     }
@@ -142,29 +142,29 @@ static int print_result(const struct call *call, enum raft_kv_op op,
                         const struct raft_client_answer *answer)
 {
     const uint8_t *bytes = answer->result.data;
+    const uint8_t status = bytes[0];
     struct raft_span value = {NULL, 0};
     bool has_value = raft_view_can(call->view, RAFT_CAN_SHOW_VALUE) || answer->result.bytes > 1;
-    if ((bytes[0] == RAFT_KV_MISMATCH && has_value) ||
-        (bytes[0] == RAFT_KV_OK && op == RAFT_KV_GET)) {
+    if ((status == RAFT_KV_MISMATCH && has_value) || (status == RAFT_KV_OK && op == RAFT_KV_GET)) {
         value = (struct raft_span){bytes + 1, answer->result.bytes - 1};
     }
     static const char *const names[] = {"ok", "not_found", "mismatch", "bad"};
-    const char *name = bytes[0] <= RAFT_KV_BAD ? names[bytes[0]] : "unknown";
+    const char *name = status < sizeof names / sizeof names[0] ? names[status] : "unknown";
     if (call->json) {
         print_json(call, answer, name, value);
-    } else if (bytes[0] == RAFT_KV_OK && op == RAFT_KV_GET) {
+    } else if (status == RAFT_KV_OK && op == RAFT_KV_GET) {
         print_value(value, options_given(&call->options, "raw"));
     }
-    if (bytes[0] == RAFT_KV_OK && op != RAFT_KV_GET) {
+    if (status == RAFT_KV_OK && op != RAFT_KV_GET) {
         ask_done(call, answer, "ok");
     }
-    switch (bytes[0]) {
+    switch (status) {
     case RAFT_KV_OK:
         return EXIT_DONE;
     case RAFT_KV_NOT_FOUND:
     case RAFT_KV_MISMATCH:
-        return call->json ? EXIT_FALSE : explain_state(call, bytes[0] == RAFT_KV_MISMATCH, value);
-    default: /* Except for put, EXIT_FALSE means that the key is missing or has another value. */
+        return call->json ? EXIT_FALSE : explain_miss(call, status == RAFT_KV_MISMATCH, value);
+    default: /* Only put may use EXIT_FALSE: for the others it means "no key" or "mismatch". */
         return explain_refusal(call, op == RAFT_KV_PUT ? EXIT_FALSE : EXIT_REFUSED, answer);
     }
 }
@@ -202,7 +202,7 @@ static int run_kv(struct call *call)
     check_command(call, &command);
     check_recipe(call, command.op);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
-    asking.is_never_false = command.op == RAFT_KV_PUT;
+    asking.is_never_false = command.op == RAFT_KV_PUT; /* It has no result such as "no key". */
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, command.op, &answer);

@@ -6,9 +6,11 @@
 #include "control/control.h"
 #include "page/web.h"
 
-enum { VALID_MS = 100 /* how long web->nodes is reused */, HELD_TIMEOUT_MS = 1000 };
+enum { CACHE_MS = 100 }; /* how long web->nodes is reused */
+enum { HELD_TIMEOUT_MS = 1000 };
 
-/* Adds the inputs that a node holds, without the parts that may show values. */
+/* Asks a node which inputs wait at its gate, and adds the answer as "waits". "text" and "http" are
+ * replaced by null, because they may show users' data. */
 static void add_held(const struct call *call, raft_id id, struct raft_json *node)
 {
     char path[PATH_MAX];
@@ -32,16 +34,16 @@ static struct raft_json *render_nodes(const struct call *call)
 {
     struct raft_json *nodes = raft_json_array();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        const struct raft_view_node *one = &call->view->nodes[i];
+        const struct raft_view_node *state = &call->view->nodes[i];
         struct raft_json *node = raft_json_add_object(nodes, NULL);
-        bool is_up = one->process == RAFT_SHM_PROCESS_UP;
-        bool hears = is_up && one->heartbeat_age_ms >= 0 && !one->overdue;
-        raft_json_add_id(node, "id", 'n', one->id);
-        raft_json_add_string(node, "process", raft_shm_process_name(one->process));
-        raft_json_add_id(node, "hears", 'n', hears ? one->node.leader : 0);
-        raft_json_add_bool(node, "frozen", one->frozen);
-        if (is_up && (one->parked || one->node.held_in + one->node.held_out > 0)) {
-            add_held(call, one->id, node);
+        bool is_up = state->process == RAFT_SHM_PROCESS_UP;
+        bool hears_leader = is_up && state->heartbeat_age_ms >= 0 && !state->overdue;
+        raft_json_add_id(node, "id", 'n', state->id);
+        raft_json_add_string(node, "process", raft_shm_process_name(state->process));
+        raft_json_add_id(node, "hears", 'n', hears_leader ? state->node.leader : 0);
+        raft_json_add_bool(node, "frozen", state->frozen);
+        if (is_up && (state->parked || state->node.held_in + state->node.held_out > 0)) {
+            add_held(call, state->id, node);
         }
     }
     return nodes;
@@ -54,7 +56,7 @@ char *web_present(struct web *web, bool has_key)
     if (raft_clock_ms() >= web->nodes_valid_ms) {
         raft_json_free(&web->nodes);
         web->nodes = render_nodes(web->call);
-        web->nodes_valid_ms = raft_clock_ms() + VALID_MS;
+        web->nodes_valid_ms = raft_clock_ms() + CACHE_MS;
     }
     raft_json_add_count(json, "run", web->stream.run);
     raft_json_add_bool(json, "runs", web->stream.table.shm != NULL && view_runs(view));
@@ -63,7 +65,7 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
     raft_json_add(json, "nodes", web->nodes);
-    if (has_key) {
+    if (has_key) { /* The browser has sent the secret that allows it to run commands. */
         raft_json_add_bool(json, "can_control", raft_view_can(view, RAFT_CAN_CONTROL));
         raft_json_add_bool(json, "can_manage", raft_view_can(view, RAFT_CAN_MANAGE));
         web_act_list(web, raft_json_add_array(json, "acts"));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * web: records the running cluster as lines of JSON for the browsers.
+ * web: records the running cluster as lines of JSON for the browsers. stream->file is the mapped
+ * status table, stream->table records its events, and stream->lines turns the recording into JSON.
+ * A "step" is a group of events that gets one sentence.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +17,7 @@ enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed co
 /* Steady writes would be one endless step. It is ended after this time and this many commits. */
 enum { BUSY_MS = 1000, BUSY_ENTRIES = 3 };
 
-/* The most that a browser's page can hold. The recording begins again there. */
+/* The most that a browser's page can hold. At this size the lines begin again. */
 #define STREAM_BYTES_MAX ((size_t)64 << 20)
 
 void web_stream_close(struct web_stream *stream)
@@ -54,14 +56,14 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
     if (is_busy || stream->table.shm == NULL) {
         raft_recording_end_idle_step(stream->table.recording, UINT64_MAX); /* ends it at once */
     }
-    struct raft_json *news = raft_recording_stream_read(stream->lines);
-    for (size_t i = 0; i < raft_json_count(news); i++) {
-        char *text = raft_json_text(raft_json_at(news, i));
+    struct raft_json *new_lines = raft_recording_stream_read(stream->lines);
+    for (size_t i = 0; i < raft_json_count(new_lines); i++) {
+        char *text = raft_json_text(raft_json_at(new_lines, i));
         add_line(stream, text);
         stream->commit = view->commit;
         free(text);
     }
-    raft_json_free(&news);
+    raft_json_free(&new_lines);
     if (raft_clock_ms() > stream->last_line_ms + KEEPALIVE_MS) {
         add_line(stream, "");
     }
@@ -98,7 +100,7 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     }
     if (!is_same_table) {
         top_table_check(file);
-        stream->table.shm = NULL;
+        stream->table.shm = NULL; /* The recording has no table until a new cluster runs. */
     }
     /* The lines begin again for a new table, and when there are too many. */
     if (stream->table.shm == NULL && file->shm != NULL) {
@@ -116,7 +118,7 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     }
     raft_recording_stream_free(&stream->lines);
     stream->lines = raft_recording_stream_create(stream->table.recording, call->paths.name);
-    stream->run = raft_clock_ms();
+    stream->run = raft_clock_ms(); /* a new id for these lines */
     stream->bytes = 0;
     stream->offsets_count = 0;
     return true;

@@ -42,6 +42,7 @@ const struct command command_report = {
     .run = run_report,
 };
 
+/* Adds the new events and the present state to the report, the checks and the recording. */
 static void read_cluster(struct call *call, struct report *report, struct raft_view_checks *checks,
                          struct raft_shm_cursor *cursor, struct raft_recording_table *recording)
 {
@@ -56,6 +57,7 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
     raft_recording_table_read(recording, call->view, false);
 }
 
+/* Returns the checks as JSON for the page. zero_us: the times in a verdict count from it. */
 static struct raft_json *list_checks(const struct raft_view_checks *checks)
 {
     struct raft_json *list = status_json_checks(checks);
@@ -86,12 +88,12 @@ static int run_report(struct call *call)
     struct raft_recording_table recording;
     struct raft_view_checks checks;
     struct raft_shm_cursor cursor = {.next = 1};
-    uint64_t end = raft_clock_ms() + options_number(&call->options, "for", 0);
+    uint64_t end_ms = raft_clock_ms() + options_number(&call->options, "for", 0);
     must(call_open(call, true));
-    if (call->view == NULL) {
+    if (call->view == NULL) { /* The cluster is stopped. */
         return call_stopped(call);
     }
-    if (strcmp(call->argv[0], "-") != 0) {
+    if (strcmp(call->argv[0], "-") != 0) { /* "-" is stdout. */
         require_writable(call, call->argv[0]);
     }
     report_begin(&report, false);
@@ -101,12 +103,12 @@ static int run_report(struct call *call)
     read_cluster(call, &report, &checks, &cursor, &recording);
     struct pollfd signals = {.fd = options_given(&call->options, "for") ? catch_signals() : -1,
                              .events = POLLIN};
-    while (raft_clock_ms() < end && view_runs(call->view) && poll(&signals, 1, POLL_MS) == 0) {
+    while (raft_clock_ms() < end_ms && view_runs(call->view) && poll(&signals, 1, POLL_MS) == 0) {
         read_cluster(call, &report, &checks, &cursor, &recording);
     }
     raft_timeline_end(&report.timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : report.timeline.end);
-    raft_recording_table_read(&recording, call->view, true);
+    raft_recording_table_read(&recording, call->view, true); /* the last read: ends the recording */
     raft_json_add(
         report.recordings, NULL,
         raft_recording_json(recording.recording, call->paths.name, NULL, RECORDING_BYTES));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs one command of a script as a child process. */
+/* Runs one command of a script as a child process. process->ready is the pipe with its output. */
 #include "scripts/script_child.h"
 
 #include <errno.h>
@@ -45,16 +45,17 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
     bool has_ended = raft_spawn_reap(process->pidfd, code, &signal_number);
     ssize_t got = 0;
     while (process->ready >= 0 && (got = read(process->ready, piece, sizeof piece)) > 0) {
-        size_t taken = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
-        memcpy(output + *bytes, piece, taken);
-        *bytes += taken;
+        size_t fitting = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
+        memcpy(output + *bytes, piece, fitting);
+        *bytes += fitting;
         if (shown != NULL) {
             fwrite(piece, 1, (size_t)got, shown);
             fflush(shown);
         }
     }
     output[*bytes] = '\0';
-    if (has_ended || got == 0 || errno != EAGAIN) {
+    bool may_get_more = !has_ended && got != 0 && errno == EAGAIN;
+    if (!may_get_more) {
         raft_file_close(&process->ready);
     }
     if (has_ended) {
@@ -84,6 +85,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     child->bytes = 0;
     child->output[0] = 0;
     bool has_guard = child->guard != NULL;
+    /* The child inherits `kept`: the guard's pipe (script_child.h), or the file for its result. */
     const struct raft_spawn_self self = {.argv = argv,
                                          .kept = has_guard ? child->guard->ready : child->result,
                                          .outlives_us = has_guard};

@@ -46,12 +46,12 @@ struct drawn_part {
     size_t end;
     uint64_t begin; /* time; earlier events only give the state at the top */
     uint64_t until;
-    size_t comment; /* 1 + index of the note that is its title; 0 = all comments */
+    size_t title; /* 1 + index of the note that is its title; 0 = it has none */
 };
 
-static void note_message(void *context, bool outgoing, const struct raft_message *message);
-static void note_commit(void *context, raft_id id, raft_index commit);
-static void note_event(void *context, const struct raft_shm_event *event);
+static void add_message(void *context, bool outgoing, const struct raft_message *message);
+static void add_commit(void *context, raft_id id, raft_index commit);
+static void add_event(void *context, const struct raft_shm_event *event);
 static void run_player(struct drawing *drawing);
 static struct drawn_part choose_part(const struct drawing *drawing, bool from_end);
 static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct drawn_part *part);
@@ -68,7 +68,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const char *ti
         return complain(call, EXIT_USAGE, "--part draws a whole part: leave --at and --count out");
     }
     const struct raft_player_observer observer = {
-        .context = &drawing, .event = note_event, .message = note_message, .commit = note_commit};
+        .context = &drawing, .event = add_event, .message = add_message, .commit = add_commit};
     drawing.wanted = options_number(&call->options, "count", SIZE_MAX);
     raft_player_observe(player, &observer);
     run_player(&drawing);
@@ -115,7 +115,7 @@ static void add_note(struct drawing *drawing, struct note note)
     drawing->notes[drawing->notes_count++] = note;
 }
 
-static void note_event(void *context, const struct raft_shm_event *event)
+static void add_event(void *context, const struct raft_shm_event *event)
 {
     struct drawing *drawing = context;
     raft_timeline_event(&drawing->timeline, event, next_time(drawing));
@@ -125,7 +125,7 @@ static void note_event(void *context, const struct raft_shm_event *event)
     }
 }
 
-static void note_commit(void *context, raft_id id, raft_index commit)
+static void add_commit(void *context, raft_id id, raft_index commit)
 {
     struct drawing *drawing = context;
     if (commit <= drawing->commits[id - 1]) {
@@ -138,8 +138,8 @@ static void note_commit(void *context, raft_id id, raft_index commit)
     add_note(drawing, (struct note){.id = id, .commit = commit});
 }
 
-/* Hides a heartbeat and its reply, unless the reply is a refusal. */
-static void note_message(void *context, bool outgoing, const struct raft_message *message)
+/* Adds a message to the flows. Hides a heartbeat and its reply, unless the reply is a refusal. */
+static void add_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct drawing *drawing = context;
     struct raft_message_flow *flow =
@@ -163,8 +163,8 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 static void begin_timeline(struct drawing *drawing)
 {
     static struct raft_view view;
-    uint64_t life;
-    raft_view_read(raft_player_table(drawing->player, &life), &view);
+    uint64_t unused_life;
+    raft_view_read(raft_player_table(drawing->player, &unused_life), &view);
     drawing->timeline.is_complete = true;
     raft_timeline_sample(&drawing->timeline, &view, next_time(drawing));
 }
@@ -173,8 +173,8 @@ static void begin_timeline(struct drawing *drawing)
 static raft_time find_idle_limit(struct raft_player *player)
 {
     struct raft_shm_cluster cluster;
-    uint64_t life;
-    raft_shm_cluster_read(raft_player_table(player, &life), &cluster);
+    uint64_t unused_life;
+    raft_shm_cluster_read(raft_player_table(player, &unused_life), &cluster);
     return raft_player_is_trial(player) ? UINT64_MAX : IDLE_TIMEOUTS * cluster.election_timeout;
 }
 
@@ -271,7 +271,7 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
 {
     uint64_t parts = 0;
     size_t flow = 0;
-    size_t comment = drawing->notes_count;
+    size_t previous = drawing->notes_count; /* index of the previous comment; none so far */
     for (size_t i = 0; i <= drawing->notes_count && parts < number; i++) {
         bool is_end = i == drawing->notes_count;
         if (!is_end && drawing->notes[i].comment == NULL) {
@@ -283,14 +283,14 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
         for (; flow < drawing->flows.count && drawing->flows.list[flow].sent < time; flow++) {
             shown += drawing->flows.list[flow].is_hidden ? 0 : 1;
         }
-        if (comment < drawing->notes_count && shown > 0) {
-            uint64_t begin = drawing->notes[comment].time;
+        if (previous < drawing->notes_count && shown > 0) {
+            uint64_t begin = drawing->notes[previous].time;
             begin = begin < 1000 ? 1000 : begin; /* After 1 us the nodes have started. */
             parts++;
             *part = (struct drawn_part){
-                .first = first, .end = flow, .begin = begin, .until = time, .comment = comment + 1};
+                .first = first, .end = flow, .begin = begin, .until = time, .title = previous + 1};
         }
-        comment = i;
+        previous = i;
     }
     return parts;
 }
@@ -299,18 +299,19 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
                                     const char *title)
 {
     static struct raft_view view;
-    uint64_t life;
-    raft_view_read(raft_player_table(drawing->player, &life), &view);
+    uint64_t unused_life;
+    raft_view_read(raft_player_table(drawing->player, &unused_life), &view);
     (void)snprintf(view.name, sizeof view.name, "%s", title);
     view.nodes_count = drawing->last_id < view.nodes_count ? drawing->last_id : view.nodes_count;
     struct diagram *diagram = diagram_create(&view);
     diagram_set_begin(diagram, 0);
-    diagram_add_commit(diagram, 0, 0, 0); /* Commits come from the notes, not from messages. */
+    diagram_add_commit(diagram, 0, 0, 0); /* Draws nothing, but turns off commits from messages. */
     diagram_add_roles(diagram, &drawing->timeline, part->begin, part->until);
     for (size_t i = 0; i < drawing->notes_count && drawing->notes[i].time < part->until; i++) {
         const struct note *note = &drawing->notes[i];
-        bool is_title = part->comment > 0 ? i + 1 == part->comment : part->first == 0;
-        if (note->comment != NULL && (note->time >= part->begin || is_title)) {
+        /* An earlier comment is drawn too if it is the title, or if the part starts at flow 0. */
+        bool is_comment_kept = part->title > 0 ? i + 1 == part->title : part->first == 0;
+        if (note->comment != NULL && (note->time >= part->begin || is_comment_kept)) {
             diagram_add_comment(diagram, note->time, note->comment);
         } else if (note->time >= part->begin) {
             diagram_add_commit(diagram, note->time, note->id, note->commit);

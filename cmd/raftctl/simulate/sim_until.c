@@ -20,20 +20,21 @@ struct search {
 
 void sim_view_read(struct raft_player *player, struct raft_view *view)
 {
-    uint64_t life;
+    uint64_t unused_life;
     struct raft_sim *sim = raft_player_world(player);
-    raft_view_read(raft_player_table(player, &life), view);
+    raft_view_read(raft_player_table(player, &unused_life), view);
     if (sim != NULL) {
         raft_story_correct_view(sim, view);
     }
 }
 
-static bool holds(void *context)
+/* Gives the condition the new events and the present view. Returns whether it holds. */
+static bool check_condition(void *context)
 {
     struct search *search = context;
-    uint64_t life;
+    uint64_t unused_life;
     struct raft_shm_event event;
-    const struct raft_shm *shm = raft_player_table(search->player, &life);
+    const struct raft_shm *shm = raft_player_table(search->player, &unused_life);
     while (raft_shm_event_next(shm, &search->cursor, &event)) {
         raft_condition_event(search->condition, &event);
     }
@@ -53,11 +54,13 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
         error = raft_condition_check(search.condition, &search.view, message, message_bytes);
     }
     int code = error == RAFT_OK ? EXIT_DONE : EXIT_USAGE;
-    if (error == RAFT_OK && !holds(&search) && !raft_player_find(player, holds, &search)) {
+    if (error == RAFT_OK && !check_condition(&search) &&
+        !raft_player_find(player, check_condition, &search)) {
         code = EXIT_FALSE;
         (void)snprintf(message, message_bytes,
                        "not true within the next minute of the cluster's time");
     }
+    /* After a success, message is a warning that the condition names a missing node, or empty. */
     if (code == EXIT_DONE &&
         !raft_condition_lacks_node(search.condition, &search.view, message, message_bytes)) {
         message[0] = '\0';
@@ -66,7 +69,7 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
     return code;
 }
 
-/* True if no message is in flight. Held messages do not count. */
+/* True if no message is in flight. Held ones do not count: they come last, at UINT64_MAX. */
 static bool is_quiet(void *context)
 {
     struct raft_sim_flight next;

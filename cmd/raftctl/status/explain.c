@@ -13,6 +13,7 @@ bool explain_find(const struct call *call, struct raft_reason *reason)
     struct raft_elections elections = {.count = 0};
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
+    /* If a majority is up but has no leader, the past elections show why. */
     bool needs_events = call->view->leader == 0 && call->view->has_quorum && call->shm != NULL;
     while (needs_events && raft_shm_event_next(call->shm, &cursor, &event)) {
         raft_elections_event(&elections, &event, event.real);
@@ -37,12 +38,12 @@ raft_id explain_cause(const struct call *call)
     if (reason.more[0] != 0) {
         fprintf(stderr, "  %s\n", reason.more);
     }
-    const char *explained = ""; /* Nodes in a row with the same cause get one line. */
+    const char *last_cause = ""; /* Nodes in a row with the same cause get one line. */
     for (uint32_t i = 0; i < call->view->nodes_count && reason.kind == RAFT_REASON_STARTING; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, explained) != 0) {
-            explained = node->cause.text;
-            fprintf(stderr, "  n%u: %s\n", node->id, explained);
+        if (node->cause.kind != RAFT_SHM_CAUSE_NONE && strcmp(node->cause.text, last_cause) != 0) {
+            last_cause = node->cause.text;
+            fprintf(stderr, "  n%u: %s\n", node->id, last_cause);
         }
     }
     return reason.kind == RAFT_REASON_DOWN ? reason.node : 0;
@@ -70,26 +71,27 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
 void explain_status(const struct call *call, const struct raft_target *only)
 {
     struct raft_reason reason;
-    (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
+    (void)fflush(stdout); /* The table comes first. A write error is reported at exit. */
     if (explain_find(call, &reason) &&
         reason.kind != RAFT_REASON_FROZEN) { /* The headline of `status` shows that. */
         say(call, "%s", reason.text);
-        if (reason.more[0] != 0) { /* A node's failure looks like the notes of the other nodes. */
+        if (reason.more[0] != 0) { /* A node's failure is not indented, like the lines below. */
             bool is_failure = reason.kind == RAFT_REASON_DOWN && reason.node != 0;
             say(call, "%s%s", is_failure ? "" : "  ", reason.more);
         }
     }
+    /* The reason may have told the trouble of one node. The same trouble is not printed again. */
     const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (!status_is_wanted(only, node->id)) {
             continue;
         }
-        bool is_cause_printed = explained != NULL && reason.kind != RAFT_REASON_DOWN &&
-                                strcmp(explained->cause.text, node->cause.text) == 0;
+        bool has_same_cause = explained != NULL && reason.kind != RAFT_REASON_DOWN &&
+                              strcmp(explained->cause.text, node->cause.text) == 0;
         if (raft_view_is_down(node)) {
             explain_down(call, node, explained);
-        } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE && !is_cause_printed) {
+        } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE && !has_same_cause) {
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }

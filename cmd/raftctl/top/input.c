@@ -18,14 +18,14 @@ static void press_prompt(struct top_model *model, uint32_t key, struct top_reque
 static void press_cut(struct top_model *model, uint32_t key, struct top_request *request);
 static void press_dialog(struct top_model *model, uint32_t key, struct top_request *request);
 
-enum { KEY_CTRL_C = 3, KEY_REPAINT = 12, KEY_SUSPEND = 26, PAGE_LINES = 10 };
+enum { KEY_CTRL_C = 3, KEY_CTRL_L = 12, KEY_CTRL_Z = 26, PAGE_LINES = 10 };
 
 void top_input(struct top_model *model, uint32_t key, struct top_request *request)
 {
     *request = (struct top_request){.want = TOP_WANT_NOTHING};
     model->notice[0] = '\0';
-    if (key == KEY_REPAINT || key == KEY_SUSPEND) {
-        request->want = key == KEY_REPAINT ? TOP_WANT_REPAINT : TOP_WANT_SUSPEND;
+    if (key == KEY_CTRL_L || key == KEY_CTRL_Z) {
+        request->want = key == KEY_CTRL_L ? TOP_WANT_REPAINT : TOP_WANT_SUSPEND;
         return;
     }
     if (key >= TOP_KEY_ALT) {
@@ -43,8 +43,8 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
 }
 
 /* Handles ESC followed by a key. That is Alt with the key, or two keys typed during a slow redraw.
- * On a page they count as two keys if the second one changes nothing. Elsewhere both are ignored,
- * because Escape would discard typed text or end a command. */
+ * On a page they count as two keys, unless the second one changes the cluster or leaves the
+ * dashboard. Elsewhere both are ignored: Escape would discard typed text or end a command. */
 static void press_alt(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_key_find(key);
@@ -90,18 +90,19 @@ static void toggle_tag(struct top_model *model)
     }
 }
 
+/* Begins the mode that chooses the other end of a link to cut, at the first other node. */
 static void open_cut(struct top_model *model)
 {
     if (model->view.nodes_count < 2) {
         top_request_refuse(model, "partition cut", "there is no other node");
         return;
     }
-    bool first = top_model_place(model, model->selected) == 0;
-    model->cut_to = model->view.nodes[first ? 1 : 0].id;
+    bool is_first_selected = top_model_place(model, model->selected) == 0;
+    model->cut_to = model->view.nodes[is_first_selected ? 1 : 0].id;
     model->mode = TOP_MODE_CUT;
 }
 
-/* The user edits the command before it runs. */
+/* Opens the prompt with the key's command, so that the user can edit it before it runs. */
 static void open_command(struct top_model *model, const struct top_key *key)
 {
     char command[TOP_COMMAND_BYTES];
@@ -151,6 +152,7 @@ static void open_page(struct top_model *model, enum top_act act)
     model->text.scroll = 0;
 }
 
+/* %n in a command stands for the selected node. */
 static bool needs_node(const struct top_key *key)
 {
     return key->command && strstr(key->command, "%n");
@@ -217,6 +219,7 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     }
 }
 
+/* Cancels a command that runs or waits. Else clears the tags, the filter and the last result. */
 static void press_escape(struct top_model *model, struct top_request *request)
 {
     if (model->prompt.state == TOP_RUN_RUNNING || model->waiting[0] != '\0') {
@@ -229,7 +232,7 @@ static void press_escape(struct top_model *model, struct top_request *request)
 }
 
 /* Says that a key has no effect here. Keys without a character are ignored. */
-static void note_unused_key(struct top_model *model, uint32_t key, const char *what)
+static void say_key_is_unused(struct top_model *model, uint32_t key, const char *what)
 {
     if (key > ' ' && key < TOP_KEY_BACKSPACE) { /* printable ASCII */
         snprintf(model->notice, sizeof model->notice, "%c %s", (char)key, what);
@@ -239,8 +242,8 @@ static void note_unused_key(struct top_model *model, uint32_t key, const char *w
 static void press_nodes(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_key_find(key);
-    row = row && row->simulated && !model->simulated ? NULL : row;
-    if (row && model->prompt.state != TOP_RUN_RUNNING) {
+    row = row && row->simulated && !model->simulated ? NULL : row; /* a key only for simulations */
+    if (row && model->prompt.state != TOP_RUN_RUNNING) { /* Hides the last command's result. */
         model->prompt.state = TOP_RUN_NONE;
     }
     if (key == TOP_KEY_ESCAPE) {
@@ -252,7 +255,7 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
     } else if (row && (!needs_node(row) || top_model_selected(model))) {
         run_action(model, row, key, request);
     } else if (!row) {
-        note_unused_key(model, key, "has no function here (? lists the keys)");
+        say_key_is_unused(model, key, "has no function here (? lists the keys)");
     }
 }
 
@@ -264,12 +267,12 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
     bool is_empty = !top_model_can_choose(model);
     bool moves =
         normal_row && (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP);
-    if (is_empty && !row && !top_model_is_frozen(model)) {
+    if (is_empty && !row && !top_model_is_frozen(model)) { /* No message can wait any more. */
         model->mode = TOP_MODE_NODES;
     }
     if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || (is_empty && moves)) {
         model->mode = TOP_MODE_NODES;
-    } else if (is_empty && row) { /* The mode stays, so that a repeated x stops no node. */
+    } else if (is_empty && row) { /* Stays here: on the nodes, a repeated x would stop one. */
         snprintf(model->notice, sizeof model->notice, "no message waits (Esc: back to the nodes)");
     } else if (moves) {
         int step = normal_row->act == TOP_ACT_MOVE_DOWN ? 1 : -1;
@@ -283,7 +286,7 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
     } else if (normal_row && !needs_node(normal_row)) {
         press_nodes(model, key, request);
     } else {
-        note_unused_key(model, key, "has no effect on a message (Esc: back to the nodes)");
+        say_key_is_unused(model, key, "has no effect on a message (Esc: back to the nodes)");
     }
 }
 
@@ -317,9 +320,9 @@ static int scroll_lines_of_key(uint32_t key)
 /* Esc and q close the page, Ctrl-C ends the dashboard. The view limits the scroll. */
 static void press_page(struct top_model *model, uint32_t key, struct top_request *request)
 {
-    bool is_again = (model->mode == TOP_MODE_HELP && key == '?') ||
-                    (model->mode == TOP_MODE_MORE && key == 'm');
-    if (key == TOP_KEY_ESCAPE || key == 'q' || is_again) {
+    bool is_opening_key = (model->mode == TOP_MODE_HELP && key == '?') ||
+                          (model->mode == TOP_MODE_MORE && key == 'm');
+    if (key == TOP_KEY_ESCAPE || key == 'q' || is_opening_key) {
         model->mode = TOP_MODE_NODES;
     } else if (key == KEY_CTRL_C) {
         request->want = TOP_WANT_DETACH;
@@ -331,7 +334,7 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
         int scroll = model->text.scroll + scroll_lines_of_key(key);
         model->text.scroll = scroll < 0 ? 0 : scroll;
     } else {
-        note_unused_key(model, key, "has no function on this page (Esc: back)");
+        say_key_is_unused(model, key, "has no function on this page (Esc: back)");
     }
 }
 
@@ -360,7 +363,7 @@ static void press_prompt(struct top_model *model, uint32_t key, struct top_reque
         model->mode = TOP_MODE_NODES;
     } else if (key == TOP_KEY_ENTER || key == '\n') {
         model->mode = TOP_MODE_NODES;
-        if (model->edit.text[strspn(model->edit.text, " ")]) {
+        if (model->edit.text[strspn(model->edit.text, " ")] != '\0') { /* not only blanks */
             model->last_command = model->edit;
             snprintf(request->text, sizeof request->text, "%s", model->edit.text);
             request->want = TOP_WANT_RUN;
@@ -388,10 +391,10 @@ static void move_cut(struct top_model *model, int step)
 static void press_cut(struct top_model *model, uint32_t key, struct top_request *request)
 {
     raft_id id = model->cut_to;
-    bool digit = select_digit(model, key, &id) && id != model->selected;
+    bool is_other_node = select_digit(model, key, &id) && id != model->selected;
     if (key == 'j' || key == TOP_KEY_DOWN || key == 'k' || key == TOP_KEY_UP) {
         move_cut(model, key == 'j' || key == TOP_KEY_DOWN ? 1 : -1);
-    } else if (digit || key == TOP_KEY_ENTER || key == '\n') {
+    } else if (is_other_node || key == TOP_KEY_ENTER || key == '\n') {
         model->mode = TOP_MODE_NODES;
         snprintf(request->text, sizeof request->text, "partition cut n%u-n%u --add",
                  model->selected, id);
@@ -407,7 +410,8 @@ static void press_dialog(struct top_model *model, uint32_t key, struct top_reque
         request->want = TOP_WANT_RUN;
         snprintf(request->text, sizeof request->text, "%s", model->dialog.command);
     }
-    if (key < TOP_KEY_UP || key == TOP_KEY_DELETE) { /* Keys that move leave the dialog open. */
+    bool is_character = key < TOP_KEY_UP; /* Arrows and other special keys have higher codes. */
+    if (is_character || key == TOP_KEY_DELETE) {
         model->mode = TOP_MODE_NODES;
     }
 }

@@ -5,25 +5,26 @@
  */
 #include "top/rates.h"
 
-enum { PER_SECOND = 1000 / TOP_RATES_MS, GAP_COLUMNS = 4 };
+enum { COLUMNS_PER_SECOND = 1000 / TOP_RATES_MS };
+enum { GAP_COLUMNS = 4 }; /* more columns without a call of top_rates_add() are a long gap */
 
 void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
 {
     uint64_t column = now_ms / TOP_RATES_MS;
-    if (rates->column == 0) {
+    if (rates->column == 0) { /* the first call */
         rates->column = column;
         rates->commit = commit;
         return;
     }
-    uint64_t steps = column > rates->column ? column - rates->column : 0;
-    for (uint64_t i = 0; i < steps && i < TOP_RATES_COLUMNS; i++) {
+    uint64_t new_columns = column > rates->column ? column - rates->column : 0;
+    for (uint64_t i = 0; i < new_columns && i < TOP_RATES_COLUMNS; i++) {
         rates->counts[(column - i) % TOP_RATES_COLUMNS] = 0;
     }
-    rates->column += steps;
+    rates->column += new_columns;
     uint64_t rise = rates->commit != 0 && commit > rates->commit ? commit - rates->commit : 0;
     /* After a long gap, the rise is spread evenly over the columns of the gap. Each gets the
      * difference of two rounded sums, so that rounding loses no entry. */
-    uint64_t parts = steps > GAP_COLUMNS ? steps : 1;
+    uint64_t parts = new_columns > GAP_COLUMNS ? new_columns : 1;
     for (uint64_t i = 0; i < parts && i < TOP_RATES_COLUMNS; i++) {
         rates->counts[(rates->column - i) % TOP_RATES_COLUMNS] +=
             rise * (parts - i) / parts - rise * (parts - i - 1) / parts;
@@ -41,13 +42,14 @@ static uint64_t count_at(const struct top_rates *rates, uint32_t age)
 
 uint64_t top_rates_at(const struct top_rates *rates, uint32_t age)
 {
-    return count_at(rates, age) * PER_SECOND;
+    return count_at(rates, age) * COLUMNS_PER_SECOND;
 }
 
+/* Returns the entries of the second that ends with the column of this age. */
 static uint64_t sum_second(const struct top_rates *rates, uint32_t age)
 {
     uint64_t sum = 0;
-    for (uint32_t i = 0; i < PER_SECOND; i++) {
+    for (uint32_t i = 0; i < COLUMNS_PER_SECOND; i++) {
         sum += count_at(rates, age + i);
     }
     return sum;
@@ -55,15 +57,16 @@ static uint64_t sum_second(const struct top_rates *rates, uint32_t age)
 
 uint64_t top_rates_now(const struct top_rates *rates)
 {
-    uint64_t last = sum_second(rates, 1); /* The newest column is not complete yet. */
-    uint64_t present = sum_second(rates, 0);
-    return present > last ? present : last;
+    /* The newest column is not complete yet, so it counts only if it raises the rate. */
+    uint64_t without_newest = sum_second(rates, 1);
+    uint64_t with_newest = sum_second(rates, 0);
+    return with_newest > without_newest ? with_newest : without_newest;
 }
 
 uint64_t top_rates_peak(const struct top_rates *rates)
 {
     uint64_t peak = 0;
-    for (uint32_t age = 0; age + PER_SECOND <= TOP_RATES_COLUMNS; age++) {
+    for (uint32_t age = 0; age + COLUMNS_PER_SECOND <= TOP_RATES_COLUMNS; age++) {
         uint64_t second = sum_second(rates, age);
         peak = second > peak ? second : peak;
     }

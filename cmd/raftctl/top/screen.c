@@ -92,12 +92,12 @@ static void restore_and_die(int number, siginfo_t *info, void *context)
     (void)context;
     top_screen_abandon();
     disarm_restore();
-    if (info->si_code <= 0) {
+    if (info->si_code <= 0) { /* sent by a process, as with kill() or abort() */
         raise(number);
     }
 }
 
-static void add_restore(const char *sequence)
+static void add_to_restore(const char *sequence)
 {
     size_t length = sequence ? strlen(sequence) : 0;
     if (length > 0 && restore.length + length <= sizeof restore.bytes) {
@@ -110,12 +110,12 @@ static void add_restore(const char *sequence)
 static void arm_restore(void)
 {
     restore.length = 0;
-    add_restore(paste_off);
-    add_restore(mouse_off);
-    add_restore(tigetflag("XT") > 0 ? focus_off : "");
-    add_restore(find_capability("sgr0"));
-    add_restore(find_capability("cnorm"));
-    add_restore(find_capability("rmcup"));
+    add_to_restore(paste_off);
+    add_to_restore(mouse_off);
+    add_to_restore(tigetflag("XT") > 0 ? focus_off : "");
+    add_to_restore(find_capability("sgr0"));  /* plain text */
+    add_to_restore(find_capability("cnorm")); /* visible cursor */
+    add_to_restore(find_capability("rmcup")); /* the screen from before the start */
     restore.active = 1;
     struct sigaction action = {.sa_sigaction = restore_and_die, .sa_flags = SA_SIGINFO};
     sigemptyset(&action.sa_mask);
@@ -134,18 +134,18 @@ static void set_modes(struct top_screen *screen)
         start_color();
         use_default_colors();
         /* Indexed by the colours of frame.h, then GREY_PAIR. -1 is the terminal's default. */
-        static const short few[] = {-1,         COLOR_RED,     COLOR_GREEN, COLOR_YELLOW,
-                                    COLOR_BLUE, COLOR_MAGENTA, COLOR_CYAN,  -1};
+        static const short basic_colours[] = {-1,         COLOR_RED,     COLOR_GREEN, COLOR_YELLOW,
+                                              COLOR_BLUE, COLOR_MAGENTA, COLOR_CYAN,  -1};
         /* Of xterm's 256 colours, these have a contrast of at least 4 to black and to white. */
-        static const short many[] = {-1, 196, 28, 130, 27, 133, 30, 243};
+        static const short xterm_colours[] = {-1, 196, 28, 130, 27, 133, 30, 243};
         screen->has_grey = COLORS >= MANY_COLOURS;
         for (int i = 1; i <= GREY_PAIR; i++) {
-            init_pair((short)i, screen->has_grey ? many[i] : few[i], -1);
+            init_pair((short)i, screen->has_grey ? xterm_colours[i] : basic_colours[i], -1);
         }
     }
 }
 
-/* Turns the modes on or off. A terminal without them ignores the sequences (ECMA-48). */
+/* Turns the reports of paste, mouse and focus on or off. A terminal without them ignores this. */
 static void set_reports(const struct top_screen *screen, bool on)
 {
     fputs(on ? paste_on : paste_off, stdout);
@@ -162,21 +162,21 @@ static void set_reports(const struct top_screen *screen, bool on)
 static bool open_terminal(struct top_screen *screen, char *message, size_t message_bytes)
 {
     const char *type = getenv("TERM");
-    const char *way_out = "try TERM=xterm; raftctl top | cat prints one plain frame";
+    const char *advice = "try TERM=xterm; raftctl top | cat prints one plain frame";
     if (!type || type[0] == '\0') {
-        snprintf(message, message_bytes, "TERM is not set; %s", way_out);
+        snprintf(message, message_bytes, "TERM is not set; %s", advice);
         return false;
     }
     screen->terminal = newterm(NULL, stdout, screen->input);
     if (!screen->terminal) {
-        snprintf(message, message_bytes, "unknown terminal type '%.64s'; %s", type, way_out);
+        snprintf(message, message_bytes, "unknown terminal type '%.64s'; %s", type, advice);
         return false;
     }
     if (!find_capability("cup")) {
         endwin();
         delscreen(screen->terminal);
         snprintf(message, message_bytes, "terminal type '%.64s' cannot place the cursor; %s", type,
-                 way_out);
+                 advice);
         return false;
     }
     return true;
@@ -260,6 +260,7 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
     mvadd_wch(y, x, &wide);
 }
 
+/* Begins or ends a synchronised update, which the terminal shows all at once. */
 static void put_sync(const struct top_screen *screen, int on)
 {
     if (screen->sync) {
