@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Passes messages between the network and the program. Each message between nodes also goes to the
- * probe (probe.c), the proofs (proofs.c) and the facts (program/facts.h).
+ * probe (probe.c: does a restart lose a vote?), the proofs (proofs.c: the messages that a verdict
+ * quotes) and the facts (program/facts.h: the node's state). message->to is 0 if it is for no node.
  */
 #include "adapter/adapter.h"
 
@@ -19,7 +20,7 @@ enum { WHY_BYTES = 512 };
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
-static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
+static void store_promise(void *context, raft_term term, raft_id vote, raft_index acked)
 {
     struct raft_adapter *adapter = context;
     adapter->promised = (struct raft_program_promise){.term = term, .vote = vote, .last = acked};
@@ -36,7 +37,7 @@ struct raft_node *raft_adapter_open(struct raft_adapter *adapter,
                                              .observer = &adapter->first,
                                              .broken = adapter->host->broken,
                                              .context = adapter};
-    adapter->first = (struct raft_node_observer){.context = adapter, .promise = note_promise};
+    adapter->first = (struct raft_node_observer){.context = adapter, .promise = store_promise};
     adapter->base.observers = &adapter->first;
     adapter->options = *options;
     adapter->comms = ports->comms;
@@ -129,8 +130,9 @@ static void keep_parsed(struct raft_adapter_parsed *parsed, struct raft_program_
     parsed->messages[place] = *message;
 }
 
-/* Learns from a message between nodes. Returns whether the message is still as it was parsed. */
-static bool study(struct raft_adapter *adapter, struct raft_program_message *message)
+/* Learns the program's names of fields from a message between nodes. Returns whether the parsed
+ * message is still valid for its receiver; after new names it must be parsed again. */
+static bool learn_names(struct raft_adapter *adapter, struct raft_program_message *message)
 {
     struct raft_program_lesson lesson;
     bool is_reusable = message->meaning.type != 0 && message->from_zero == 0;
@@ -247,7 +249,7 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
         if (message.to == 0) { /* the answer to a command that another node has passed on */
             raft_adapter_requests_answer(adapter, &message);
         } else {
-            (void)study(adapter, &message); /* Only a sender reuses the message. */
+            (void)learn_names(adapter, &message); /* Only a sender reuses the message. */
             raft_adapter_probe_note(adapter, &message, line);
             raft_adapter_remember(adapter, &message, line);
             raft_facts_received(adapter->facts, &message, adapter->now);
@@ -299,12 +301,12 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         }
         adapter->host->applied(adapter, message);
     }
-    if (raft_adapter_probe_take(adapter, message)) {
+    if (raft_adapter_probe_take(adapter, message)) { /* It answers our probe, not a node. */
         return false;
     }
     if (message->to != 0) {
         adapter->has_sent = true;
-        is_reusable = study(adapter, message);
+        is_reusable = learn_names(adapter, message);
         raft_adapter_probe_note(adapter, message, line);
         raft_adapter_tell_entries(adapter, message);
         raft_facts_sent(adapter->facts, message, adapter->now);
@@ -335,7 +337,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
     char why[WHY_BYTES];
     enum raft_error error =
         raft_program_read(line.data, line.bytes, adapter->names, &message, why, sizeof why);
-    struct raft_program_message parsed = message; /* The facts complete the meaning of a reply. */
+    struct raft_program_message unchanged = message; /* send_line() may change `message`. */
     if (error != RAFT_OK) {
         bool is_object = *(const char *)line.data == '{';
         uint32_t kind = is_object ? RAFT_ADAPTER_BAD_MESSAGE : RAFT_ADAPTER_DEBUG_OUTPUT;
@@ -343,13 +345,14 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
         notice_once(adapter, line.bytes > RAFT_PROGRAM_LINE_MAX ? RAFT_ADAPTER_LONG_LINE : kind,
                     why);
     }
-    if (error == RAFT_OK && message.type[0] != 0 && send_line(adapter, &message, line) &&
-        adapter->parsed != NULL) {
-        keep_parsed(adapter->parsed, &parsed, line);
+    bool is_message = error == RAFT_OK && message.type[0] != 0; /* A blank line has no type. */
+    bool is_reusable = is_message && send_line(adapter, &message, line);
+    if (is_reusable && adapter->parsed != NULL) {
+        keep_parsed(adapter->parsed, &unchanged, line);
     } else {
         raft_program_message_finish(&message);
     }
-    return parsed.reply_to == RAFT_ADAPTER_INIT_ID && strcmp(parsed.type, "init_ok") == 0;
+    return unchanged.reply_to == RAFT_ADAPTER_INIT_ID && strcmp(unchanged.type, "init_ok") == 0;
 }
 
 /* -- facts ------------------------------------------------------------------------------------- */

@@ -31,6 +31,7 @@ static bool answers_init(struct raft_guest *guest)
     struct raft_sim *sim = raft_sim_create(&options);
     raft_sim_host(sim, &guest->nodes);
     raft_sim_start(sim, 1);
+    /* init_end is the deadline for the answer; the answer sets it to 0. */
     while (guest->list[0].init_end != 0 && raft_sim_step(sim, UINT64_MAX - 1)) {
     }
     raft_sim_destroy(&sim);
@@ -50,7 +51,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
         (struct raft_sim_guest){.maker = {&raft_guest_kind, guest}, .begin = begin_world};
     guest->cluster = cluster;
     guest->given = names;
-    /* Some programs need the key "id" in messages, and some refuse it. So it is tried first. */
+    /* Some programs need the key "id" in messages, and some refuse it. A start with it decides. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
     return guest;
@@ -114,7 +115,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
 
 bool raft_guest_is_silent(const struct raft_guest *guest)
 {
-    bool is_silent = guest != NULL && guest->list[1].guest != NULL; /* One node has no peer. */
+    bool is_silent = guest != NULL && guest->list[1].guest != NULL; /* It needs a second node. */
     for (size_t i = 0; is_silent && i < RAFT_NODES_MAX; i++) {
         is_silent = !guest->list[i].adapter.has_sent;
     }
@@ -161,7 +162,8 @@ static void add_notice(struct raft_adapter *adapter, const char *text, const cha
     }
 }
 
-static void take_notice(struct raft_adapter *adapter, uint32_t kind, const char *text)
+/* Reports the first notice of a kind, and turns that kind off in the adapters of all nodes. */
+static void report_notice(struct raft_adapter *adapter, uint32_t kind, const char *text)
 {
     for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
         guest_of(adapter)->list[i].adapter.noticed |= UINT64_C(1) << kind;
@@ -178,6 +180,8 @@ static void note_unread_fields(struct raft_adapter *adapter,
     }
 }
 
+/* Does nothing after has_forgotten: a wipe or an edit of a disk excuses a broken rule. `other` is a
+ * further message for the proof, or NULL. */
 static void stop_with_verdict(struct raft_adapter *adapter,
                               const struct raft_program_verdict *verdict, raft_id id,
                               const char *text, const char *other)
@@ -185,18 +189,20 @@ static void stop_with_verdict(struct raft_adapter *adapter,
     struct raft_guest *guest = guest_of(adapter);
     if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
         guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
-        guest->report.rule = 1 + verdict->rule;
+        guest->report.rule = 1 + verdict->rule; /* 0 = no verdict */
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
                         raft_live_name(raft_adapter_rule(verdict->rule)->check), text);
     }
 }
 
-static void take_broken(void *context, const struct raft_program_verdict *verdict, const char *text)
+static void stop_at_rule(void *context, const struct raft_program_verdict *verdict,
+                         const char *text)
 {
     struct raft_adapter *adapter = context;
     stop_with_verdict(adapter, verdict, adapter->id, text, NULL);
 }
 
+/* Called for a node's first append of the term adapter->led; `id` is the msg_id of that append. */
 static void check_single_leader(struct raft_adapter *adapter, int64_t id)
 {
     struct raft_guest_lead *first = &guest_of(adapter)->leads[adapter->led % RAFT_GUEST_TERMS];
@@ -212,7 +218,7 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     raft_adapter_newest(adapter, first->line, sizeof first->line);
 }
 
-static void keep_entry(struct raft_adapter *adapter, uint64_t hash, const char *note)
+static void remember_append(struct raft_adapter *adapter, uint64_t hash, const char *note)
 {
     struct raft_guest *guest = guest_of(adapter);
     char *place = guest->entries[guest->entry_count++ % RAFT_GUEST_ENTRIES];
@@ -220,6 +226,7 @@ static void keep_entry(struct raft_adapter *adapter, uint64_t hash, const char *
     (void)snprintf(place, sizeof guest->entries[0], "%s", note);
 }
 
+/* Compares what a program says it has applied with the first such report for the same index. */
 static void compare_applied(struct raft_adapter *adapter,
                             const struct raft_program_message *message)
 {
@@ -261,12 +268,12 @@ static void begin_world(void *context, struct raft_sim *sim)
 {
     static const struct raft_adapter_host host = {.write = raft_guest_write,
                                                   .log = raft_guest_print,
-                                                  .notice = take_notice,
+                                                  .notice = report_notice,
                                                   .lesson = note_unread_fields,
                                                   .leads = check_single_leader,
-                                                  .entry = keep_entry,
+                                                  .entry = remember_append,
                                                   .applied = compare_applied,
-                                                  .broken = take_broken};
+                                                  .broken = stop_at_rule};
     struct raft_guest *guest = context;
     end_world(guest);
     raft_virtual_reset(guest->cluster);
@@ -297,7 +304,7 @@ static void begin_world(void *context, struct raft_sim *sim)
 /* -- the comparison of nodes ------------------------------------------------------------------- */
 
 /* Adds the appends that have carried the entries which differ. */
-static void add_messages(const struct raft_guest *guest, const struct raft_live_result *result)
+static void add_proof(const struct raft_guest *guest, const struct raft_live_result *result)
 {
     struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
     uint64_t count = guest->entry_count;
@@ -319,7 +326,7 @@ void raft_guest_judge(struct raft_guest *guest)
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
             guest->report.verdict = raft_json_object();
             raft_json_add_string(guest->report.verdict, "rule", raft_live_meaning(checks[i]));
-            add_messages(guest, &result);
+            add_proof(guest, &result);
             raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(checks[i]), result.text);
         }
     }
@@ -333,7 +340,8 @@ static void compare_entry(struct raft_guest_node *node, const struct raft_entry 
                     raft_hash_words(hash, entry->data, entry->bytes), leading);
 }
 
-static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
+static void compare_leader_log(void *context, enum raft_role from, enum raft_role to,
+                               raft_term term)
 {
     struct raft_guest_node *node = context;
     struct raft_node_status status;
@@ -403,8 +411,8 @@ static void note_message(void *context, bool outgoing, const struct raft_message
         report->silence_min = is_shortest ? silence : report->silence_min;
         report->silence_max = silence > report->silence_max ? silence : report->silence_max;
     }
-    if (outgoing && message->type == RAFT_MESSAGE_APPEND &&
-        message->to == (node->adapter.id == 1 ? 2 : 1)) {
+    raft_id first_peer = node->adapter.id == 1 ? 2 : 1; /* Heartbeats are measured on one link. */
+    if (outgoing && message->type == RAFT_MESSAGE_APPEND && message->to == first_peer) {
         raft_time gap = node->led == message->term ? now - node->appended : 0;
         report->heartbeat = gap > report->heartbeat ? gap : report->heartbeat;
         node->appended = now;
@@ -418,7 +426,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 void raft_guest_observe(struct raft_guest_node *node)
 {
     node->observer = (struct raft_node_observer){.context = node,
-                                                 .role = note_role,
+                                                 .role = compare_leader_log,
                                                  .term = note_term,
                                                  .promise = note_promise,
                                                  .message = note_message,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Builds the seccomp filter of calls.h as a BPF program. The filter has one block for each row of
- * `calls`: the block allows the uses that need no tracer, and stops the program at all others.
+ * `calls`: the block allows the uses that need no tracer, and stops the program at all others. The
+ * "light" filter also allows the frequent waits of Go's runtime.
  */
 #include "program/calls.h"
 
@@ -21,6 +22,7 @@
 
 #include "program/inside.h"
 
+/* The last column is the index of the argument with the timeout, or with the result of a read. */
 static const struct raft_calls calls[] = {
     {SYS_futex, RAFT_CALLS_FUTEX, 3},
     {SYS_epoll_wait, RAFT_CALLS_MS, 3},
@@ -61,7 +63,8 @@ struct filter {
 };
 
 /* Appends a BPF instruction. if_true and if_false: the number of instructions that a jump skips. */
-static void add(struct filter *filter, int code, uint32_t value, int if_true, int if_false)
+static void add_instruction(struct filter *filter, int code, uint32_t value, int if_true,
+                            int if_false)
 {
     filter->instructions[filter->count++] = (struct sock_filter){
         .code = (uint16_t)code, .jt = (uint8_t)if_true, .jf = (uint8_t)if_false, .k = value};
@@ -69,7 +72,7 @@ static void add(struct filter *filter, int code, uint32_t value, int if_true, in
 
 static void load(struct filter *filter, size_t field)
 {
-    add(filter, BPF_LD | BPF_W | BPF_ABS, (uint32_t)field, 0, 0);
+    add_instruction(filter, BPF_LD | BPF_W | BPF_ABS, (uint32_t)field, 0, 0);
 }
 
 /* Loads the lower 32 bits of an argument. */
@@ -80,12 +83,13 @@ static void load_argument(struct filter *filter, int argument)
 
 static void add_return(struct filter *filter, uint32_t action)
 {
-    add(filter, BPF_RET | BPF_K, action, 0, 0);
+    add_instruction(filter, BPF_RET | BPF_K, action, 0, 0);
 }
 
+/* Allows the call if the loaded word passes the test: BPF_JEQ (equal) or BPF_JSET (common bit). */
 static void allow_if(struct filter *filter, int condition, uint32_t value)
 {
-    add(filter, BPF_JMP | condition | BPF_K, value, 0, 1);
+    add_instruction(filter, BPF_JMP | condition | BPF_K, value, 0, 1);
     add_return(filter, SECCOMP_RET_ALLOW);
 }
 
@@ -101,14 +105,14 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
         allow_if(filter, BPF_JEQ, CLOCK_THREAD_CPUTIME_ID);
         allow_if(filter, BPF_JSET, UINT32_C(1) << 31); /* processor time of another process */
         load_argument(filter, 2);
-        allow_if(filter, BPF_JEQ, RAFT_INSIDE_MARK);
+        allow_if(filter, BPF_JEQ, RAFT_INSIDE_MARK); /* a call by our own code in the program */
     }
     if (call->kind == RAFT_CALLS_FUTEX) {
         load_argument(filter, 1);
-        add(filter, BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK, 0, 0);
+        add_instruction(filter, BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK, 0, 0);
         /* An operation that waits jumps over the return below. */
         for (int i = 0; i < WAITS; i++) {
-            add(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)waits[i], WAITS - i, 0);
+            add_instruction(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)waits[i], WAITS - i, 0);
         }
         add_return(filter, SECCOMP_RET_ALLOW);
     }
@@ -128,7 +132,8 @@ static bool is_used_by_go(long number)
 
 bool raft_calls_is_light(const raft_tracee_registers *registers)
 {
-    return is_used_by_go((long)registers->orig_rax) && registers->rip >> 32 == 0 &&
+    bool is_below_4_gib = registers->rip >> 32 == 0; /* Go's code; the C library is above. */
+    return is_used_by_go((long)registers->orig_rax) && is_below_4_gib &&
            (registers->orig_rax != SYS_futex || (int)registers->rsi == FUTEX_WAIT_PRIVATE);
 }
 
@@ -138,7 +143,7 @@ static void add_light_exceptions(struct filter *filter, const struct raft_calls 
     if (call->number == SYS_futex) {
         load_argument(filter, 1);
         /* Any other operation skips the three instructions below. */
-        add(filter, BPF_JMP | BPF_JEQ | BPF_K, FUTEX_WAIT_PRIVATE, 0, 3);
+        add_instruction(filter, BPF_JMP | BPF_JEQ | BPF_K, FUTEX_WAIT_PRIVATE, 0, 3);
     }
     /* The upper half of the address is 0 for code below 4 GiB. */
     load(filter, offsetof(struct seccomp_data, instruction_pointer) + sizeof(uint32_t));
@@ -149,22 +154,22 @@ static struct filter make_filter(bool is_light)
 {
     struct filter filter = {.count = 0};
     load(&filter, offsetof(struct seccomp_data, arch));
-    add(&filter, BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0);
+    add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0);
     add_return(&filter, SECCOMP_RET_ALLOW);
     load(&filter, offsetof(struct seccomp_data, nr));
     /* Timeouts of io_uring would bypass the tracer. On ENOSYS programs use other calls. */
-    add(&filter, BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1);
+    add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1);
     add_return(&filter, SECCOMP_RET_ERRNO | ENOSYS);
     for (int i = 0; i < CALLS; i++) {
-        unsigned short test = filter.count;
-        add(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
+        unsigned short jump_at = filter.count;
+        add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
         if (is_light && is_used_by_go(calls[i].number)) {
             add_light_exceptions(&filter, &calls[i]);
         }
         add_exceptions(&filter, &calls[i]);
         add_return(&filter, SECCOMP_RET_TRACE);
         /* Another call skips this block. */
-        filter.instructions[test].jf = (uint8_t)(filter.count - test - 1);
+        filter.instructions[jump_at].jf = (uint8_t)(filter.count - jump_at - 1);
     }
     add_return(&filter, SECCOMP_RET_ALLOW);
     return filter;
@@ -181,8 +186,8 @@ bool raft_calls_filter(bool is_light)
 void raft_calls_add_filter(struct raft_tracee *thread)
 {
     const struct filter filter = make_filter(false);
-    uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS; /* No thread waits yet. */
-    /* A struct sock_fprog. Its instructions follow it. */
+    uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS; /* free until a thread waits */
+    /* A struct sock_fprog for the program: the count and the address of the instructions. */
     const uint64_t program[] = {filter.count, data + sizeof(struct sock_fprog)};
     const unsigned long long arguments[6] = {SECCOMP_SET_MODE_FILTER, 0, data};
     raft_tracee_write(thread, data, program, sizeof program);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Keeps facts->log, our copy of the program's log, and its commit index, and tells the observers.
- * Messages show only parts of the log, so the copy may begin late. See facts_state.h.
+ * Messages show only parts of the log, so the copy has only the entries after log->base. Its
+ * base_term is 0 if it is unknown. facts_state.h describes the public functions.
  */
 #include "base/hash.h"
 #include "program/facts_state.h"
@@ -20,8 +21,10 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
     facts->is_commit_doubted |= first <= facts->commit;
     facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
-    /* A leader may keep its entry, and only send it with another term. */
-    if (facts->present == NULL || facts->present->meaning.type != RAFT_MESSAGE_APPEND) {
+    /* No trace for a leader: it may keep its entry, and only send it with another term. */
+    bool sends_append =
+        facts->present != NULL && facts->present->meaning.type == RAFT_MESSAGE_APPEND;
+    if (!sends_append) {
         NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
     }
     NOTIFY(facts, truncated, first);
@@ -31,16 +34,16 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
  * that are not committed may have been replaced. */
 static void skip_to(struct raft_facts *facts, struct raft_last last)
 {
-    bool has_unsure = raft_program_log_last(&facts->log) > facts->commit;
+    bool has_uncommitted = raft_program_log_last(&facts->log) > facts->commit;
     raft_program_log_reset(&facts->log, last);
-    if (has_unsure) {
+    if (has_uncommitted) {
         NOTIFY(facts, truncated, facts->commit + 1);
     }
 }
 
 /* Makes the log contain the entry `prev`. If its term differs from the known one, the log is
  * forgotten and no rule is judged: the sender may have filled in a wrong term. */
-static void take_prev(struct raft_facts *facts, struct raft_last prev)
+static void ensure_entry(struct raft_facts *facts, struct raft_last prev)
 {
     struct raft_program_log *log = &facts->log;
     raft_index last = raft_program_log_last(log);
@@ -62,15 +65,16 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
                              const struct raft_entry *entries, uint32_t count)
 {
     struct raft_program_log *log = &facts->log;
+    /* claimed_last is an end that only a vote request has shown. Entries up to it clear it. */
     facts->claimed_last = prev.index + count < facts->claimed_last ? facts->claimed_last : 0;
-    take_prev(facts, prev);
+    ensure_entry(facts, prev);
     for (uint32_t i = 0; i < count; i++) {
         raft_term term;
         const struct raft_entry *entry = &entries[i];
         if (entry->index > raft_program_log_last(log)) {
             append(facts, entry);
         } else if (entry->index == log->base) {
-            take_prev(facts, (struct raft_last){entry->index, entry->term});
+            ensure_entry(facts, (struct raft_last){entry->index, entry->term});
         } else if (entry->index > log->base &&
                    (!raft_program_log_term(log, entry->index, &term) || term != entry->term)) {
             truncate(facts, entry->index, entry->term);
@@ -85,7 +89,7 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
     facts->assumed_last = 0;
     raft_rules_judge_replace(facts, last.index, last.term);
     facts->rules.success.is_log_unsure = false;
-    take_prev(facts, last);
+    ensure_entry(facts, last);
     if (last.index < log->base) {
         skip_to(facts, last);
     } else if (last.index < raft_program_log_last(log)) {
@@ -96,14 +100,16 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
 
 void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
 {
-    raft_index seen = raft_program_log_last(&facts->log);
-    facts->claimed_last = last.index > seen || last.index == facts->claimed_last ? last.index : 0;
-    const struct raft_entry *newest = raft_program_log_at(&facts->log, seen);
+    raft_index seen_last = raft_program_log_last(&facts->log);
+    facts->claimed_last =
+        last.index > seen_last || last.index == facts->claimed_last ? last.index : 0;
+    const struct raft_entry *newest = raft_program_log_at(&facts->log, seen_last);
     /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
-    bool may_be_replaced = newest != NULL && seen > facts->commit && newest->term != last.term;
-    if (last.index <= seen) {
+    bool may_be_replaced = newest != NULL && seen_last > facts->commit && newest->term != last.term;
+    if (last.index <= seen_last) {
         raft_facts_take_last(facts, last);
-    } else if (last.index - 1 > seen || may_be_replaced) {
+    } else if (last.index - 1 > seen_last || may_be_replaced) {
+        /* The claim may be a length, so only the entry before it certainly exists. */
         skip_to(facts, (struct raft_last){last.index - 1, 0});
     }
     facts->assumed_last = 0;
@@ -131,22 +137,23 @@ static bool has_later_leader(const struct raft_facts *facts)
 void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
 {
     raft_index last = raft_program_log_last(&facts->log);
-    raft_index from = facts->commit;
-    if (commit > from && has_later_leader(facts)) {
+    raft_index former = facts->commit;
+    if (commit > former && has_later_leader(facts)) {
         facts->is_commit_doubted = true;
         return;
     }
     commit = commit < last ? commit : last;
     /* A commit index that reaches the known one confirms it. A log that ends below it adds
      * doubt. */
-    facts->is_commit_doubted = commit < from && (facts->is_commit_doubted || last < from);
-    if (commit <= from) {
+    facts->is_commit_doubted = commit < former && (facts->is_commit_doubted || last < former);
+    if (commit <= former) {
         return;
     }
     NOTIFY(facts, trace, RAFT_TRACE_COMMITTED, 0, commit, 0);
-    NOTIFY(facts, committed, from, commit);
+    NOTIFY(facts, committed, former, commit);
     facts->commit = commit;
-    for (raft_index i = (from > facts->log.base ? from : facts->log.base) + 1; i <= commit; i++) {
+    for (raft_index i = (former > facts->log.base ? former : facts->log.base) + 1; i <= commit;
+         i++) {
         apply(facts, raft_program_log_at(&facts->log, i));
     }
     NOTIFY(facts, commit, commit, commit);
@@ -163,7 +170,8 @@ struct raft_program_message *raft_facts_as_append(struct raft_program_message *m
     copy->meaning.type = RAFT_MESSAGE_APPEND;
     copy->meaning.append = (struct raft_append){
         .prev_index = snapshot->index, .prev_term = snapshot->term, .commit = snapshot->index};
-    copy->missing |= message->missing != 0 ? RAFT_PROGRAM_BIT(PREV_LOG_INDEX) : 0;
+    bool is_incomplete = message->missing != 0; /* Then it shows nothing about the log. */
+    copy->missing |= is_incomplete ? RAFT_PROGRAM_BIT(PREV_LOG_INDEX) : 0;
     copy->missing |= RAFT_PROGRAM_BIT(LEADER_COMMIT); /* Only a lower bound is known. */
     return copy;
 }

@@ -30,18 +30,18 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
     }
     raft_rules_note_leader(facts, peer, meaning->term);
     /* Some programs do not answer heartbeats. So a second append without an answer to the first one
-     * also shows whom the program follows. */
+     * (is_waiting) also shows whom the program follows. */
     if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && peer->is_waiting) {
         facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
         facts->may_campaign = false;
         facts->leader = meaning->from;
         raft_facts_report_leader(facts);
-        if (!facts->accepts_heartbeats) {
+        if (!facts->accepts_heartbeats) { /* No reply will show that it took this commit index. */
             raft_facts_follow_commit(facts, meaning->append.commit, 0);
         }
         if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
             meaning->append.commit <= raft_program_log_last(&facts->log)) {
-            facts->is_commit_doubted = true; /* It has these entries, and may commit them now. */
+            facts->is_commit_doubted = true; /* Its commit index may have risen unseen. */
         }
     }
     peer->is_waiting = true;
@@ -89,7 +89,7 @@ static void receive_append_reply(struct raft_facts *facts,
         return;
     }
     if (reply->ok && meaning->term > facts->term) {
-        claimed = reply->index; /* It is no acknowledgement, but a leader may count it. */
+        claimed = reply->index; /* A higher term acknowledges nothing, but a leader may count it. */
     } else if (reply->ok) {
         peer->match = MAX(peer->match, reply->index);
         peer->next = MAX(peer->next, peer->match + 1);
@@ -103,11 +103,11 @@ static void receive_append_reply(struct raft_facts *facts,
     raft_rules_acknowledged(facts);
 }
 
-void raft_facts_received(struct raft_facts *facts, struct raft_program_message *whole,
+void raft_facts_received(struct raft_facts *facts, struct raft_program_message *original,
                          raft_time now)
 {
-    struct raft_program_message copy;
-    struct raft_program_message *message = raft_facts_as_append(whole, &copy);
+    struct raft_program_message snapshot_as_append;
+    struct raft_program_message *message = raft_facts_as_append(original, &snapshot_as_append);
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_peer *peer = raft_facts_peer(facts, message->from);
     facts->now = now;
@@ -115,19 +115,20 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     if (message->to != facts->options.self || peer == NULL) {
         return;
     }
-    if (meaning->type == 0) {
-        bool is_answer =
+    if (meaning->type == 0) { /* It is not understood as a message of Raft. */
+        bool answers_append =
             raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
-        peer->heard = is_answer ? now : peer->heard;
+        peer->heard = answers_append ? now : peer->heard;
         raft_program_requests_note_unknown(&peer->received, message);
         raft_rules_note_unknown(facts, message, &peer->sent);
         return;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
         raft_facts_measure_timing(facts, meaning);
-        receive_request(facts, message, peer, message != whole);
+        bool is_snapshot = message != original;
+        receive_request(facts, message, peer, is_snapshot);
         raft_rules_received(facts, message, NULL);
-        const struct raft_message shown = raft_program_shown(whole);
+        const struct raft_message shown = raft_program_shown(original);
         NOTIFY(facts, message, false, &shown);
         return;
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * raft_keeper_start() forks the keeper. run_keeper() forks the program and then calls serve(), the
- * keeper's main loop. The keeper blocks signals and takes them with sigwaitinfo().
+ * keeper's main loop. The keeper blocks signals and takes them with sigwaitinfo(). A "request" from
+ * the socket is a new setting of the program's clock.
  */
 #include "program/keeper.h"
 
@@ -23,7 +24,8 @@
 
 /* In the program's process before its exec: the failure pipe, and room for temporary copies. */
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
-enum { SOCKET_FD = STDIN_FILENO, END_FD = STDOUT_FILENO }; /* in the keeper */
+/* In the keeper: its socket, and a file that gets a byte at the end, to record that time. */
+enum { SOCKET_FD = STDIN_FILENO, END_FD = STDOUT_FILENO };
 enum { EVENTS_MAX = 64 }; /* After so many wait statuses, the keeper looks for requests. */
 /* The keeper waits STOP_MS for all threads to stop. A thread that stops later, such as one that
  * waits for a slow disk, gets the clock then. */
@@ -146,7 +148,7 @@ static int reap_events(const struct keeper *keeper, int *end_status)
         }
         events++;
     }
-    return pid < 0 ? -1 : events;
+    return pid < 0 ? -1 : events; /* pid < 0: no process is left */
 }
 
 /* Stops all threads and gives them the new clock. Returns false if the program has ended. */
@@ -176,7 +178,7 @@ static bool needs_time(const struct keeper *keeper)
 
 /* Sets the clock if it has missed a change during a pause, and then once for each request in the
  * socket. Returns false if the socket is closed or the program has ended. */
-static bool take_requests(const struct keeper *keeper, int *end_status)
+static bool serve_requests(const struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
     ssize_t got;
@@ -198,7 +200,7 @@ static bool take_requests(const struct keeper *keeper, int *end_status)
 /* The main loop. The socket raises SIGUSR1 when a request arrives or its other end is closed. */
 _Noreturn static void serve(struct keeper *keeper)
 {
-    int end_status = SIGKILL;
+    int end_status = SIGKILL; /* unless the program ends before the keeper kills it */
     int events;
     int woken_by = 0;
     sigemptyset(&keeper->signals);
@@ -209,7 +211,7 @@ _Noreturn static void serve(struct keeper *keeper)
     fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
     while ((events = reap_events(keeper, &end_status)) >= 0) {
         bool may_have_request = woken_by != SIGCHLD || needs_time(keeper);
-        if (may_have_request && !take_requests(keeper, &end_status)) {
+        if (may_have_request && !serve_requests(keeper, &end_status)) {
             break;
         }
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
@@ -237,7 +239,7 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
         _exit(126);
     }
     close(END_FD);
-    dup2(options->end_file > 0 ? options->end_file : -1, END_FD);
+    dup2(options->end_file > 0 ? options->end_file : -1, END_FD); /* With -1 it stays closed. */
     raft_process_close(STDERR_FILENO + 1, INT_MAX);
     send_event(RAFT_KEEPER_STARTED, keeper.program);
     serve(&keeper);

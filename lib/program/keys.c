@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Gives each key of a message a score for each field of Raft, and takes the best key. `rows` has
- * the usual and the similar names of the fields, as patterns for raft_program_matches(). The second
- * half of the file draws hints from the keys that were not taken.
+ * the usual and the similar names of the fields, as shell patterns; one with "!" excludes a name.
+ * The second half of the file draws hints from the "unread" keys, which no field has taken.
  */
 #include "program/keys.h"
 
@@ -13,9 +13,9 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-/* The scores of a key: its name is GIVEN in program_fields, is that of the PAPER (the first usual
- * name), is USUAL or is SIMILAR. Each level of nesting less than DEPTH_MAX adds OUTER. So the
- * remainder score % OUTER is PAPER, USUAL or SIMILAR. */
+/* The scores of a key: its name is GIVEN in the user's setting program_fields, is that of the PAPER
+ * (the first usual name), is USUAL or is SIMILAR. Outer keys are better: each level of nesting less
+ * than DEPTH_MAX adds OUTER. So `score % OUTER == SIMILAR` means that the name is only similar. */
 enum { GIVEN = 100, PAPER = 3, USUAL = 2, SIMILAR = 1, OUTER = 4, DEPTH_MAX = 3 };
 
 static const struct {
@@ -83,9 +83,9 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
                      struct raft_program_key *outer)
 {
     /* `data` names objects that hold an entry or a client's data. A key in them is listed only if
-     * program_fields names it, or if it is the index or term in one of the `places`. */
+     * program_fields names it, or if it is the index or term of one of the `log_positions`. */
     static const char data[] = "entr* prev* last* command cmd op value state store kv gotypes";
-    static const char places[] =
+    static const char log_positions[] =
         "prev prevlog* previouslog* preventry last lastlog* lastentry lastincl*";
     bool is_data = outer != NULL && raft_program_matches(data, outer->simple);
     const char *name = NULL;
@@ -99,7 +99,7 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
         raft_program_simplify(name, strlen(name), own);
         raft_text_append(key.simple, sizeof key.simple, "%s%s", is_data ? outer->simple : "", own);
         raft_text_append(key.path, sizeof key.path, "%s%s", outer != NULL ? outer->path : "", own);
-        bool is_listed = !is_data || (raft_program_matches(places, outer->simple) &&
+        bool is_listed = !is_data || (raft_program_matches(log_positions, outer->simple) &&
                                       raft_program_matches("index idx term", own));
         for (int field = 0; !is_listed && field < RAFT_PROGRAM_FIELD_COUNT; field++) {
             is_listed = keys->names->list[field][0] != '\0' &&
@@ -110,7 +110,8 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
         }
     }
     if (outer != NULL) { /* An object with data stays unread if none of its keys is listed. */
-        outer->is_read = !is_data || keys->list[keys->count - 1].object == object;
+        bool has_listed_key = keys->list[keys->count - 1].object == object;
+        outer->is_read = !is_data || has_listed_key;
     }
 }
 
@@ -132,20 +133,20 @@ static uint32_t score_key(const struct raft_program_keys *keys, const struct raf
                           enum raft_program_field field)
 {
     const char *name = key->simple;
-    uint32_t outer = (DEPTH_MAX - key->depth) * OUTER;
+    uint32_t depth_bonus = (DEPTH_MAX - key->depth) * OUTER;
     if (is_given(keys, key, field) ||
         (field == RAFT_PROGRAM_ENTRY_TERM &&
          raft_program_names_has(keys->names, RAFT_PROGRAM_TERM, name))) {
-        return GIVEN + outer;
+        return GIVEN + depth_bonus;
     }
     if (raft_program_matches(rows[field].usual, name)) {
         size_t bytes = strcspn(rows[field].usual, " ");
         bool is_first = strlen(name) == bytes && strncmp(name, rows[field].usual, bytes) == 0;
-        return (is_first ? PAPER : USUAL) + outer;
+        return (is_first ? PAPER : USUAL) + depth_bonus;
     }
     bool is_similar = key->kind == rows[field].kind && !key->is_read &&
                       raft_program_matches(rows[field].similar, name);
-    return is_similar ? SIMILAR + outer : 0;
+    return is_similar ? SIMILAR + depth_bonus : 0;
 }
 
 /* Returns the place of the key with the highest score; -1 = none, or the choice is not certain. */
@@ -158,7 +159,7 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
         if (score > best) {
             best = score;
             found = (int)i;
-        } else if (score == best && score % OUTER == SIMILAR) {
+        } else if (score == best && score % OUTER == SIMILAR) { /* two equally good guesses */
             found = -1;
         }
     }
@@ -199,7 +200,7 @@ bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
             is_pre |= raft_json_bool(key->object, key->name, false) ||
                       raft_json_integer(key->object, key->name, 0) != 0;
         } else if (!is_given(keys, key, RAFT_PROGRAM_IGNORE)) {
-            /* The value that means a real vote is not known. */
+            /* Any unknown flag or kind may mark a pre-vote, whatever its value is. */
             is_pre |= key->kind == RAFT_JSON_BOOL ||
                       (key->kind == RAFT_JSON_INTEGER &&
                        raft_program_matches("*type *kind *phase *stage *mode", key->simple));
@@ -212,7 +213,7 @@ bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
 
 /* Appends the name of a key to a list with commas. A name with unusual characters is normalized, so
  * that it is safe to print. */
-static void list_key(const struct raft_program_key *key, char *list, size_t bytes)
+static void append_key_name(const struct raft_program_key *key, char *list, size_t bytes)
 {
     const char *name = fnmatch("*[!A-Za-z0-9_]*", key->name, 0) == 0 ? key->simple : key->name;
     if (strlen(list) + strlen(name) + 1 < bytes || list[0] == '\0') {
@@ -238,7 +239,7 @@ void raft_program_keys_hash_unread(const struct raft_program_keys *keys,
             hash += raft_hash_bytes(raft_hash_bytes(RAFT_HASH_SEED, key->path, strlen(key->path)),
                                     value, strlen(value));
             free(value);
-            list_key(key, message->unread_keys, sizeof message->unread_keys);
+            append_key_name(key, message->unread_keys, sizeof message->unread_keys);
         }
     }
     message->unread_hash = hash;
@@ -255,8 +256,8 @@ bool raft_program_keys_has_leader(const struct raft_program_keys *keys)
 
 /* Notes in message->rest what an unread key says about the result of a reply. A number below 1 is
  * ignored: the field may not be filled in. shift: 1 if the log counts from 0. */
-static void note_result_hint(const struct raft_program_key *key, int64_t shift,
-                             struct raft_program_message *message)
+static void add_result_hint(const struct raft_program_key *key, int64_t shift,
+                            struct raft_program_message *message)
 {
     static const char no[] = "!no* *conflict* *reject* *refus* *fail* *mismatch* *inconsisten*";
     static const char yes[] = "!*no* !*un* !need* *succe* *grant* *accept* *match* *consisten*";
@@ -285,8 +286,9 @@ void raft_program_keys_note_unread(const struct raft_program_keys *keys,
     memset(&message->rest, 0, sizeof message->rest);
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         if (!key->is_read) {
-            note_result_hint(key, shift, message);
+            add_result_hint(key, shift, message);
         }
+        /* Any other number may be a log index. `claimed` gets the highest one. */
         if (!key->is_read && key->kind == RAFT_JSON_INTEGER &&
             !raft_program_matches("*id inreplyto *term* *time* *seq*", key->simple)) {
             int64_t number = raft_json_integer(key->object, key->name, 0);
@@ -315,10 +317,10 @@ size_t raft_program_find_term_place(const struct raft_json *list,
     enum { PLACES = 8 };
     const struct raft_message *meaning = &message->meaning;
     bool is_named = names->list[RAFT_PROGRAM_ENTRY_TERM][0] != '\0';
-    bool is_only = !is_named; /* Only one place fits, so it can be learnt. */
+    bool is_learnable = !is_named; /* stays true while at most one place fits */
     size_t found = SIZE_MAX;
     for (size_t place = 0; place < PLACES; place++) {
-        int64_t least = (int64_t)meaning->append.prev_term;
+        int64_t lowest_term = (int64_t)meaning->append.prev_term;
         const char name[] = {(char)('1' + place), '\0'}; /* entry_term counts from 1 */
         bool fits = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
         bool is_same = true; /* It has the same numbers as the place `found`. */
@@ -326,16 +328,16 @@ size_t raft_program_find_term_place(const struct raft_json *list,
             const struct raft_json *entry = raft_json_at(list, i);
             int64_t term = raft_json_integer_at(entry, place, -1);
             bool is_first = meaning->append.prev_index + i == 0; /* It may have the term 0. */
-            fits = term >= least && term <= (int64_t)meaning->term && (term > 0 || is_first);
+            fits = term >= lowest_term && term <= (int64_t)meaning->term && (term > 0 || is_first);
             is_same = is_same && term == raft_json_integer_at(entry, found, -1);
-            least = term;
+            lowest_term = term;
         }
         if (fits && found != SIZE_MAX && !is_same) {
             return SIZE_MAX;
         }
-        is_only = is_only && !(fits && found != SIZE_MAX);
+        is_learnable = is_learnable && !(fits && found != SIZE_MAX);
         found = fits && found == SIZE_MAX ? place : found;
     }
-    message->term_place = is_only && found != SIZE_MAX ? (uint32_t)found + 1 : 0;
+    message->term_place = is_learnable && found != SIZE_MAX ? (uint32_t)found + 1 : 0;
     return found;
 }

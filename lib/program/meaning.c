@@ -2,7 +2,8 @@
  *
  * Translates the JSON of a message into a struct raft_message. types.c finds the type and keys.c
  * finds the key of each field; this file reads the values: single fields, then entries, then whole
- * messages. A field that cannot be read is marked in message->missing.
+ * messages. A field that cannot be read is marked in message->missing, and also in `unnamed` if no
+ * key was found for it. program_fields is the user's setting that names keys.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,8 @@
 #include "base/text.h"
 #include "program/keys.h"
 
-#define BIT RAFT_PROGRAM_BIT
+#define BIT          RAFT_PROGRAM_BIT
+#define TYPE_UNKNOWN RAFT_PROGRAM_FIELD_COUNT
 
 enum { NO_NUMBER = -2 }; /* -1 is a valid index or term in some programs. */
 
@@ -58,20 +60,20 @@ static raft_term read_term(struct reader *reader, enum raft_program_field field)
  * only if they have been seen as -1 too. */
 static raft_index read_index(struct reader *reader, enum raft_program_field field)
 {
-    static const uint32_t shows_base =
+    static const uint32_t may_show_base =
         BIT(PREV_LOG_INDEX) | BIT(LAST_LOG_INDEX) | BIT(LEADER_COMMIT);
     struct raft_program_message *message = reader->message;
     int64_t number = read_number(reader, field);
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
-    bool was_negative = raft_program_from_zero(reader->names, raft_program_field_name(field));
-    message->from_zero |= number == -1 && !was_negative ? shows_base & 1U << field : 0;
+    bool was_minus_one = raft_program_from_zero(reader->names, raft_program_field_name(field));
+    message->from_zero |= number == -1 && !was_minus_one ? may_show_base & 1U << field : 0;
     bool may_be_length =
-        field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_negative;
+        field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_minus_one;
     if (may_be_length || raft_program_from_zero(reader->names, "unknown")) {
         message->missing |= 1U << field;
         return 0;
     }
-    is_shifted &= was_negative || field != RAFT_PROGRAM_LEADER_COMMIT;
+    is_shifted &= was_minus_one || field != RAFT_PROGRAM_LEADER_COMMIT;
     return number < 0 ? 0 : (raft_index)number + (is_shifted ? 1 : 0);
 }
 
@@ -107,7 +109,7 @@ static bool read_result(struct reader *reader, enum raft_program_field field)
         }
     }
     if (!has_values && !raft_program_matches("true false 0 1", value)) {
-        reader->keys.list[key - reader->keys.list].is_read = false;
+        reader->keys.list[key - reader->keys.list].is_read = false; /* `key` itself is const. */
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
     }
@@ -211,12 +213,12 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
     return term_place != SIZE_MAX;
 }
 
-/* Reads an entry that is an object, without the `notes`: keys that may differ from node to node.
+/* Reads an entry that is an object, without the `local_keys`, which may differ from node to node.
  * Returns false if the entry has no term, or names another index than its place gives. */
 static bool read_object_entry(const struct reader *outer, struct raft_json *json,
                               struct raft_entry *entry, struct payloads *payloads)
 {
-    static const char notes[] =
+    static const char local_keys[] =
         "*commit* *appl* *ack *acks *acked* *repl[iy]* *confirm* *vote* *count status *time* "
         "*result* *respon* *answer* *done *sent *executed *persist*";
     int64_t index = raft_json_integer(json, "index", raft_json_integer(json, "Index", 0));
@@ -225,7 +227,7 @@ static bool read_object_entry(const struct reader *outer, struct raft_json *json
     reader.message = outer->message;
     raft_program_keys_list(&reader.keys, json, outer->names, 0);
     for (uint32_t i = 0; i < reader.keys.count; i++) {
-        if (raft_program_matches(notes, reader.keys.list[i].simple)) {
+        if (raft_program_matches(local_keys, reader.keys.list[i].simple)) {
             struct raft_json *note = raft_json_take(json, reader.keys.list[i].name);
             raft_json_free(&note);
         }
@@ -281,11 +283,11 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         start += entry->bytes;
     }
     /* Some heartbeats carry one unused element in place of an empty list. */
-    bool is_unused = count == 1 && message->entries[0].term == 0 &&
-                     (append->prev_term > 0 || !payloads.has_command);
-    message->has_entries = !is_unused;
-    append->entries = is_unused ? NULL : message->entries;
-    append->count = is_unused ? 0 : count;
+    bool is_placeholder = count == 1 && message->entries[0].term == 0 &&
+                          (append->prev_term > 0 || !payloads.has_command);
+    message->has_entries = !is_placeholder;
+    append->entries = is_placeholder ? NULL : message->entries;
+    append->count = is_placeholder ? 0 : count;
 }
 
 /* -- messages -----------------------------------------------------------------------------------*/
@@ -330,11 +332,12 @@ static void read_append(struct reader *reader)
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
     }
-    /* A log that counts from 0 has no empty first entry for a heartbeat to name. */
-    bool has_no_empty =
+    /* Only empty entries at the start of a log have the term 0. A heartbeat of a log that counts
+     * from 0 names none of them. */
+    bool has_no_empty_entries =
         append->count == 0 && raft_program_from_zero(reader->names, "prev_log_index");
     if (append->prev_term == 0 &&
-        append->prev_index > (has_no_empty ? 0 : RAFT_PROGRAM_EMPTY_ENTRIES)) {
+        append->prev_index > (has_no_empty_entries ? 0 : RAFT_PROGRAM_EMPTY_ENTRIES)) {
         message->missing |= BIT(PREV_LOG_TERM); /* The program has not filled it in. */
     }
 }
@@ -352,7 +355,7 @@ static void read_reply(struct reader *reader, enum raft_program_field type)
     meaning->type = RAFT_MESSAGE_APPEND_REPLY;
     meaning->append_reply.ok = read_result(reader, RAFT_PROGRAM_SUCCESS);
     meaning->append_reply.index = read_index(reader, RAFT_PROGRAM_MATCH_INDEX);
-    message->unnamed &= ~BIT(MATCH_INDEX);
+    message->unnamed &= ~BIT(MATCH_INDEX);             /* It is optional. */
     if (type == RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY) { /* In the paper it has only a term. */
         meaning->append_reply.ok |= (message->missing & BIT(SUCCESS)) != 0;
         message->missing &= ~BIT(SUCCESS);
@@ -386,15 +389,16 @@ void raft_program_find_meaning(struct raft_program_message *message,
     const struct raft_json *body = raft_json_get(message->json, "body");
     const char *leader =
         raft_json_string(body, "leader_id", raft_json_string(body, "leaderId", ""));
-    bool is_relayed = raft_program_matches("n[1-9]*", leader) && strcmp(leader, message->src) != 0;
+    bool names_other_leader =
+        raft_program_matches("n[1-9]*", leader) && strcmp(leader, message->src) != 0;
     raft_program_list_body(message, names, &reader.keys);
-    type = type == RAFT_PROGRAM_FIELD_COUNT ? raft_program_find_type(message, &reader.keys) : type;
+    type = type == TYPE_UNKNOWN ? raft_program_find_type(message, &reader.keys) : type;
     message->has_term =
-        type != RAFT_PROGRAM_FIELD_COUNT || raft_program_keys_has(&reader.keys, RAFT_PROGRAM_TERM);
-    if (type == RAFT_PROGRAM_FIELD_COUNT || (type == RAFT_PROGRAM_APPEND_ENTRIES && is_relayed)) {
+        type != TYPE_UNKNOWN || raft_program_keys_has(&reader.keys, RAFT_PROGRAM_TERM);
+    if (type == TYPE_UNKNOWN || (type == RAFT_PROGRAM_APPEND_ENTRIES && names_other_leader)) {
         return;
     }
-    bool is_answer = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY;
+    bool is_answer = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
     message->reply_to = is_answer ? message->reply_to : -1;
     int64_t id = is_answer ? message->reply_to : message->id;
     *meaning = (struct raft_message){.from = message->from,
@@ -416,7 +420,7 @@ void raft_program_find_meaning(struct raft_program_message *message,
     if (message->unnamed != 0 && message->others[0] == '\0') {
         list_unread_keys(&reader);
     }
-    if (!is_answer && (message->missing & BIT(TERM)) != 0) {
+    if (!is_answer && (message->missing & BIT(TERM)) != 0) { /* no request of Raft */
         *meaning = (struct raft_message){.from = 0};
     }
 }

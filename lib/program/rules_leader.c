@@ -3,6 +3,8 @@
  * The rules for leaders: a leader steps down when it reads a higher term, needs the votes of a
  * majority, only appends to its log, and commits only what a majority has. A rule is not judged
  * while "unread" messages or fields, which were not understood, could explain what the leader does.
+ * rules.h explains the fields: `explained` is the highest commit index that is known to be allowed,
+ * and `is_exact` means that the program's protocol is known.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,12 +16,12 @@
 typedef unsigned long long ull;
 
 /* A leader that ignores a higher term is reported only after so many further appends. */
-enum { REPEATS = 3 };
+enum { LATE_APPENDS_MIN = 3 };
 
 /* -- step down ----------------------------------------------------------------------------------*/
 
 /* Remembers the first message that tells a leader of a higher term. */
-static void note_higher(struct raft_facts *facts, const struct raft_program_message *message)
+static void note_higher_term(struct raft_facts *facts, const struct raft_program_message *message)
 {
     struct raft_program_higher *higher = &facts->rules.higher;
     if (facts->role != RAFT_ROLE_LEADER || message->meaning.term <= facts->term ||
@@ -50,9 +52,9 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
     higher->refused &= ~bit;
     higher->late = higher->late == 0 ? facts->now : higher->late;
     higher->repeats++;
-    if (higher->repeats >= REPEATS && facts->now >= higher->late + timeout / 2) {
-        char told[64];
-        (void)snprintf(told, sizeof told,
+    if (higher->repeats >= LATE_APPENDS_MIN && facts->now >= higher->late + timeout / 2) {
+        char source[64];
+        (void)snprintf(source, sizeof source,
                        higher->is_reply ? "the answer to its message %s to n%u"
                                         : "message %s of n%u",
                        ID_TEXT(higher->id), higher->from);
@@ -63,7 +65,7 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
                           "n%u still leads term %llu (its message %s), %llu ms after it read of "
                           "term %llu in %s",
                           facts->options.self, (ull)higher->led, ID_TEXT(message->id),
-                          (ull)((facts->now - higher->read) / 1000), (ull)higher->term, told);
+                          (ull)((facts->now - higher->read) / 1000), (ull)higher->term, source);
     }
 }
 
@@ -109,8 +111,8 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
 {
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_higher *higher = &facts->rules.higher;
-    /* Only its answer to an append proves that it has read the higher term: it may ignore a request
-     * for a vote, and an answer that comes too late. */
+    /* Only its reply to an append of a higher term proves that it has read that term. A correct
+     * program may ignore a request for a vote, or a late reply. */
     if (higher->read == 0 && meaning->type == RAFT_MESSAGE_APPEND_REPLY && request != NULL &&
         meaning->term != 0 && message->reply_to >= 0 && request->term > higher->led &&
         request->seq >= higher->seq) {
@@ -137,9 +139,9 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
         rules->appends_seq = facts->seq;
         rules->bound = MAX(rules->bound, allowed_commit);
         rules->explained = MAX(rules->explained, append->commit);
-        note_higher(facts, message);
+        note_higher_term(facts, message);
     } else if (request != NULL && !request->is_pre) {
-        note_higher(facts, message);
+        note_higher_term(facts, message);
         if (request->term == rules->higher.led && meaning->term > request->term) {
             rules->higher.refused |= raft_facts_bit(facts, message->from);
         }
@@ -215,7 +217,8 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
     }
-    /* The leader commits entries that were refused. What we read as a refusal may not be one. */
+    /* The leader commits entries that were refused, so we may have misread the refusal. If it even
+     * tells that commit index to a refuser, commits are no longer judged. */
     if (refusers != 0 && !rules->is_exact) {
         rules->has_unread_replication = (refusers & raft_facts_bit(facts, message->to)) != 0;
         return;
@@ -223,7 +226,8 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     rules->explained = commit;
     /* An entry of an older term may have been committed earlier, without our knowledge. */
     bool may_be_inherited = rules->has_unread_commit || rules->may_inherit;
-    if (term < facts->term ? may_be_inherited : commit <= majority_index) {
+    bool is_allowed = term < facts->term ? may_be_inherited : commit <= majority_index;
+    if (is_allowed) {
         return;
     }
     if (commit <= majority_index) {
@@ -268,8 +272,8 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     bool are_votes_known = !rules->has_unread_votes && rules->unread_term != facts->term &&
                            rules->campaign == facts->term;
-    /* Without its own vote it would have no majority. */
-    if (are_votes_known && votes - 1 <= count_voters(facts) / 2) {
+    bool needs_own_vote = votes - 1 <= count_voters(facts) / 2;
+    if (are_votes_known && needs_own_vote) {
         raft_rules_use_own_vote(facts, message->id);
     }
     if (are_votes_known && votes <= count_voters(facts) / 2) {
@@ -297,8 +301,10 @@ void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program
         judge_election(facts, message);
         /* Its first commit index may come from a snapshot or from the disk. */
         rules->explained = MAX(rules->explained, append->commit);
+        /* If that index is 0, a process that began with older data may show it only later. */
         rules->may_inherit = append->commit == 0 && rules->process == 1 &&
                              (rules->restart_term > 0 || facts->log.base > 0);
+        /* An earlier process may have led this term, and got acknowledgements unseen by us. */
         bool saw_no_election = rules->asked_term == 0 && rules->appends_seq == 0;
         rules->resumed_term =
             saw_no_election || facts->term == rules->restart_term ? facts->term : 0;

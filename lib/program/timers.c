@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Converts timerfds from the program's clock to real time. `shown` is a time of the program's
- * clock, `real` one of CLOCK_BOOTTIME, and `ticks` the number of unread expirations.
+ * clock, `real` one of CLOCK_BOOTTIME, and `ticks` the number of unread expirations. The clock's
+ * rate has RATE_SHIFT binary places: REAL_SPEED is 1.0, and 0 means that the clock is stopped.
  */
 #include "program/timers.h"
 
@@ -18,8 +19,8 @@
 
 enum { RATE_SHIFT = 32, INFO_BYTES = 1024 };
 
-#define SECOND    UINT64_C(1000000000)
-#define REAL_TIME (UINT64_C(1) << RATE_SHIFT)
+#define SECOND     UINT64_C(1000000000)
+#define REAL_SPEED (UINT64_C(1) << RATE_SHIFT)
 
 #define SET_TICKS _IOW('T', 0, uint64_t) /* TFD_IOC_SET_TICKS */
 
@@ -44,9 +45,9 @@ uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64
         return RAFT_TIMERS_NEVER;
     }
     /* Rounded up, so that the timer never fires early. */
-    raft_inside_wide passed =
+    raft_inside_wide since_change =
         (((raft_inside_wide)(shown - clock->shown) << RATE_SHIFT) + clock->rate - 1) / clock->rate;
-    raft_inside_wide left = passed + clock->real - real;
+    raft_inside_wide left = since_change + clock->real - real;
     return left < RAFT_TIMERS_NEVER ? (uint64_t)left : RAFT_TIMERS_NEVER;
 }
 
@@ -59,9 +60,10 @@ static struct itimerspec convert(const struct raft_timer_fd *timer, const struct
     uint64_t interval = timer->interval;
     if (clock->rate != 0) {
         interval =
-            (uint64_t)(((raft_inside_wide)interval * REAL_TIME + clock->rate / 2) / clock->rate);
+            (uint64_t)(((raft_inside_wide)interval * REAL_SPEED + clock->rate / 2) / clock->rate);
     }
-    return (struct itimerspec){.it_value = timespec_of(origin + (left > 0 ? left : 1)), /* 0: off */
+    left = left > 0 ? left : 1; /* The value 0 would turn the timer off. */
+    return (struct itimerspec){.it_value = timespec_of(origin + left),
                                .it_interval = timespec_of(interval)};
 }
 
@@ -110,7 +112,7 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     return *left > 0 || *ticks > 0;
 }
 
-/* Returns the next expiration of a timer on the former clock. */
+/* Returns the next expiration of a timer on the former clock. left: from read_timer(). */
 static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_inside *former,
                           uint64_t left)
 {
@@ -120,9 +122,9 @@ static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_i
     /* Some time has passed since `left` was read, so it rounds to the nearest interval. */
     uint64_t shown = raft_inside_shown(former, raft_clock_read(CLOCK_BOOTTIME) + left);
     uint64_t passed = shown > timer->next ? shown - timer->next : 0;
-    uint64_t times =
+    uint64_t intervals =
         left > 0 ? (passed + timer->interval / 2) / timer->interval : passed / timer->interval + 1;
-    return timer->next + times * timer->interval;
+    return timer->next + intervals * timer->interval;
 }
 
 /* Corrects the next expiration and the ticks for the new clock: the timer kept running during the
@@ -135,9 +137,9 @@ static bool adjust_to_clock(struct raft_timer_fd *timer, uint64_t shown, uint64_
         return left > 0 || timer->next > shown;
     }
     if (timer->next <= shown) {
-        uint64_t times = (shown - timer->next) / timer->interval + 1;
-        timer->next += times * timer->interval;
-        *ticks += times;
+        uint64_t intervals = (shown - timer->next) / timer->interval + 1;
+        timer->next += intervals * timer->interval;
+        *ticks += intervals;
     } else if (left == 0 && timer->next > shown + timer->interval) { /* It fired too early. */
         timer->next -= (timer->next - shown - 1) / timer->interval * timer->interval;
         --*ticks;
@@ -156,15 +158,15 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     uint64_t left;
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
-    uint64_t first = timer->next;
+    uint64_t earliest = timer->next;
     timer->next = is_on ? find_next(timer, former, left) : 0;
     if (!is_on || !adjust_to_clock(timer, raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)),
                                    left, &ticks)) {
-        timer->pid = 0;
+        timer->pid = 0; /* frees its place */
         return;
     }
-    timer->next = timer->next > first ? timer->next : first;
-    struct itimerspec value = convert(timer, clock, -1);
+    timer->next = timer->next > earliest ? timer->next : earliest;
+    struct itimerspec value = convert(timer, clock, -1); /* relative */
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);
     if (ticks > 0) { /* timerfd_settime() has cleared the unread expirations: restores them. */

@@ -19,17 +19,17 @@ enum { CALL_STOP = SIGTRAP | 0x80, ARGUMENTS = 6 }; /* CALL_STOP: see PTRACE_O_T
 
 bool raft_tracee_read(const struct raft_tracee *thread, uintptr_t from, void *to, size_t bytes)
 {
-    struct iovec here = {.iov_base = to, .iov_len = bytes};
-    struct iovec there = {.iov_base = (void *)from, .iov_len = bytes};
-    return process_vm_readv(thread->tid, &here, 1, &there, 1, 0) == (ssize_t)bytes;
+    struct iovec local = {.iov_base = to, .iov_len = bytes};
+    struct iovec remote = {.iov_base = (void *)from, .iov_len = bytes};
+    return process_vm_readv(thread->tid, &local, 1, &remote, 1, 0) == (ssize_t)bytes;
 }
 
 bool raft_tracee_write(const struct raft_tracee *thread, uintptr_t to, const void *from,
                        size_t bytes)
 {
-    struct iovec here = {.iov_base = (void *)(uintptr_t)from, .iov_len = bytes};
-    struct iovec there = {.iov_base = (void *)to, .iov_len = bytes};
-    return process_vm_writev(thread->tid, &here, 1, &there, 1, 0) == (ssize_t)bytes;
+    struct iovec local = {.iov_base = (void *)(uintptr_t)from, .iov_len = bytes};
+    struct iovec remote = {.iov_base = (void *)to, .iov_len = bytes};
+    return process_vm_writev(thread->tid, &local, 1, &remote, 1, 0) == (ssize_t)bytes;
 }
 
 bool raft_tracee_force(const struct raft_tracee *thread, uintptr_t to, const void *from,
@@ -50,7 +50,7 @@ bool raft_tracee_force(const struct raft_tracee *thread, uintptr_t to, const voi
 void raft_tracee_get(const struct raft_tracee *thread, raft_tracee_registers *registers)
 {
     memset(registers, 0, sizeof *registers);
-    registers->orig_rax = (unsigned long long)-1; /* stays if the thread has died */
+    registers->orig_rax = (unsigned long long)-1; /* "no system call", if the thread has died */
     ptrace(PTRACE_GETREGS, thread->tid, NULL, registers);
 }
 
@@ -74,7 +74,7 @@ bool raft_tracee_step(struct raft_tracee *thread)
         if (ptrace(PTRACE_SYSCALL, thread->tid, NULL, NULL) != 0) {
             return false;
         }
-        /* WNOWAIT leaves an exit status for the keeper's waitpid(). */
+        /* WNOWAIT only peeks: an exit must remain for keeper.c. A stop is consumed below. */
         while (waitid(P_PID, (id_t)thread->tid, &info, WEXITED | WSTOPPED | WNOWAIT | __WALL) !=
                0) {
             if (errno != EINTR) {
@@ -96,13 +96,14 @@ bool raft_tracee_step(struct raft_tracee *thread)
 
 void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
 {
+    /* Sends the signals again that raft_tracee_step() has held back. */
     for (int i = 1; thread->signals != 0; i++, thread->signals >>= 1) {
         if ((thread->signals & 1) != 0) {
             syscall(SYS_tgkill, thread->pid, thread->tid, i);
         }
     }
     thread->has_stopped = false;
-    if (thread->must_stop) { /* Any stop cancels a pending PTRACE_INTERRUPT. */
+    if (thread->must_stop) { /* Any other stop has cancelled the request, so it is repeated. */
         ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
     }
     how = how == PTRACE_CONT && thread->is_watched ? PTRACE_SYSCALL : how;
@@ -118,7 +119,7 @@ long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long nu
     changed = former;
     changed.rip = instruction;
     changed.rax = (unsigned long long)number;
-    changed.orig_rax = (unsigned long long)-1;
+    changed.orig_rax = (unsigned long long)-1; /* no restart of an interrupted call */
     for (int i = 0; i < ARGUMENTS; i++) {
         *raft_tracee_argument(&changed, i) = arguments[i];
     }

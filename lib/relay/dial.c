@@ -65,7 +65,7 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
         return -errno;
     }
     if (!raft_relay_is_any(source) && raft_relay_is_ipv4(source) == is_ipv4) {
-        raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* Else any address. */
+        raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* It may fail. */
     }
     const struct raft_relay_name name = raft_relay_make_name(fd, to);
     int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
@@ -77,7 +77,8 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
     return error != 0 ? -error : fd;
 }
 
-/* Gives the other relay its two sockets. far: the result of dial(), which it takes over. */
+/* Gives the other relay its two sockets (streams.c): `far`, and one with our program's bytes. With
+ * a decoder, that is one end of a socket pair. Takes over `far`, the result of dial(). */
 static void hand_over(struct raft_relay_connection *connection, int far)
 {
     struct raft_relay *relay = connection->relay;
@@ -86,12 +87,12 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     bool is_decoded = relay->options.decoder != NULL;
     errno = far < 0 ? -far : 0;
     if (is_decoded) {
-        socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* Else the note fails. */
+        socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* If not, the send fails. */
     }
-    const int theirs[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
+    const int for_other_relay[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
     int *remote = is_decoded ? &pair[0] : &far;
     connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
-                           !raft_relay_send_note(relay, &connection->peer, note, theirs);
+                           !raft_relay_send_note(relay, &connection->peer, note, for_other_relay);
     if (!connection->is_reset) {
         set_remote(connection, *remote, true);
         *remote = -1;
@@ -103,7 +104,7 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     raft_file_close(&far);
 }
 
-/* Accepts the connection of this socket. Any local process can reach the listener. */
+/* Accepts the connection that comes from the socket `fd`, and closes those of other processes. */
 static int accept_from(int listener, int fd)
 {
     const struct raft_shm_port wanted = raft_relay_own_port(fd, RAFT_SHM_TCP);
@@ -121,8 +122,9 @@ static int accept_from(int listener, int fd)
     return -1;
 }
 
-/* Connects a socket of the program to the relay. *near is the other end, or -1 after an error. */
-static int connect_here(struct raft_relay *relay, int fd, bool is_ipv4, int *near)
+/* Connects a socket of the program to the relay. Returns the result for its connect(): 0 or -errno.
+ * *near becomes the other end; it stays -1 after an error. */
+static int connect_to_relay(struct raft_relay *relay, int fd, bool is_ipv4, int *near)
 {
     struct raft_shm_port port = raft_relay_loopback(is_ipv4, RAFT_SHM_TCP);
     int *listener = &relay->listeners[is_ipv4];
@@ -155,7 +157,7 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
                        ? raft_relay_get_option(fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1 &&
                              (raft_relay_is_ipv4(&source) || raft_relay_is_ipv4(&to->port))
                        : raft_relay_is_ipv4(&source);
-    int result = connect_here(relay, fd, is_ipv4, &near);
+    int result = connect_to_relay(relay, fd, is_ipv4, &near);
     if (near < 0) {
         raft_file_close(&far);
         return result;
@@ -165,6 +167,7 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
     if (!must_wait) {
         hand_over(connection, far);
     } else if ((connection->opener = epoll_create1(EPOLL_CLOEXEC)) >= 0) {
+        /* The kernel removes the socket from this set when its last descriptor is closed. */
         epoll_ctl(connection->opener, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLOUT});
     }
     return result;
@@ -180,7 +183,8 @@ void raft_relay_dial_late(struct raft_relay_connection *connection)
 {
     struct raft_relay *relay = connection->relay;
     if (raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
-        /* TCP does not tell close from shutdown. After a shutdown the program still waits. */
+        /* Gives up if the program has closed its socket. A hang-up alone may be a shutdown(), after
+         * which it still waits; then `opener` is still ready. */
         connection->is_reset = connection->local.is_hung_up &&
                                epoll_wait(connection->opener, &(struct epoll_event){0}, 1, 0) <= 0;
         raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);

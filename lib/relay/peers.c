@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The Unix sockets between the relays of a cluster. Each carries notes in one direction. Their
- * names are abstract, so no file is left; both ends check that the other has the same user.
+ * The Unix sockets between the relays of a cluster. Each carries "notes" in one direction: a note
+ * hands over the two sockets of a TCP connection, offers a datagram, or answers such an offer. The
+ * sockets have abstract names, so no file is left. Both ends check that they have the same user.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -15,13 +16,14 @@
 #include "base/file.h"
 #include "relay/internal.h"
 
-enum { FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC, FDS_BYTES = 2 * sizeof(int) };
+enum { FD_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC, FDS_BYTES = 2 * sizeof(int) };
 
+/* Room for the two descriptors that a note may carry (SCM_RIGHTS). */
 struct control {
     alignas(struct cmsghdr) char bytes[CMSG_SPACE(FDS_BYTES)];
 };
 
-static struct raft_relay_name name_relay(const struct raft_relay *relay, raft_id node)
+static struct raft_relay_name make_relay_address(const struct raft_relay *relay, raft_id node)
 {
     struct raft_relay_name name = {.path.sun_family = AF_UNIX};
     int length = snprintf(name.path.sun_path + 1, sizeof name.path.sun_path - 1,
@@ -44,7 +46,7 @@ void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer)
                       peer);
 }
 
-/* Returns false if no note waits. */
+/* Handles one note. Returns false if none waits; closes the socket at its end or after an error. */
 static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
 {
     struct raft_relay_note note;
@@ -62,7 +64,7 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
         return false;
     }
     const struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
-    if (rights != NULL) { /* It has fewer than two if this process has too many. */
+    if (rights != NULL) { /* Fewer than two arrive if this process has too many open files. */
         memcpy(fds, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
     }
     if (note.kind == RAFT_RELAY_CONNECTION && fds[1] >= 0) {
@@ -78,7 +80,7 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
     return true;
 }
 
-static void read_all(struct raft_relay *relay, struct raft_relay_watch *from, uint32_t events)
+static void read_all_notes(struct raft_relay *relay, struct raft_relay_watch *from, uint32_t events)
 {
     (void)events;
     while (from->fd >= 0 && read_note(relay, from)) {
@@ -89,13 +91,13 @@ static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acce
                          uint32_t events)
 {
     (void)events;
-    for (int fd; (fd = accept4(acceptor->fd, NULL, NULL, FLAGS)) >= 0;) {
+    for (int fd; (fd = accept4(acceptor->fd, NULL, NULL, FD_FLAGS)) >= 0;) {
         uint32_t i = 0;
         while (i < 2 * RAFT_NODES_MAX && relay->from[i].fd >= 0) {
             i++;
         }
         if (i < 2 * RAFT_NODES_MAX && has_our_user(fd)) {
-            relay->from[i] = (struct raft_relay_watch){read_all, fd};
+            relay->from[i] = (struct raft_relay_watch){read_all_notes, fd};
             raft_relay_watch(relay, &relay->from[i], EPOLLIN);
         } else {
             close(fd);
@@ -105,8 +107,8 @@ static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acce
 
 bool raft_relay_listen(struct raft_relay *relay)
 {
-    const struct raft_relay_name name = name_relay(relay, relay->options.self);
-    int fd = socket(AF_UNIX, SOCK_SEQPACKET | FLAGS, 0);
+    const struct raft_relay_name name = make_relay_address(relay, relay->options.self);
+    int fd = socket(AF_UNIX, SOCK_SEQPACKET | FD_FLAGS, 0);
     relay->acceptor = (struct raft_relay_watch){accept_peers, fd};
     if (fd < 0 || bind(fd, &name.any, name.bytes) != 0 || listen(fd, SOMAXCONN) != 0) {
         return false;
@@ -119,12 +121,12 @@ void raft_relay_read_notes(struct raft_relay *relay)
 {
     accept_peers(relay, &relay->acceptor, 0);
     for (uint32_t i = 0; i < 2 * RAFT_NODES_MAX; i++) {
-        read_all(relay, &relay->from[i], 0);
+        read_all_notes(relay, &relay->from[i], 0);
     }
 }
 
 /* The other relay has ended, and will not answer our offers. */
-static void note_closed(struct raft_relay *relay, struct raft_relay_watch *to, uint32_t events)
+static void close_peer(struct raft_relay *relay, struct raft_relay_watch *to, uint32_t events)
 {
     (void)events;
     raft_relay_unwatch(relay, to);
@@ -144,8 +146,9 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
     struct control control = {{0}};
     struct msghdr message = {.msg_iov = &(struct iovec){&note, sizeof note}, .msg_iovlen = 1};
     if (peer->fd < 0) {
-        const struct raft_relay_name name = name_relay(relay, to->node);
-        *peer = (struct raft_relay_watch){note_closed, socket(AF_UNIX, SOCK_SEQPACKET | FLAGS, 0)};
+        const struct raft_relay_name name = make_relay_address(relay, to->node);
+        *peer =
+            (struct raft_relay_watch){close_peer, socket(AF_UNIX, SOCK_SEQPACKET | FD_FLAGS, 0)};
         if (peer->fd < 0 || connect(peer->fd, &name.any, name.bytes) != 0 ||
             !has_our_user(peer->fd)) {
             raft_file_close(&peer->fd);

@@ -6,6 +6,7 @@
  *
  * Without a decoder, `remote` is a copy of the other relay's `local`. With one, it is a socket
  * between the two relays, and each relay also carries its program's bytes from `local` to `remote`.
+ * A decoder reads the messages of a known protocol, such as that of etcd, from these bytes.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,14 +18,15 @@
 #include "relay/streams.h"
 
 /* A connection reads no more while so many bytes wait, or so many pieces are held at the gate. */
-enum { WAITING_BYTES_MAX = 4 << 20, HELD_MAX = 64, READS_MAX = 8 };
+enum { WAITING_BYTES_MAX = 4 << 20, HELD_MAX = 64 };
+enum { READS_MAX = 8 }; /* of one socket in a row; then the other connections get their turn */
 
 struct piece {
     struct raft_gate_input input;
     struct raft_relay_connection *connection;
     struct piece *next;
-    raft_time sent;
-    uint64_t jitter_draw; /* a random number */
+    raft_time sent;       /* when it was read; the link's delay counts from here */
+    uint64_t jitter_draw; /* a random number, for the jitter of that delay */
     size_t bytes;         /* 0 = the end of the stream */
     char data[];
 };
@@ -46,6 +48,7 @@ static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
     return got > 0 ? got : 0;
 }
 
+/* Sends waiting output, and then shuts the socket down if must_end. An error drops the output. */
 static void flush(struct stream_socket *end)
 {
     ssize_t sent = end->output_bytes == 0 ? 0
@@ -77,7 +80,7 @@ static void write_socket(struct stream_socket *end, struct raft_span bytes)
 
 /* -- to the program ---------------------------------------------------------------------------- */
 
-static void free_piece(struct piece *piece)
+static void free_held_piece(struct piece *piece)
 {
     piece->connection->held--;
     piece->connection->bytes -= sizeof *piece + piece->bytes;
@@ -89,7 +92,7 @@ static void drop_piece(struct raft_gate_input *input)
 {
     struct piece *piece = (struct piece *)input;
     piece->connection->is_reset = true;
-    free_piece(piece);
+    free_held_piece(piece);
 }
 
 static void deliver_piece(struct raft_gate_input *input)
@@ -102,7 +105,7 @@ static void deliver_piece(struct raft_gate_input *input)
     }
     connection->local.must_end = bytes.bytes == 0;
     write_socket(&connection->local, bytes);
-    free_piece(piece);
+    free_held_piece(piece);
     raft_relay_note_delivered(connection->relay);
 }
 
@@ -172,7 +175,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
 /* -- from the program, with a decoder ---------------------------------------------------------- */
 
 /* Reads what the program has written, and gives it to the decoder. */
-static void decode(struct raft_relay *relay, struct raft_relay_connection *connection)
+static void read_from_program(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
     flush(&connection->remote);
     for (int i = 0; connection->remote.output_bytes < WAITING_BYTES_MAX; i++) {
@@ -223,7 +226,7 @@ void *raft_relay_state(const struct raft_relay_connection *connection)
     return connection->decoding;
 }
 
-static struct raft_relay_connection *search(const struct raft_relay *relay, uint64_t id)
+static struct raft_relay_connection *find_known(const struct raft_relay *relay, uint64_t id)
 {
     struct raft_relay_connection *connection = relay->connections;
     while (connection != NULL && (connection->id != id || connection->is_reset)) {
@@ -234,10 +237,10 @@ static struct raft_relay_connection *search(const struct raft_relay *relay, uint
 
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id)
 {
-    if (search(relay, id) == NULL) {
-        raft_relay_read_notes(relay);
+    if (find_known(relay, id) == NULL) {
+        raft_relay_read_notes(relay); /* Another relay may just have handed it over. */
     }
-    return search(relay, id);
+    return find_known(relay, id);
 }
 
 /* -- all connections --------------------------------------------------------------------------- */
@@ -252,7 +255,7 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
         return !connection->is_reset;
     }
     if (relay->options.decoder != NULL) {
-        decode(relay, connection);
+        read_from_program(relay, connection);
     }
     flush(&connection->local);
     read_pieces(relay, connection);
