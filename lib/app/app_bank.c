@@ -27,7 +27,8 @@ static enum raft_bank_status run_command(int64_t *balance, const struct raft_ban
     return RAFT_BANK_OK;
 }
 
-static size_t answer(const int64_t *balance, enum raft_bank_status status, uint8_t *result)
+/* A result is the status in one byte and the balance in eight. Returns its size. */
+static size_t write_result(const int64_t *balance, enum raft_bank_status status, uint8_t *result)
 {
     result[0] = (uint8_t)status;
     return (size_t)(raft_bytes_put(result + 1, (uint64_t)*balance, 8) - result);
@@ -37,14 +38,14 @@ static size_t apply(void *balance, struct raft_span command, uint8_t *result)
 {
     struct raft_bank_command decoded;
     bool is_valid = raft_bank_decode(command, &decoded);
-    return answer(balance, is_valid ? run_command(balance, &decoded) : RAFT_BANK_BAD, result);
+    return write_result(balance, is_valid ? run_command(balance, &decoded) : RAFT_BANK_BAD, result);
 }
 
 static size_t query(const void *balance, struct raft_span command, uint8_t *result)
 {
     struct raft_bank_command decoded;
     bool reads = raft_bank_decode(command, &decoded) && decoded.op == RAFT_BANK_QUERY;
-    return answer(balance, reads ? RAFT_BANK_OK : RAFT_BANK_BAD, result);
+    return write_result(balance, reads ? RAFT_BANK_OK : RAFT_BANK_BAD, result);
 }
 
 static uint64_t digest(const void *balance)
@@ -52,18 +53,18 @@ static uint64_t digest(const void *balance)
     return raft_hash_word(RAFT_HASH_SEED, *(const uint64_t *)balance);
 }
 
-static uint64_t freeze(void *balance)
+static uint64_t take_snapshot(void *balance)
 {
     return *(const uint64_t *)balance;
 }
 
-static void begin(void *balance, uint64_t number, size_t bytes)
+static void restore_snapshot(void *balance, uint64_t number, size_t bytes)
 {
     (void)bytes;
     *(int64_t *)balance = (int64_t)number;
 }
 
-static bool is_whole(const void *balance, uint64_t number)
+static bool is_snapshot_valid(const void *balance, uint64_t number)
 {
     (void)balance;
     return number <= INT64_MAX;
@@ -72,11 +73,11 @@ static bool is_whole(const void *balance, uint64_t number)
 struct raft_app *raft_app_bank_create(void)
 {
     static const struct raft_builtin_kind kind = {.state_bytes = sizeof(int64_t),
-                                                  .begin = begin,
+                                                  .begin = restore_snapshot,
                                                   .apply = apply,
                                                   .query = query,
                                                   .digest = digest,
-                                                  .freeze = freeze,
-                                                  .is_whole = is_whole};
+                                                  .freeze = take_snapshot,
+                                                  .is_whole = is_snapshot_valid};
     return raft_builtin_create(&kind);
 }

@@ -16,13 +16,13 @@
 #include "base/file.h"
 #include "base/text.h"
 
-enum { WRITER_MS = 1000, KIB = 1024, READ_BYTES = 64 * KIB };
+enum { WRITER_WAIT_MS = 1000, KIB = 1024, READ_BYTES = 64 * KIB };
 
 struct buffer {
     char *text;
     size_t bytes;
     size_t room;
-    size_t bytes_max; /* limit */
+    size_t bytes_max;
 };
 
 static const char *detect_wide_encoding(const uint8_t *text, size_t bytes);
@@ -118,6 +118,7 @@ static const char *detect_wide_encoding(const uint8_t *text, size_t bytes)
             return boms[i].name;
         }
     }
+    /* Without a mark: "x000" or "000x" is UTF-32, and "x0" or "0x" is UTF-16. */
     if (bytes >= 4 && text[1] == 0 && text[2] == 0 && (text[0] == 0) != (text[3] == 0)) {
         return "UTF-32";
     }
@@ -126,29 +127,29 @@ static const char *detect_wide_encoding(const uint8_t *text, size_t bytes)
 
 static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_fault *fault)
 {
-    size_t start = 0; /* of the line */
+    size_t line_start = 0;
     fault->line = 1;
     for (size_t i = 0; i < bytes;) {
         uint32_t code = 0;
-        size_t taken = text[i] != 0 ? raft_text_decode(text + i, bytes - i, &code) : 0;
-        if (taken == 0) {
+        size_t character_bytes = text[i] != 0 ? raft_text_decode(text + i, bytes - i, &code) : 0;
+        if (character_bytes == 0) {
             (void)snprintf(fault->text, sizeof fault->text,
                            text[i] == 0 ? "byte %zu of the line is zero: this is not text"
                                         : "byte %zu of the line (%02x) is not UTF-8 but Latin-1, "
                                           "Windows-1252 or the like; save the text as UTF-8",
-                           i - start + 1, text[i]);
+                           i - line_start + 1, text[i]);
             return false;
         }
         bool ends_line =
             text[i] == '\n' || (text[i] == '\r' && (i + 1 == bytes || text[i + 1] != '\n'));
-        i += taken;
-        start = ends_line ? i : start;
+        i += character_bytes;
+        line_start = ends_line ? i : line_start;
         fault->line += ends_line ? 1 : 0;
     }
     return true;
 }
 
-/* Sets *why if errno does not contain the reason. */
+/* Reads to the end of the file. Sets *why for an error that errno does not explain. */
 static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, const char **why)
 {
     struct stat status;
@@ -163,7 +164,7 @@ static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, c
         *why = "it is a pipe without a writer";
         return RAFT_INVALID;
     }
-    if (!is_stdin && fcntl(fd, F_SETFL, O_RDONLY) != 0) { /* Later reads may block. */
+    if (!is_stdin && fcntl(fd, F_SETFL, O_RDONLY) != 0) { /* Clears O_NONBLOCK. */
         return raft_error_of_errno(errno);
     }
     ssize_t got = 1;
@@ -176,12 +177,12 @@ static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, c
     return got == 0 ? RAFT_OK : RAFT_TOO_LARGE;
 }
 
-/* Waits up to a second for a writer or the first byte. */
+/* Waits up to a second for data in a named pipe. Returns whether it has, or had, a writer. */
 static bool has_writer(int fd, struct buffer *buffer)
 {
     struct pollfd wait = {.fd = fd, .events = POLLIN};
     /* Without a writer read() returns 0; with a writer but no data it fails. */
-    return poll(&wait, 1, WRITER_MS) != 0 || read_more(fd, buffer) != 0;
+    return poll(&wait, 1, WRITER_WAIT_MS) != 0 || read_more(fd, buffer) != 0;
 }
 
 /* Returns the result of one read(). Keeps room for a NUL byte after the text. */

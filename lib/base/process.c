@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the state of processes from /proc, and signals them through pidfds. */
+/* Reads the state of processes from /proc, and signals them through pidfds. Also closes the
+ * descriptors of this process, and catches its signals. */
 #include "base/process.h"
 
 #include <dirent.h>
@@ -18,10 +19,11 @@
 /* System call numbers that older headers lack. They are equal on all architectures but Alpha. */
 enum { CALL_PIDFD_SEND_SIGNAL = 424, CALL_PIDFD_OPEN = 434, CALL_CLOSE_RANGE = 436 };
 
-enum { STAT_BYTES = 1024, FIELD_STATE = 3, FIELD_START = 22, WORK_MS = 100 };
+enum { STAT_BYTES = 1024, FIELD_STATE = 3, FIELD_START = 22 }; /* /proc/PID/stat, see proc(5) */
+enum { WORK_MS = 100 };
 
 /* Reads /proc/PID/NAME and adds a NUL byte; 0 if it cannot be read. */
-static size_t read_file(int64_t pid, const char *name, char *text, size_t bytes)
+static size_t read_proc(int64_t pid, const char *name, char *text, size_t bytes)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/%lld/%s", (long long)pid, name);
@@ -31,7 +33,7 @@ static size_t read_file(int64_t pid, const char *name, char *text, size_t bytes)
 bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
 {
     char text[STAT_BYTES];
-    if (read_file(pid, "stat", text, sizeof text) == 0) {
+    if (read_proc(pid, "stat", text, sizeof text) == 0) {
         return false;
     }
     const char *field = strrchr(text, ')'); /* The name before it may contain anything. */
@@ -74,8 +76,8 @@ bool raft_process_works(int64_t pid, uint64_t *used_ms)
 
 bool raft_process_words(int64_t pid, char *words, size_t bytes)
 {
-    size_t got = read_file(pid, "cmdline", words, bytes - 1);
-    words[got > 0 ? got + 1 : 0] = 0;
+    size_t got = read_proc(pid, "cmdline", words, bytes - 1);
+    words[got > 0 ? got + 1 : 0] = 0; /* A second NUL ends the list, also of a truncated line. */
     return got > 0;
 }
 
@@ -109,7 +111,7 @@ void raft_process_read_boot(char *id, size_t bytes)
 pid_t raft_process_parent(pid_t pid)
 {
     char text[STAT_BYTES];
-    const char *field = read_file(pid, "stat", text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
+    const char *field = read_proc(pid, "stat", text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
     size_t skip = strlen(") S "); /* The parent follows the name and the state. */
     return field != NULL && strlen(field) > skip ? (pid_t)strtol(field + skip, NULL, 10) : 0;
 }
@@ -141,7 +143,7 @@ void raft_process_signal_below(pid_t pid, int signal)
         if (pidfd >= 0 && !gets_signal(other, pid, signal)) {
             close(pidfd); /* The pid was reused before the pidfd was opened. */
         } else if (pidfd >= 0 && signal == SIGTERM && count < DEFERRED_MAX) {
-            /* Sent after the scan, or the scan could find a process that a handler starts. */
+            /* Sent after the scan. Else the scan could also hit a process that a handler starts. */
             deferred[count++] = pidfd;
         } else if (pidfd >= 0) {
             (void)raft_process_signal(pidfd, signal);

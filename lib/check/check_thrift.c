@@ -13,9 +13,9 @@ enum { REPEATS_MAX = 4, RETRIES_MAX = 8 };
 
 /* What one leader has sent to one peer in its term, and what the peer has replied. */
 struct link {
-    raft_index acked; /* the peer has the leader's log up to there */
-    raft_index prev;  /* the newest append has the entries prev + 1 .. sent */
-    raft_index sent;
+    raft_index acked;       /* the peer has the leader's log up to there */
+    raft_index newest_prev; /* the newest append has the entries newest_prev + 1 .. newest_last */
+    raft_index newest_last;
     raft_index sent_max;     /* the highest entry of all appends */
     raft_time repeats_since; /* when the counted repetitions began */
     uint32_t repeats;        /* repetitions without a reason since then */
@@ -26,8 +26,8 @@ struct link {
 };
 
 struct thrift_state {
-    raft_term term[RAFT_AUDIT_NODES_MAX]; /* by leader */
-    struct link links[RAFT_AUDIT_NODES_MAX][RAFT_AUDIT_NODES_MAX];
+    raft_term term[RAFT_AUDIT_NODES_MAX]; /* that each node leads; 0 = it is no leader */
+    struct link links[RAFT_AUDIT_NODES_MAX][RAFT_AUDIT_NODES_MAX]; /* [leader][peer] */
 };
 
 /* Rule 1: counts an append that repeats entries, unless the peer's reply is a reason for it. */
@@ -70,7 +70,7 @@ static void count_retry(struct link *link, struct raft_audit *audit,
 }
 
 /* A peer whose disk has lost entries refuses what it once acknowledged. */
-static bool has_lost(struct raft_audit *audit, const struct raft_check_event *event)
+static bool is_peer_outdated(struct raft_audit *audit, const struct raft_check_event *event)
 {
     return raft_audit_is_outdated(raft_audit_node(audit, event->id),
                                   raft_audit_node(audit, event->peer));
@@ -80,8 +80,8 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
 {
     struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
-    raft_index known = link->sent_max > link->acked ? link->sent_max : link->acked;
-    if (event->term != s->term[event->id - 1] || has_lost(audit, event)) {
+    raft_index highest_sent = link->sent_max > link->acked ? link->sent_max : link->acked;
+    if (event->term != s->term[event->id - 1] || is_peer_outdated(audit, event)) {
         return;
     }
     if (link->refused != 0) {
@@ -89,37 +89,39 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
     }
     if (event->count == 0) {
         /* Rule 3. After a wipe of the peer's disk, the leader starts at its log's end again. */
-        if (link->acked > 0 && event->index > known &&
+        if (link->acked > 0 && event->index > highest_sent &&
             raft_audit_node(audit, event->peer)->wipes == 0) {
             raft_audit_fail(audit, "n%u asks n%u for %llu, and has sent it only %llu", event->id,
-                            event->peer, (ull)event->index, (ull)known);
+                            event->peer, (ull)event->index, (ull)highest_sent);
         }
         return;
     }
-    if (event->index < link->sent) {
+    if (event->index < link->newest_last) {
         count_repeat(link, audit, event);
     }
-    link->prev = event->index;
-    link->sent = event->index + event->count;
-    link->sent_max = link->sent > link->sent_max ? link->sent : link->sent_max;
+    link->newest_prev = event->index;
+    link->newest_last = event->index + event->count;
+    link->sent_max = link->newest_last > link->sent_max ? link->newest_last : link->sent_max;
 }
 
 static void on_answered(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
-    if (event->term != s->term[event->id - 1] || has_lost(audit, event)) {
+    if (event->term != s->term[event->id - 1] || is_peer_outdated(audit, event)) {
         return;
     }
     if (!event->ok) {
-        link->may_repeat = link->may_repeat || event->index > link->acked;
-        link->refused = event->index > link->acked ? event->index : link->refused;
+        if (event->index > link->acked) { /* Else the refusal is stale. */
+            link->may_repeat = true;
+            link->refused = event->index;
+        }
         return;
     }
     if (event->index > link->acked) {
         link->acked = event->index;
-        link->may_repeat =
-            link->may_repeat || (link->prev < link->acked && link->acked < link->sent);
+        bool has_stored_part = link->newest_prev < link->acked && link->acked < link->newest_last;
+        link->may_repeat = link->may_repeat || has_stored_part;
     }
 }
 
@@ -132,7 +134,8 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     }
 }
 
-/* A new member may have the log from an earlier membership, up to the configuration's entry. */
+/* Resets the links to the members that an appended configuration adds. All entries up to it count
+ * as sent: the member may have them from an earlier membership. */
 static void on_append(struct raft_audit *audit, const struct raft_check_event *event)
 {
     struct thrift_state *s = audit->state;

@@ -43,8 +43,8 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
                          const struct raft_packet *packet, struct client_call *call)
 {
     const struct raft_reply *reply = &packet->reply;
-    if (packet->id == 0 || packet->id > client->datagram_id ||
-        memcmp(reply->client, client->identity, sizeof client->identity) != 0) {
+    bool is_id_ours = packet->id != 0 && packet->id <= client->datagram_id;
+    if (!is_id_ours || memcmp(reply->client, client->identity, sizeof client->identity) != 0) {
         return false;
     }
     if (reply->seq == 0) {
@@ -61,12 +61,12 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     call->reply = *reply;
     call->from = slot;
     call->silent &= ~(UINT64_C(1) << slot);
-    /* With is_once no further attempt follows, so the text of an error is the best answer. */
+    /* With is_once a command is never repeated, so the text of an error is the best answer. */
     bool has_error_text = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
     return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
 }
 
-static void note_hello(struct raft_client *client)
+static void mark_hello_sent(struct raft_client *client)
 {
     client->must_refresh = false;
     client->awaits_addresses = true;
@@ -77,7 +77,7 @@ static void note_hello(struct raft_client *client)
 static void request_addresses(struct raft_client *client, const struct client_call *call)
 {
     struct client_call hello = {.target = call->target};
-    note_hello(client);
+    mark_hello_sent(client);
     (void)send_request(client, &hello); /* The next attempt repeats it. */
 }
 
@@ -92,7 +92,7 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
-    /* A pairing (seal.h) has just begun. The node has dropped all earlier datagrams: resend. */
+    /* A handshake (seal.h) has just begun. The node has dropped all earlier datagrams: resend. */
     if (client->wire.is_paired && slot == call->target) {
         if (client->awaits_addresses && call->seq != 0) {
             request_addresses(client, call);
@@ -156,7 +156,7 @@ enum attempt raft_attempt_make(struct raft_client *client, struct client_call *c
                                bool skips_wait)
 {
     if (call->seq == 0) { /* The call itself is a hello, which requests the list of nodes. */
-        note_hello(client);
+        mark_hello_sent(client);
     } else if (client->must_refresh || client->awaits_addresses ||
                raft_clock_ms() - client->refreshed_ms > REFRESH_MS) {
         request_addresses(client, call);
@@ -173,6 +173,7 @@ enum attempt raft_attempt_make(struct raft_client *client, struct client_call *c
 
 bool raft_attempt_pause(struct raft_client *client, struct client_call *call)
 {
+    /* The pause is a wait for any reply. It borrows two fields of the call, and restores them. */
     uint32_t wait_ms = call->wait_ms;
     uint32_t target = call->target;
     call->wait_ms = call->pause_ms;

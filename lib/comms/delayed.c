@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A binary heap of delayed datagrams, ordered by time. */
+/* A binary heap of delayed datagrams, ordered by time. `waiting` counts those that wait to be
+ * overtaken by a later datagram to the same node (waits_for_next). */
 #include "comms/delayed.h"
 
 #include <stdlib.h>
@@ -57,16 +58,16 @@ bool raft_delayed_push(struct raft_delayed *delayed, const struct raft_delayed_i
         datagram.bytes > RAFT_DELAYED_BYTES_MAX - delayed->bytes) {
         return false;
     }
-    struct raft_delayed_item kept = *item;
-    kept.bytes = (uint32_t)datagram.bytes;
-    kept.data = malloc(datagram.bytes);
-    if (kept.data == NULL) {
+    struct raft_delayed_item copy = *item;
+    copy.bytes = (uint32_t)datagram.bytes;
+    copy.data = malloc(datagram.bytes);
+    if (copy.data == NULL) {
         return false;
     }
-    memcpy(kept.data, datagram.data, datagram.bytes);
+    memcpy(copy.data, datagram.data, datagram.bytes);
     delayed->bytes += datagram.bytes;
-    delayed->waiting += kept.waits_for_next;
-    delayed->heap[delayed->count++] = kept;
+    delayed->waiting += copy.waits_for_next;
+    delayed->heap[delayed->count++] = copy;
     sift_up(delayed, delayed->count - 1);
     return true;
 }
@@ -94,6 +95,7 @@ bool raft_delayed_pop(struct raft_delayed *delayed, raft_time now, struct raft_d
     return true;
 }
 
+/* Changes no place after `at`, so the caller can continue its scan of the heap. */
 static void make_due(struct raft_delayed *delayed, uint32_t at, raft_time now)
 {
     if (delayed->heap[at].due > now) {

@@ -47,7 +47,7 @@ enum raft_error raft_stream_listen(const union raft_socket_address *address, int
     return number == EADDRINUSE ? RAFT_BUSY : raft_error_of_errno(number);
 }
 
-/* Without an option a connection still works, only slower, so errors do not matter. */
+/* Ignores errors: the options only tune the connection, and it works without them. */
 static void set_option(int fd, int level, int name, int value)
 {
     (void)setsockopt(fd, level, name, &value, sizeof value);
@@ -200,13 +200,14 @@ static ssize_t write_parts(const struct raft_stream *stream, struct iovec *parts
     return sent < 0 && (errno == EAGAIN || errno == EWOULDBLOCK) ? 0 : sent;
 }
 
-static void note_sent(struct raft_stream *stream, size_t datagram_bytes)
+static void count_sent(struct raft_stream *stream, size_t datagram_bytes)
 {
     stream->counts->sent++;
     stream->counts->bytes_sent += datagram_bytes;
 }
 
-/* Adds a frame to the queue, or drops frames as `overflow` says. */
+/* Queues a frame: its length and its datagram. If the queue is full, drops frames as `overflow`
+ * says. Returns false if it has dropped the new frame. */
 static bool queue_frame(struct raft_stream *stream, const struct iovec parts[2],
                         enum raft_stream_overflow overflow)
 {
@@ -214,8 +215,8 @@ static bool queue_frame(struct raft_stream *stream, const struct iovec parts[2],
     size_t bytes = parts[0].iov_len + parts[1].iov_len;
     bool has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     if (!has_room && overflow == RAFT_STREAM_DROP_OLD) {
-        size_t begun = stream->written > 0 ? measure_frame(out->data + out->first) : 0;
-        drop_frames(stream, out->first + begun);
+        size_t partly_sent_bytes = stream->written > 0 ? measure_frame(out->data + out->first) : 0;
+        drop_frames(stream, out->first + partly_sent_bytes);
         has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     }
     if (!has_room) {
@@ -241,7 +242,7 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
         sent = write_parts(stream, parts, 2);
     }
     if (sent == (ssize_t)(sizeof length + datagram.bytes)) {
-        note_sent(stream, datagram.bytes);
+        count_sent(stream, datagram.bytes);
         return true;
     }
     if (sent < 0) {
@@ -267,10 +268,11 @@ bool raft_stream_flush(struct raft_stream *stream)
             return sent == 0;
         }
         stream->written += (size_t)sent;
+        /* Removes the frames that the kernel has taken completely. */
         while (raft_stream_has_queue(stream) &&
                stream->written >= measure_frame(out->data + out->first)) {
             size_t frame = measure_frame(out->data + out->first);
-            note_sent(stream, frame - RAFT_STREAM_LENGTH_BYTES);
+            count_sent(stream, frame - RAFT_STREAM_LENGTH_BYTES);
             out->first += frame;
             stream->written -= frame;
         }

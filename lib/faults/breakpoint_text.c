@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the texts of breakpoints. Each message names the wrong word and what is possible.
+ * Parses the parts of a breakpoint: the point where it hits ("role=leader"), its action, its
+ * message types, and its condition. A raft_break_term is one comparison of that condition, not a
+ * term of Raft. Each error message names the wrong word and what is possible.
  */
 #include <stdio.h>
 #include <string.h>
@@ -50,8 +52,8 @@ struct error_text {
 #define REFUSE(why, ...) raft_text_fail((why)->text, (why)->bytes, RAFT_INVALID, __VA_ARGS__)
 
 struct word_set {
-    const char *what;
-    uint32_t end;             /* of the values */
+    const char *what;         /* the kind of word, for error messages */
+    uint32_t end;             /* the highest value plus 1 */
     const char *const *names; /* by value; NULL = there is no such value */
 };
 
@@ -155,7 +157,7 @@ enum raft_error raft_break_read_types(struct raft_break *breakpoint, const char 
         mask |= UINT64_C(1) << type;
         at += strspn(at, " ");
     } while (*at++ == ',');
-    if (at[-1] != '\0') {
+    if (at[-1] != '\0') { /* the character that ended the list */
         return REFUSE(&why, "message types are separated by commas, as in append,vote");
     }
     breakpoint->types = mask;
@@ -259,13 +261,13 @@ static enum raft_error refuse_word(const struct word_set *words, const char *wor
 {
     char all[320] = "";
     const char *nearest = NULL;
-    const char *lookalike = raft_text_find_lookalike(word);
-    size_t best = strlen(word) > 3 ? 3 : 2; /* the least edit distance that is too large */
+    const char *lookalike = raft_text_find_lookalike(word); /* a character that only looks ASCII */
+    size_t distance_limit = strlen(word) > 3 ? 3 : 2;       /* A suggestion must be nearer. */
     for (uint32_t value = 0; value < words->end; value++) {
         const char *name = words->names[value];
-        size_t mistakes = name != NULL ? raft_text_mistakes(word, name) : best;
-        if (mistakes < best) {
-            best = mistakes;
+        size_t distance = name != NULL ? raft_text_mistakes(word, name) : distance_limit;
+        if (distance < distance_limit) {
+            distance_limit = distance;
             nearest = name;
         }
         if (name != NULL) {

@@ -6,6 +6,8 @@
 
 #include "gate/internal.h"
 
+enum { QUEUES = RAFT_GATE_TIMER }; /* Each kind of input has a queue, except the last: timers. */
+
 static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
 {
     const struct raft_gate_item *item = (const struct raft_gate_item *)input;
@@ -16,7 +18,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
                                           .is_outgoing = is_outgoing,
                                           .is_kept = input->is_kept,
                                           .due = input->due};
-    if (input->ops != NULL) {
+    if (input->ops != NULL) { /* Else it is an item: an entry to apply, or a message. */
         input->ops->describe(input, message);
     } else if (item->entry != 0) {
         (void)snprintf(message->text, sizeof message->text, "apply entry %llu",
@@ -33,15 +35,15 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
 
 uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *list, uint32_t max)
 {
-    /* Merges the queues by id. There is one for each kind before RAFT_GATE_TIMER. */
-    const struct raft_gate_input *next[RAFT_GATE_TIMER];
+    /* Merges the queues by id. */
+    const struct raft_gate_input *next[QUEUES];
     uint32_t count = 0;
-    for (int kind = 0; kind < RAFT_GATE_TIMER; kind++) {
+    for (int kind = 0; kind < QUEUES; kind++) {
         next[kind] = gate->queues[kind].first;
     }
     for (; count < max; count++) {
         const struct raft_gate_input **oldest = &next[0];
-        for (int kind = 1; kind < RAFT_GATE_TIMER; kind++) {
+        for (int kind = 1; kind < QUEUES; kind++) {
             if (next[kind] != NULL && (*oldest == NULL || next[kind]->id < (*oldest)->id)) {
                 oldest = &next[kind];
             }
@@ -58,7 +60,7 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
 void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *counts)
 {
     *counts = (struct raft_gate_counts){.lost = gate->lost};
-    for (int kind = 0; kind < RAFT_GATE_TIMER; kind++) {
+    for (int kind = 0; kind < QUEUES; kind++) {
         counts->waiting[kind] = gate->queues[kind].count;
     }
 }
@@ -86,7 +88,7 @@ bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_ga
 bool raft_gate_is_before(const struct raft_gate_message *one, const struct raft_gate_message *other)
 {
     if (one->kind != other->kind) {
-        return one->kind < other->kind;
+        return one->kind < other->kind; /* The enum lists the kinds by priority. */
     }
     return one->kind == RAFT_GATE_TIMER ? one->due < other->due : one->arrived < other->arrived;
 }

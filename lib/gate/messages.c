@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Wraps the node's comms: checks each message against the breakpoints, and holds it while the gate
- * is closed.
+ * is closed. A message gets an input.id when it is first held. A queue's `ready` counts the held
+ * ones that only wait for their turn.
  */
 #include <string.h>
 
@@ -14,8 +15,8 @@ void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void
     gate->listener_context = context;
 }
 
-static void tell_listener(const struct raft_gate *gate, const struct raft_gate_item *item,
-                          const char *verb)
+static void report_to_listener(const struct raft_gate *gate, const struct raft_gate_item *item,
+                               const char *verb)
 {
     if (gate->listener != NULL) {
         gate->listener(gate->listener_context, &item->packet, item->input.id != 0, verb);
@@ -65,13 +66,13 @@ static void transmit(struct raft_gate *gate, const struct raft_gate_item *item)
  * unless it must wait, and checks the breakpoints after it. */
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item)
 {
-    struct raft_gate_item copy = *item; /* options.look may change it. */
+    struct raft_gate_item copy = *item; /* At a hit, the host may change the packet. */
     struct raft_gate_verdict verdict = {.is_step = gate->is_closed && item->input.id != 0};
     if (!item->input.is_checked) {
         check_before(gate, &copy, &verdict);
     }
     if (verdict.is_lost) {
-        tell_listener(gate, &copy, "lost");
+        report_to_listener(gate, &copy, "lost");
         return;
     }
     copy.input.is_checked = true;
@@ -79,7 +80,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
     copy.input.due = verdict.delay > 0 && !verdict.is_kept ? *gate->options.now + verdict.delay : 0;
     bool waits = verdict.is_stopped || verdict.is_kept || verdict.delay > 0;
     if (waits) {
-        tell_listener(gate, &copy, copy.input.due != 0 ? "delayed" : "held");
+        report_to_listener(gate, &copy, copy.input.due != 0 ? "delayed" : "held");
         raft_gate_hold(gate, &copy);
     } else {
         transmit(gate, &copy);
@@ -88,13 +89,13 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
         transmit(gate, &copy);
     } else if (verdict.is_doubled) { /* The copy of a received message is a separate input. */
         struct raft_gate_item second = copy;
-        second.input.id = 0;
+        second.input.id = 0; /* It gets its own id. */
         raft_gate_hold(gate, &second);
     }
     if (!waits) {
-        struct raft_gate_verdict none = {.delay = 0}; /* It is too late for actions on messages. */
+        struct raft_gate_verdict ignored = {.delay = 0}; /* It is too late to act on the message. */
         check_message(gate, is_outgoing(&copy) ? RAFT_POINT_AFTER_SEND : RAFT_POINT_AFTER_PROCESS,
-                      &copy, &none);
+                      &copy, &ignored);
     }
 }
 
@@ -121,6 +122,7 @@ static bool renew_request(struct raft_gate *gate, const struct raft_packet *pack
     const struct raft_request *request = &packet->request;
     struct raft_gate_input *input = gate->queues[RAFT_GATE_MESSAGE].first;
     for (; input != NULL && packet->kind == RAFT_PACKET_REQUEST; input = input->after) {
+        /* Only inputs without ops are packets. */
         struct raft_gate_item *item = input->ops == NULL ? (struct raft_gate_item *)input : NULL;
         if (item == NULL || item->packet.kind != RAFT_PACKET_REQUEST || input->is_checked) {
             continue;
@@ -141,13 +143,13 @@ static void receive_packet(void *context, const struct raft_packet *packet,
 {
     struct raft_gate *gate = context;
     if (is_read_only(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
-        gate->is_reading = true;
+        gate->is_reading = true; /* send_packet() lets the reply pass too. */
         gate->receiver(gate->receiver_context, packet, from);
         gate->is_reading = false;
         return;
     }
-    if (gate->options.breaks->points == 0 && !gate->is_closed &&
-        gate->queues[RAFT_GATE_MESSAGE].ready == 0) {
+    bool has_breakpoints = gate->options.breaks->points != 0;
+    if (!has_breakpoints && !gate->is_closed && gate->queues[RAFT_GATE_MESSAGE].ready == 0) {
         gate->receiver(gate->receiver_context, packet, from);
         return;
     }
@@ -179,7 +181,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_OUTGOING, .packet = *packet, .address = *address};
     if (gate->holds_output || gate->queues[RAFT_GATE_OUTGOING].ready > 0) {
-        tell_listener(gate, &item, "held");
+        report_to_listener(gate, &item, "held");
         raft_gate_hold(gate, &item);
     } else {
         raft_gate_pass_message(gate, &item);

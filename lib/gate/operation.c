@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores calls of the log's writer as values, runs them and delivers the results. */
+/* Stores calls of the log's writer as values ("operations"), queues and runs them, and delivers the
+ * results. An operation begins with its raft_gate_input, so a cast converts between the two. */
 #include "gate/operation.h"
 
 #include <stdio.h>
@@ -115,7 +116,7 @@ static void describe_write(const struct raft_log_write *write, char *text, size_
     }
 }
 
-static void describe(const struct raft_gate_input *input, struct raft_gate_message *message)
+static void describe_outcome(const struct raft_gate_input *input, struct raft_gate_message *message)
 {
     const struct raft_operation *operation = (const struct raft_operation *)input;
     bool is_ok = operation->error == RAFT_OK;
@@ -142,7 +143,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
 void raft_operation_read(struct raft_operation *operation, struct raft_log *log)
 {
     operation->buffer = raft_malloc(operation->bytes_max);
-    if (operation->kind != RAFT_OPERATION_READ) {
+    if (operation->kind != RAFT_OPERATION_READ) { /* RAFT_OPERATION_IMAGE */
         operation->error = raft_log_read_image(log, operation->snapshot.index, operation->offset,
                                                operation->bytes_max, operation->buffer);
         return;
@@ -194,8 +195,9 @@ void raft_operation_deliver(struct raft_operation *operation,
                             const struct raft_operation_sink *sink, struct raft_gate *gate)
 {
     static const struct raft_gate_input_ops ops = {
-        .deliver = deliver, .drop = drop, .describe = describe};
+        .deliver = deliver, .drop = drop, .describe = describe_outcome};
     operation->sink = sink;
+    /* has_point: breakpoints can stop at this input. */
     operation->input =
         (struct raft_gate_input){.ops = &ops,
                                  .kind = RAFT_GATE_OUTCOME,
@@ -204,7 +206,7 @@ void raft_operation_deliver(struct raft_operation *operation,
     if (operation->is_for_host || operation->kind == RAFT_OPERATION_FAILED) {
         deliver(&operation->input);
     } else {
-        (void)raft_gate_give(gate, &operation->input);
+        (void)raft_gate_give(gate, &operation->input); /* It calls deliver(), now or later. */
     }
 }
 

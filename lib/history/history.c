@@ -14,9 +14,9 @@
 #include "base/text.h"
 #include "history/internal.h"
 
-enum { STATES_DEFAULT = 4 * 1024 * 1024 };
+enum { STATES_MAX_DEFAULT = 4 * 1024 * 1024 };
 
-static int compare_objects(const void *a, const void *b, void *history);
+static int compare_by_object(const void *a, const void *b, void *history);
 static void search_part(const struct raft_history_part *part, uint64_t states_max,
                         struct raft_history_report *report);
 
@@ -66,12 +66,13 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
     for (uint32_t i = 0; i < history->count; i++) {
         sorted[i] = i;
     }
-    qsort_r(sorted, history->count, sizeof *sorted, compare_objects, (void *)(uintptr_t)history);
+    qsort_r(sorted, history->count, sizeof *sorted, compare_by_object, (void *)(uintptr_t)history);
     *report = (struct raft_history_report){.verdict = RAFT_HISTORY_LINEARIZABLE};
     for (uint32_t i = 0; i < history->count && report->verdict != RAFT_HISTORY_ILLEGAL; i++) {
         raft_history_part_add(&part, &operations[sorted[i]], sorted[i]);
-        if (i + 1 < history->count &&
-            operations[sorted[i + 1]].object == part.operations[0].object) {
+        bool has_more_of_object =
+            i + 1 < history->count && operations[sorted[i + 1]].object == part.operations[0].object;
+        if (has_more_of_object) {
             continue;
         }
         report->objects++;
@@ -143,7 +144,8 @@ const char *raft_history_action_name(enum raft_history_action action)
     return names[action];
 }
 
-static int compare_objects(const void *a, const void *b, void *history)
+/* Sorts the numbers of operations by their object, and within an object by number. */
+static int compare_by_object(const void *a, const void *b, void *history)
 {
     const struct raft_history_operation *operations = ((struct raft_history *)history)->operations;
     uint32_t x = *(const uint32_t *)a;
@@ -176,21 +178,22 @@ void raft_history_part_finish(struct raft_history_part *part)
     free(part->numbers);
 }
 
+/* Searches for a legal order. If it finds none, it puts the verdict and its details in *report. */
 static void search_part(const struct raft_history_part *part, uint64_t states_max,
                         struct raft_history_report *report)
 {
-    uint64_t max = states_max == 0 ? STATES_DEFAULT : states_max;
-    uint64_t before = report->states;
+    uint64_t max = states_max == 0 ? STATES_MAX_DEFAULT : states_max;
+    uint64_t states_before = report->states;
     enum raft_history_verdict verdict = raft_history_wing_gong(part, max, &report->states);
     if (verdict == RAFT_HISTORY_LINEARIZABLE) {
-        return; /* An earlier object may be undecided. */
+        return; /* Keeps the report's verdict: an earlier object may be undecided. */
     }
     report->verdict = verdict;
     report->object = part->operations[0].object;
     /* There are too many operations if the search did not begin for lack of memory, or if a single
      * order (one state per operation) uses more than half of the allowed states. */
     report->is_too_long = report->verdict == RAFT_HISTORY_UNDECIDED &&
-                          (report->states == before || part->count > max / 2);
+                          (report->states == states_before || part->count > max / 2);
     if (report->verdict == RAFT_HISTORY_ILLEGAL) {
         raft_history_shrink(part, report);
     }

@@ -61,6 +61,7 @@ enum raft_error raft_directory_sync_parents(const char *directory)
     enum raft_error error = stat(path, &inner) == 0 ? RAFT_OK : raft_error_of_errno(errno);
     while (error == RAFT_OK && length + sizeof "/.." <= sizeof path) {
         length += (size_t)snprintf(path + length, sizeof path - length, "/..");
+        /* Ends at another file system, or at the root, which is its own parent. */
         if (stat(path, &outer) != 0 || outer.st_dev != inner.st_dev ||
             outer.st_ino == inner.st_ino) {
             break;
@@ -72,7 +73,8 @@ enum raft_error raft_directory_sync_parents(const char *directory)
     return error;
 }
 
-/* Whether the disk tells that it has less space. Some file systems tell no size. */
+/* Whether the disk has fewer free bytes than these; root may use the reserved blocks too. False if
+ * the file system reports no size. */
 static bool lacks_space(int fd, uint64_t bytes)
 {
     struct statvfs disk;
@@ -107,8 +109,8 @@ static int allocate_blocks(int fd, uint64_t from, uint64_t to)
 uint64_t raft_directory_file_limit(void)
 {
     struct rlimit limit;
-    bool is_known = getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
-    return is_known ? limit.rlim_cur : UINT64_MAX;
+    bool is_limited = getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+    return is_limited ? limit.rlim_cur : UINT64_MAX;
 }
 
 enum raft_error raft_directory_reserve(struct raft_directory_space *space, int fd, uint64_t bytes)
@@ -148,7 +150,7 @@ bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint6
     if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > raft_directory_file_limit()) {
         return false;
     }
-    /* This needs no space, unless the file has holes. */
+    /* Allocates the whole file. That takes new blocks only for its holes. */
     if (space->bytes < (uint64_t)file.st_size) {
         if (space->is_unsupported || allocate_blocks(fd, 0, (uint64_t)file.st_size) != 0) {
             return false;

@@ -5,7 +5,8 @@
 #include "base/assert.h"
 #include "base/port.h"
 
-enum { VERSION_MIN = 2 }; /* of an adapter; version 3 added prepare, version 4 label */
+/* The ops of an older adapter end before the functions that later versions added. */
+enum { VERSION_MIN = 2, VERSION_WITH_PREPARE = 3, VERSION_WITH_LABEL = 4 };
 
 enum raft_error raft_log_load(struct raft_log *log, struct raft_log_state *state)
 {
@@ -47,16 +48,16 @@ enum raft_error raft_log_compact(struct raft_log *log, const struct raft_snapsho
 enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapshot *snapshot,
                                  const void *image, uint64_t *done)
 {
-    if (log->ops->version >= 3 && log->ops->prepare != NULL) {
+    if (log->ops->version >= VERSION_WITH_PREPARE && log->ops->prepare != NULL) {
         return log->ops->prepare(log, snapshot, image, done);
     }
-    *done = snapshot->bytes;
+    *done = snapshot->bytes; /* There is nothing to prepare. */
     return RAFT_OK;
 }
 
 enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *label)
 {
-    if (log->ops->version >= 4 && log->ops->label != NULL) {
+    if (log->ops->version >= VERSION_WITH_LABEL && log->ops->label != NULL) {
         return log->ops->label(log, label);
     }
     *label = (struct raft_log_label){.folder = 0};
@@ -86,6 +87,7 @@ enum raft_error raft_log_check(const struct raft_log *log, char *message, size_t
 #undef X
     bool is_older = log->ops != NULL && log->ops->version >= VERSION_MIN &&
                     log->ops->version < RAFT_LOG_VERSION;
+    /* raft_port_check() accepts only the version in `port`, so that names the older one. */
     const struct raft_port port = {"log", is_older ? log->ops->version : RAFT_LOG_VERSION,
                                    sizeof ops / sizeof ops[0], ops};
     return raft_port_check(&port, log->ops, message, message_bytes);

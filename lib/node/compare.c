@@ -12,7 +12,7 @@
  * observers' differs() is called with is_over.
  *
  * A peer that says that it came back without its data is reported as a difference too.
- * peer_info.h explains the fields and the public functions.
+ * peer_info.h explains the fields and the public functions. In a difference, node 0 means none.
  */
 #include "node/internal.h"
 
@@ -23,9 +23,9 @@ enum match { UNKNOWN, SAME, DIFFERENT };
 /* How many members have which state. */
 struct state_counts {
     uint32_t members;
-    uint32_t leader; /* have the leader's state */
-    uint32_t other;  /* have the state of the peer that differs */
-    uint32_t heard;  /* have sent a comparable digest */
+    uint32_t like_leader; /* have the leader's state */
+    uint32_t like_peer;   /* have the state of the peer that differs */
+    uint32_t heard;       /* have sent a comparable digest */
 };
 
 static bool is_member(const struct raft_native *node, raft_id id);
@@ -134,7 +134,7 @@ void raft_node_compare_decide(struct raft_native *node)
     }
     if (node->divergence.node != 0) {
         count_states(node, NULL, node->divergence.differs + 1, &counts);
-        if (2 * counts.leader > counts.members) { /* A majority has this node's state again. */
+        if (2 * counts.like_leader > counts.members) { /* A majority has this node's state again. */
             node->divergence.node = 0;
         }
     }
@@ -157,15 +157,16 @@ void raft_node_compare_update_core(struct raft_native *node)
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
         event.differs.peers |= (uint64_t)(peer_info != NULL && peer_info->is_sure) << i;
     }
-    /* Until the new snapshot is stored, a restart brings the wrong state back. */
-    if (node->verdicts.had_diverged && node->divergence.node == 0 && node->install.seq == 0) {
+    /* The node has not recovered until the new snapshot is stored: a restart would undo it. */
+    bool is_storing_snapshot = node->install.seq != 0;
+    if (node->verdicts.had_diverged && node->divergence.node == 0 && !is_storing_snapshot) {
         const struct raft_node_difference over = {.node = node->options.core.id, .is_over = true};
         node->verdicts.had_diverged = false;
         NOTIFY(node, differs, &over);
     }
-    bool had_any = node->verdicts.are_in_core;
+    bool was_in_core = node->verdicts.are_in_core;
     node->verdicts.are_in_core = event.differs.self || event.differs.peers != 0;
-    if (had_any || node->verdicts.are_in_core) {
+    if (was_in_core || node->verdicts.are_in_core) {
         raft_node_step(node, &event);
     }
 }
@@ -176,7 +177,7 @@ void raft_node_compare_update_core(struct raft_native *node)
 static void decide_for_peer(struct raft_native *node, struct raft_peer_info *peer_info,
                             const struct state_counts *counts)
 {
-    if (2 * counts->other > counts->members) {
+    if (2 * counts->like_peer > counts->members) {
         struct raft_node_difference divergence = describe_difference(node, peer_info);
         divergence.other = divergence.node;
         divergence.node = node->options.core.id;
@@ -185,7 +186,7 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
         raft_node_compare_note_diverged(node, &divergence);
         return;
     }
-    peer_info->is_sure = 2 * counts->leader > counts->members;
+    peer_info->is_sure = 2 * counts->like_leader > counts->members;
     peer_info->is_reportable = peer_info->is_reportable || peer_info->is_sure ||
                                counts->heard == counts->members ||
                                node->now >= peer_info->decide_at;
@@ -232,7 +233,7 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
-    *counts = (struct state_counts){.members = 1, .leader = 1, .heard = 1};
+    *counts = (struct state_counts){.members = 1, .like_leader = 1, .heard = 1}; /* this node */
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
         if (peers[i].flags == 0) { /* It is no member. */
@@ -244,13 +245,14 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
         }
         bool is_equal = peer_info->differs_at == 0 && peer_info->equal_at >= since;
         enum match match = other != NULL ? compare_peers(peer_info, other) : UNKNOWN;
-        counts->leader += is_equal ? 1 : 0;
-        counts->other += match == SAME ? 1 : 0;
+        counts->like_leader += is_equal ? 1 : 0;
+        counts->like_peer += match == SAME ? 1 : 0;
         counts->heard += is_equal || match != UNKNOWN ? 1 : 0;
     }
 }
 
-/* Compares two states that both differ from the leader's. */
+/* Compares the digests of two peers at a common entry at which both differ from the leader.
+ * UNKNOWN: they have no such digest. */
 static enum match compare_peers(const struct raft_peer_info *one,
                                 const struct raft_peer_info *other)
 {

@@ -16,23 +16,23 @@
 enum {
     MAGIC = 0x52534e50, /* "RSNP" */
     FORMAT = 1,
-    INITIAL_BYTES = 4096,     /* a power of two, so that a large buffer has whole pages */
-    HEAP_BYTES = 1024 * 1024, /* a larger buffer has its own pages, which are moved, not copied */
-    SHRINK_BYTES = 4 * HEAP_BYTES /* freed at once: takes less than a millisecond */
+    INITIAL_BYTES = 4096,             /* a power of two, so that a large buffer has whole pages */
+    HEAP_BYTES_MAX = 1024 * 1024,     /* a larger buffer uses mmap(): it grows without a copy */
+    SHRINK_BYTES = 4 * HEAP_BYTES_MAX /* freed in one call, in less than a millisecond */
 };
 
-static void write_app(struct raft_app_sink *sink, struct raft_span bytes);
+static void write_from_sink(struct raft_app_sink *sink, struct raft_span bytes);
 static void reserve(struct raft_image_buffer *buffer, size_t bytes);
 static void resize(struct raft_image_buffer *buffer, size_t room);
 
 void raft_image_buffer_init(struct raft_image_buffer *buffer)
 {
-    *buffer = (struct raft_image_buffer){.sink = {write_app}, .checksum = RAFT_HASH_SEED};
+    *buffer = (struct raft_image_buffer){.sink = {write_from_sink}, .checksum = RAFT_HASH_SEED};
 }
 
 void raft_image_buffer_finish(struct raft_image_buffer *buffer)
 {
-    if (buffer->room > HEAP_BYTES) {
+    if (buffer->room > HEAP_BYTES_MAX) {
         int failed = munmap(buffer->data, buffer->room);
         ASSERT(failed == 0);
     } else {
@@ -119,8 +119,9 @@ uint64_t raft_image_head_bytes(struct raft_span begin)
     (void)raft_reader_take(&reader, 4 + 4 + 8 + 8 + 8);
     (void)raft_reader_span(&reader, raft_reader_number(&reader, 4));
     uint64_t sessions = raft_reader_number(&reader, 8);
-    size_t before = begin.bytes - reader.left;
-    return reader.bad || sessions > UINT64_MAX - before ? 0 : before + sessions;
+    size_t sessions_offset = begin.bytes - reader.left;
+    bool is_malformed = reader.bad || sessions > UINT64_MAX - sessions_offset;
+    return is_malformed ? 0 : sessions_offset + sessions;
 }
 
 bool raft_image_read(struct raft_span bytes, struct raft_image *image)
@@ -142,13 +143,13 @@ bool raft_image_read(struct raft_span bytes, struct raft_image *image)
         !raft_config_decode(config.data, config.bytes, &image->config.config)) {
         return false;
     }
-    image->metadata = raft_config_notes(config);
+    image->metadata = raft_config_notes(config); /* the bytes after the members */
     return true;
 }
 
-static void write_app(struct raft_app_sink *sink, struct raft_span bytes)
+static void write_from_sink(struct raft_app_sink *sink, struct raft_span bytes)
 {
-    raft_image_buffer_write((struct raft_image_buffer *)sink, bytes);
+    raft_image_buffer_write((struct raft_image_buffer *)sink, bytes); /* sink is its first member */
 }
 
 /* Makes room for so many more bytes. */
@@ -165,13 +166,13 @@ static void reserve(struct raft_image_buffer *buffer, size_t bytes)
 
 static void resize(struct raft_image_buffer *buffer, size_t room)
 {
-    if (room <= HEAP_BYTES) {
+    if (room <= HEAP_BYTES_MAX) {
         buffer->data = realloc(buffer->data, room);
         ASSERT(buffer->data != NULL);
-    } else if (buffer->room > HEAP_BYTES) {
+    } else if (buffer->room > HEAP_BYTES_MAX) {
         buffer->data = mremap(buffer->data, buffer->room, room, MREMAP_MAYMOVE);
         ASSERT(buffer->data != MAP_FAILED);
-    } else {
+    } else { /* It moves from the heap to its own pages. */
         void *data = mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         ASSERT(data != MAP_FAILED);
         if (buffer->room > 0) {

@@ -11,12 +11,13 @@
 #include "comms/endpoint.h"
 
 /* Metadata is a list of notes (raft/config.h): member id u32 (little endian), kind u8, size u8 and
- * the content. These are the kinds. The FOUNDING note belongs to the first member. */
+ * the content. ENDPOINT and HTTP have an address as text. FOLDER has the id of a voter's data
+ * folder. FOUNDING has the id of the cluster's bootstrap, and is stored with the first member. */
 enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
-enum { NUMBER_NOTE = RAFT_CONFIG_NOTE_HEAD + 8 }; /* bytes of a FOLDER or FOUNDING note */
-enum { TEXT_MAX = 72 };                           /* "[" host "]:" port */
-_Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE) * RAFT_NODES_MAX +
-                       NUMBER_NOTE <=
+enum { NUMBER_NOTE_BYTES = RAFT_CONFIG_NOTE_HEAD + 8 }; /* of a FOLDER or FOUNDING note */
+enum { TEXT_MAX = 72 };                                 /* "[" host "]:" port */
+_Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE_BYTES) * RAFT_NODES_MAX +
+                       NUMBER_NOTE_BYTES <=
                    RAFT_CONFIG_NOTES_MAX,
                "there is room for all notes of each member");
 
@@ -28,7 +29,7 @@ struct config_note {
 
 static struct raft_member_place *find_or_add_member(struct raft_member_place *places,
                                                     uint32_t *count, raft_id id);
-static bool take_note(struct raft_span *metadata, struct config_note *note);
+static bool pop_note(struct raft_span *metadata, struct config_note *note);
 static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
                                const struct raft_endpoint *endpoint);
 static uint8_t *write_number(uint8_t *to, raft_id id, uint8_t kind, uint64_t number);
@@ -76,7 +77,7 @@ void raft_metadata_list_trim(struct raft_metadata_list *metadata, raft_index app
     while (count > 0 && metadata->list[count - 1].index > applied) {
         count--;
     }
-    if (count > 1) {
+    if (count > 1) { /* list[count - 1] applies at `applied`, and stays. */
         raft_metadata_list_drop(metadata, metadata->list[count - 2].index);
     }
 }
@@ -103,7 +104,7 @@ uint32_t raft_metadata_read_endpoints(struct raft_span metadata,
                                       struct raft_member_place places[RAFT_NODES_MAX])
 {
     uint32_t count = 0;
-    for (struct config_note note; take_note(&metadata, &note);) {
+    for (struct config_note note; pop_note(&metadata, &note);) {
         char text[UINT8_MAX + 1] = "";
         struct raft_endpoint endpoint = {.id = note.id};
         memcpy(text, note.content.data, note.content.bytes);
@@ -121,7 +122,7 @@ void raft_metadata_read_folders(struct raft_span metadata, struct raft_voter_fol
 {
     voter_folders->founding = 0;
     voter_folders->count = 0;
-    for (struct config_note note; take_note(&metadata, &note);) {
+    for (struct config_note note; pop_note(&metadata, &note);) {
         uint64_t number = note.content.bytes == 8 ? raft_bytes_get(note.content.data, 8) : 0;
         if (note.kind == FOUNDING) {
             voter_folders->founding = number;
@@ -147,12 +148,12 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
                            const struct raft_member_places *given,
                            const struct raft_voter_folders *voter_folders, uint8_t *metadata)
 {
-    struct raft_member_place places[2 * RAFT_NODES_MAX];
+    struct raft_member_place places[2 * RAFT_NODES_MAX]; /* the former and the new members */
     uint32_t count = raft_metadata_read_endpoints(former, places);
     uint8_t *to = metadata;
     for (uint32_t i = 0; given != NULL && i < given->count; i++) {
         const struct raft_member_place *from = &given->list[i];
-        if (raft_config_flags(config, from->id) == 0) {
+        if (raft_config_flags(config, from->id) == 0) { /* It is no member. */
             continue;
         }
         struct raft_member_place *member = find_or_add_member(places, &count, from->id);
@@ -189,7 +190,7 @@ static struct raft_member_place *find_or_add_member(struct raft_member_place *pl
 }
 
 /* Removes the first note from a list that raft/config.h has validated. False: the list is empty. */
-static bool take_note(struct raft_span *metadata, struct config_note *note)
+static bool pop_note(struct raft_span *metadata, struct config_note *note)
 {
     const uint8_t *from = metadata->data;
     if (metadata->bytes == 0) {
@@ -208,7 +209,7 @@ static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
                                const struct raft_endpoint *endpoint)
 {
     char text[TEXT_MAX];
-    if (endpoint->port == 0) {
+    if (endpoint->port == 0) { /* The member has no such address. */
         return to;
     }
     raft_endpoint_text(endpoint, text, sizeof text);

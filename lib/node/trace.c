@@ -67,12 +67,13 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
                           char *text, size_t bytes)
 {
     const uint64_t numbers[2] = {a, b};
-    /* The four traces of votes have `pre` in b (raft/effect.h). */
-    bool is_pre_vote = code >= RAFT_TRACE_VOTE_GRANTED && code <= RAFT_TRACE_VOTE_DENIED && b != 0;
+    bool is_vote = code == RAFT_TRACE_VOTE_GRANTED || code == RAFT_TRACE_VOTE_REFUSED ||
+                   code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
+    bool is_pre_vote = is_vote && b != 0; /* raft/effect.h says what a and b mean for each code. */
     const char *ending = code < sizeof endings / sizeof endings[0] ? endings[code] : "";
     if (code == RAFT_TRACE_TIMEOUT && (a == 0 || b != 0)) { /* b: 1 = by a command */
         ending = b != 0 ? ": forced by a command" : ": no leader was heard";
-    } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* of a user's program */
+    } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* peer marks an unseen election */
         (void)snprintf(text, bytes,
                        "acts as leader, but was not seen to ask for votes in this term");
         return;
@@ -113,6 +114,7 @@ static void expand_template(const char *ending, raft_id peer, const uint64_t num
     }
 }
 
+/* Writes the value of $key. Returns its full length, as snprintf() does. */
 static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], char *text,
                           size_t bytes)
 {
@@ -132,8 +134,8 @@ static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], cha
     case 'r':
         name = raft_role_name((enum raft_role)numbers[0]);
         break;
-    default:
-        return (size_t)snprintf(text, bytes, "%" PRIu64, numbers[key == 'b']);
+    default: /* 'a' or 'b' */
+        return (size_t)snprintf(text, bytes, "%" PRIu64, numbers[key == 'b' ? 1 : 0]);
     }
     return (size_t)snprintf(text, bytes, "%s", name);
 }

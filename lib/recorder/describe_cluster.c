@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps about processes, the network, the members and frozen time (describe.h).
+ * Sentences for steps about processes, the network, the members and frozen time (describe.h). A
+ * step is a group of facts (recording->facts), and recording->past has the nodes after it. SAY
+ * appends to the sentence, WHY to its explanation. `places` is a mask of positions in the scene.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -11,25 +13,25 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
 {
     const struct raft_terms *log = &recording->past.nodes[0].log;
     struct raft_scene_group group = raft_describe_nodes(recording);
-    bool is_same = true;
-    bool is_known = true;
+    bool are_logs_equal = true;
+    bool are_logs_known = true;
     if (recording->facts.list[0].is_watched) {
         SAY("raftctl begins to watch %s.", group.names);
         return;
     }
     for (uint32_t i = 0; i < recording->past.count; i++) {
         const struct raft_terms *other = &recording->past.nodes[i].log;
-        is_known &= raft_scene_reports_log(&recording->past.nodes[i]);
-        is_same &=
+        are_logs_known &= raft_scene_reports_log(&recording->past.nodes[i]);
+        are_logs_equal &=
             other->last == log->last && raft_scene_common(log, other, log->last) == log->last;
     }
     const char *logs = "";
-    if (is_known && group.count != 1) {
-        const char *same = log->last == 0 ? " with empty logs" : " with equal logs";
-        logs = is_same ? same : " with different logs";
+    if (are_logs_known && group.count != 1) {
+        const char *equal = log->last == 0 ? " with empty logs" : " with equal logs";
+        logs = are_logs_equal ? equal : " with different logs";
     }
     SAY("%u node%s%s.", group.count, group.count == 1 ? " starts" : "s start", logs);
-    if (is_known && raft_scene_leader(&recording->past) == NULL) {
+    if (are_logs_known && raft_scene_leader(&recording->past) == NULL) {
         WHY("There is no leader yet. A node that hears no heartbeat for a random time asks for "
             "votes.");
     }
@@ -109,6 +111,7 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     for (uint32_t i = 0; i < scene->count; i++) {
         uint64_t places = raft_scene_side(scene, i);
         if (places != 0) {
+            /* Former members that are down are named only if the side has no other node. */
             uint64_t present = places & ~find_down(scene, true);
             struct raft_scene_group side = raft_scene_group(scene, present != 0 ? present : places);
             raft_text_append(sides, sizeof sides, "%s%s", count++ == 0 ? "" : " | ", side.names);
@@ -126,10 +129,11 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
 }
 
 /* Says for each node of the step what kind of member it has become. */
-static void describe_member(const struct raft_recording *recording, struct raft_describe *out)
+static void describe_each_member(const struct raft_recording *recording, struct raft_describe *out)
 {
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
+        /* fact->member is the enum plus 1; its 0 stands for a whole configuration. */
         enum raft_recording_member member = (enum raft_recording_member)(fact->member - 1);
         SAY("%sn%u %s.", i > 0 ? " " : "A change of the members is committed: ", fact->node,
             member == RAFT_RECORDING_VOTER     ? "is a voter"
@@ -149,8 +153,8 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     }
     struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
     struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
-    if (fact->member > 0) {
-        describe_member(recording, out);
+    if (fact->member > 0) { /* The facts are about single nodes. */
+        describe_each_member(recording, out);
         if (!recording->past.is_joint) {
             WHY("Now %s %s, and a majority is %u of %u.", voters.names,
                 voters.count == 1 ? "votes" : "vote", raft_scene_quorum(&recording->past),
@@ -180,6 +184,7 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
     for (uint32_t i = 0; i < recording->past.count; i++) {
         frozen += recording->past.nodes[i].is_frozen;
     }
+    /* Are all nodes frozen after this step, or does it thaw all of them? */
     bool is_all = (fact->is_frozen ? frozen : group.count) == recording->past.count;
     group = raft_scene_group(&recording->past, group.places & ~find_down(&recording->past, false));
     bool is_one = group.count == 1;

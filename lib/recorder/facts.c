@@ -2,7 +2,8 @@
  *
  * Groups facts into steps. A fact is one act of a node, such as a vote. The open step collects
  * facts while one sentence fits them all. Another fact ends the step: describe.c writes its
- * sentence, which is inserted among the changes. A `place` is an index into these changes.
+ * sentence, which is inserted among the changes. A `place` is an index into these changes. Those
+ * before `told` have their sentence, and are applied to the scene `past`.
  *
  * Routine facts are those of log replication. When `routine_left` is used up, they are merged into
  * one BUSY step. recording_internal.h describes the public functions.
@@ -20,9 +21,9 @@ enum { ROUTINE_STEPS = 8 };
 /* Processes that start or end within this time are one step. */
 #define TOGETHER_NS UINT64_C(50000000)
 /* The same for changes of the network: one command may end a fault and make another. */
-#define AT_ONCE_NS UINT64_C(1000000)
+#define NETWORK_TOGETHER_NS UINT64_C(1000000)
 /* The same for roles: each node is probed at its own moment. */
-#define PROBED_NS UINT64_C(1000000000)
+#define ROLES_TOGETHER_NS UINT64_C(1000000000)
 
 static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact);
 static bool merge_into_open_step(struct raft_recording *recording, const struct raft_fact *fact);
@@ -34,7 +35,7 @@ static bool is_routine(const struct raft_fact *fact)
            fact->kind == RAFT_FACT_LEARN || fact->kind == RAFT_FACT_STORE;
 }
 
-/* Is it a part of an election or of log replication? */
+/* Is it a part of an election or of log replication? RAFT_FACT_KINDS lists these kinds in a row. */
 static bool is_act_of_raft(const struct raft_fact *fact)
 {
     return fact->kind >= RAFT_FACT_ASK && fact->kind <= RAFT_FACT_LEARN;
@@ -50,9 +51,9 @@ static size_t find_step_begin(struct raft_recording *recording, const struct raf
 {
     const struct raft_recording_info *info =
         fact->node != 0 ? raft_recording_info(recording, fact->node) : NULL;
-    bool is_input =
+    bool follows_input =
         info != NULL && info->input >= recording->facts_end && info->input >= recording->told;
-    return is_input ? info->input : recording->count;
+    return follows_input ? info->input : recording->count;
 }
 
 void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fact)
@@ -67,7 +68,7 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     }
     facts->list[facts->count] = *fact;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
-    /* Where no log is seen, a new commit index is the first sign of a write. */
+    /* If the node's log is not seen, a new commit index is the first sign of a write. */
     bool begins_write = fact->kind == RAFT_FACT_WRITE ||
                         (is_routine(fact) && node->log.last == 0 && fact->kind != RAFT_FACT_STORE);
     if (facts->count == 0 && begins_write && recording->routine_left == 0) {
@@ -93,7 +94,8 @@ void raft_recording_fail(struct raft_recording *recording,
         facts->count = 0; /* The failure replaces the step of this win. */
     }
     raft_facts_add(recording, &fact);
-    length -= length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
+    bool ends_with_punctuation = length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
+    length -= ends_with_punctuation ? 1 : 0;
     (void)snprintf(out->text, sizeof out->text, "%.*s.", length, failure->text);
     const int capital = toupper((unsigned char)out->text[0]);
     if (!isdigit((unsigned char)out->text[1])) { /* A name like "n1" gets no capital. */
@@ -139,7 +141,7 @@ void raft_facts_expire(struct raft_recording *recording, uint64_t time)
     /* The first step waits for the logs that the nodes load, if these are seen. */
     bool waits = kind == RAFT_FACT_BUSY || kind == RAFT_FACT_BROKEN ||
                  (kind == RAFT_FACT_START && raft_scene_reports_log(&recording->present.nodes[0]));
-    if (!waits && !recording->is_simulated && time > recording->facts_begin + PROBED_NS) {
+    if (!waits && !recording->is_simulated && time > recording->facts_begin + ROLES_TOGETHER_NS) {
         raft_facts_end_step(recording, recording->facts_end);
     }
 }
@@ -149,6 +151,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
 {
     const struct raft_fact *last = &recording->facts.list[recording->facts.count - 1];
     uint64_t age = recording->now - recording->facts_begin;
+    /* `way`, `number` and `first` are unions: they compare the details of any kind. */
     if (last->kind != fact->kind || last->way != fact->way || last->is_pre != fact->is_pre ||
         last->term != fact->term || recording->facts.count == RAFT_FACTS_MAX) {
         return false;
@@ -160,7 +163,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
     case RAFT_FACT_DROP:
         return age <= TOGETHER_NS;
     case RAFT_FACT_NETWORK:
-        return age <= AT_ONCE_NS;
+        return age <= NETWORK_TOGETHER_NS;
     case RAFT_FACT_ASK:
         return fact->cause != RAFT_FACT_TRANSFER &&
                (recording->is_simulated || age <= TOGETHER_NS) &&
@@ -169,7 +172,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
         return last->member != 0 && fact->member != 0;
     case RAFT_FACT_PROBED:
     case RAFT_FACT_ROLE:
-        return fact->role != RAFT_SCENE_LEADER && age <= PROBED_NS;
+        return fact->role != RAFT_SCENE_LEADER && age <= ROLES_TOGETHER_NS;
     case RAFT_FACT_LEARN:
     case RAFT_FACT_SNAPSHOT:
         return last->last == fact->last;
@@ -197,11 +200,11 @@ static bool merge_into_open_step(struct raft_recording *recording, const struct 
     }
     for (uint32_t i = 0; i < recording->facts.count && is_routine(fact); i++) {
         struct raft_fact *own = &recording->facts.list[i];
-        bool is_config = own->kind == RAFT_FACT_MEMBERS && fact->kind == RAFT_FACT_WRITE &&
-                         own->first == fact->first;
+        bool writes_its_config = own->kind == RAFT_FACT_MEMBERS && fact->kind == RAFT_FACT_WRITE &&
+                                 own->first == fact->first;
         bool is_next =
             own->kind == fact->kind && own->last + 1 == fact->first && own->number == fact->number;
-        if (own->node == fact->node && (is_config || is_next)) {
+        if (own->node == fact->node && (writes_its_config || is_next)) {
             own->last = fact->last;
             return true;
         }
@@ -291,6 +294,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
         is_error |= recording->facts.list[i].text[0] != '\0';
     }
     place = add_timers(recording, place, time);
+    /* RAFT_RECORDING_SAY in recording_internal.h explains a, b, c and count. */
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
                                                    .node = fact->node,

@@ -12,6 +12,7 @@ static void query_balance(struct raft_http_call *call);
 static void update(struct raft_http_call *call);
 static void show_log(struct raft_http_call *call);
 
+/* Methods, path, the app that has the route, the style of errors, handler, and route->op. */
 const struct raft_http_route raft_http_bank_routes[] = {
     {RAFT_HTTP_GET_OR_HEAD, "/bank", "bank", RAFT_HTTP_STYLE_ERROR, query_balance, 0},
     {RAFT_HTTP_POST, "/bank/credit", "bank", RAFT_HTTP_STYLE_ERROR, update, RAFT_BANK_CREDIT},
@@ -22,17 +23,17 @@ const struct raft_http_route raft_http_bank_routes[] = {
 
 static void answer(struct raft_http_call *call, struct raft_span bytes)
 {
-    static const int codes[] = {[RAFT_BANK_OK] = 200,
-                                [RAFT_BANK_NOT_POSITIVE] = 400,
-                                [RAFT_BANK_OVERDRAWN] = 409,
-                                [RAFT_BANK_TOO_LARGE] = 409,
-                                [RAFT_BANK_BAD] = 400};
+    static const int http_codes[] = {[RAFT_BANK_OK] = 200,
+                                     [RAFT_BANK_NOT_POSITIVE] = 400,
+                                     [RAFT_BANK_OVERDRAWN] = 409,
+                                     [RAFT_BANK_TOO_LARGE] = 409,
+                                     [RAFT_BANK_BAD] = 400};
     struct raft_bank_result result;
     char text[RAFT_BANK_TEXT_BYTES];
     if (!raft_bank_result(bytes, &result)) {
         result = (struct raft_bank_result){.status = RAFT_BANK_BAD};
     }
-    ASSERT((size_t)result.status < sizeof codes / sizeof codes[0]);
+    ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
     raft_bank_text(call->context, &result, text);
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "balance", result.balance);
@@ -40,11 +41,11 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     if (result.status != RAFT_BANK_OK) {
         raft_http_header(call, "X-Raft-Reason", text);
     }
-    raft_http_answer_json(call, codes[result.status], json);
+    raft_http_answer_json(call, http_codes[result.status], json);
 }
 
 /* Submits the command. A copy stays in call->context, because answer() needs it for its text. */
-static void run(struct raft_http_call *call, enum raft_bank_op op, int64_t amount)
+static void send_to_app(struct raft_http_call *call, enum raft_bank_op op, int64_t amount)
 {
     const struct raft_bank_command command = {.op = op, .amount = amount};
     uint8_t bytes[RAFT_BANK_COMMAND_BYTES_MAX];
@@ -61,21 +62,21 @@ static void run(struct raft_http_call *call, enum raft_bank_op op, int64_t amoun
 
 static void query_balance(struct raft_http_call *call)
 {
-    run(call, RAFT_BANK_QUERY, 0);
+    send_to_app(call, RAFT_BANK_QUERY, 0);
 }
 
-/* Reads {"amount": N}. The app checks the amount. */
+/* Credits or debits {"amount": N}, as the route says. The app checks the amount. */
 static void update(struct raft_http_call *call)
 {
     struct raft_json *body = raft_http_body(call, true);
-    if (body == NULL) {
+    if (body == NULL) { /* The call has got its error answer. */
         return;
     }
     enum raft_json_kind kind = raft_json_kind(raft_json_get(body, "amount"));
     int64_t amount = raft_json_integer(body, "amount", 0);
     raft_json_free(&body);
     if (kind == RAFT_JSON_INTEGER) {
-        run(call, (enum raft_bank_op)call->route->op, amount);
+        send_to_app(call, (enum raft_bank_op)call->route->op, amount);
     } else if (kind == RAFT_JSON_STRING) {
         raft_http_refuse(call, 400, "\"amount\" must be an integer without quotes");
     } else {

@@ -6,7 +6,8 @@
  */
 #include "sim/inject.h"
 
-/* The steps of this fault. The epoch of an event has the step in its low bits, the leader above. */
+/* The steps of this fault. Each is a scheduled event. Its argument `epoch` has the step in the low
+ * STEP_BITS, and the leader's id above them. */
 enum step {
     CUT = 1,
     DELAY_EACH_SENDER,
@@ -20,7 +21,8 @@ enum step {
 };
 
 enum { STEP_BITS = 8, EXTRA_STEPS_MAX = 3 };
-enum { STALL_ODDS = 2, STALL_CAMPAIGNS = 3 }; /* for stall_followers() */
+/* With lease reads, stall_followers() runs instead, except in 1 of STALL_ODDS cases. */
+enum { STALL_ODDS = 2, STALL_CAMPAIGNS = 3 };
 
 static void plan_within(struct raft_sim *sim, raft_id leader, enum step step, raft_time within);
 static void plan_after(struct raft_sim *sim, raft_id leader, enum step step, raft_time after);
@@ -34,6 +36,7 @@ static uint32_t takeover_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_TAKEOVER);
 }
 
+/* A stream of random choices that no kind of fault uses. */
 static uint32_t stall_stream(void)
 {
     return raft_sim_stream(RAFT_SIM_STREAM_FAULTS, RAFT_SIM_FAULT_COUNT + 1);
@@ -87,7 +90,7 @@ void raft_sim_inject_takeover_step(struct raft_sim *sim, uint64_t epoch)
         raft_sim_campaign(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_TAKEOVER));
         break;
     case TRANSFER:
-        (void)raft_sim_transfer(sim, leader, 0); /* It may be refused. */
+        (void)raft_sim_transfer(sim, leader, 0); /* The leader chooses to whom, and may refuse. */
         break;
     case DELAY_OUTGOING:
         delay_links(sim, leader, true);
@@ -95,7 +98,7 @@ void raft_sim_inject_takeover_step(struct raft_sim *sim, uint64_t epoch)
     case DELAY_INCOMING:
         delay_links(sim, leader, false);
         break;
-    case CAMPAIGN_NEXT:
+    case CAMPAIGN_NEXT: /* the node with the next id after the leader's */
         raft_sim_campaign(sim, 1 + leader % sim->started_max);
         break;
     }
@@ -127,12 +130,13 @@ static void delay_each_sender(struct raft_sim *sim, raft_id leader)
 static void restart_other(struct raft_sim *sim, raft_id leader)
 {
     raft_id id = (raft_id)(1 + raft_sim_below(sim, takeover_stream(), sim->started_max));
-    raft_time away = raft_sim_draw(sim, takeover_stream(), 1, sim->options.election_timeout / 8);
+    raft_time downtime =
+        raft_sim_draw(sim, takeover_stream(), 1, sim->options.election_timeout / 8);
     if (id == leader || raft_sim_node(sim, id) == NULL) {
         return;
     }
-    raft_sim_crash(sim, id, UINT32_MAX);
-    raft_sim_schedule(sim, sim->now + away, RAFT_SIM_EVENT_FAULT_END, id, RAFT_SIM_FAULT_CRASH);
+    raft_sim_crash(sim, id, UINT32_MAX); /* The disk keeps all unfinished writes. */
+    raft_sim_schedule(sim, sim->now + downtime, RAFT_SIM_EVENT_FAULT_END, id, RAFT_SIM_FAULT_CRASH);
 }
 
 /* Tests leases. Pauses all others for less than an election timeout. Then they answer what the
@@ -142,13 +146,13 @@ static void stall_followers(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
     raft_time pause = raft_sim_draw(sim, stall_stream(), timeout * 3 / 4, timeout * 7 / 8);
-    raft_time silence = pause - raft_sim_draw(sim, stall_stream(), 0, timeout / 8);
+    raft_time mute_after = pause - raft_sim_draw(sim, stall_stream(), 0, timeout / 8);
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         if (id != leader) {
             raft_sim_inject_pause(sim, RAFT_SIM_FAULT_PAUSE, id, pause);
         }
     }
-    plan_after(sim, leader, DELAY_OUTGOING, silence);
+    plan_after(sim, leader, DELAY_OUTGOING, mute_after);
     plan_after(sim, leader, DELAY_INCOMING, pause + 2 * sim->options.delay_max);
     for (uint32_t i = 0; i < STALL_CAMPAIGNS; i++) {
         plan_after(sim, leader, CAMPAIGN_NEXT,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The process of one simulated node: its ports, start and crash, and an operator's requests.
+ * The process of one simulated node: its ports, start and crash, and an operator's requests. Also
+ * answers questions about all processes, such as who leads and whether they agree. process->facts
+ * is what the checkers know of the node. In a `set`, bit i is the node i + 1.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +27,7 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
     if (process->node != NULL || process->gone) {
         return;
     }
-    if (process->disk.rotten) {
+    if (process->disk.rotten) { /* A damaged disk counts as lost. */
         raft_sim_lose_disk(sim, id);
         return;
     }
@@ -64,7 +66,8 @@ static void destroy_ports(struct raft_sim_process *process)
 uint64_t raft_sim_process_digest(const struct raft_sim_process *process, uint64_t digest)
 {
     const struct raft_app *app = process->app.inner;
-    return process->sim->options.app != NULL && app->ops->digest(app) == 0 ? 0 : digest;
+    bool is_test_app = process->sim->options.app != NULL;
+    return is_test_app && app->ops->digest(app) == 0 ? 0 : digest;
 }
 
 uint64_t raft_sim_events(const struct raft_sim_process *process)
@@ -203,7 +206,8 @@ struct raft_node *raft_sim_node(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     process->is_due_valid = false; /* The caller may change its deadline. */
-    if (!process->stalled || process->resumed_at != sim->now) { /* See process.h: stalled. */
+    bool keeps_time_of_pause = process->stalled && process->resumed_at == sim->now;
+    if (!keeps_time_of_pause) {
         raft_sim_process_read_clock(process);
     }
     return process->node;
@@ -284,7 +288,7 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
         if (first.core.leader == 0) {
             first = status;
         }
-        first.digest = first.digest != 0 ? first.digest : status.digest;
+        first.digest = first.digest != 0 ? first.digest : status.digest; /* 0 = unknown */
         if (!is_settled_like(&status, &first)) {
             return false;
         }
@@ -454,10 +458,10 @@ static uint64_t get_entropy(void *context)
         return process->timeout - sim->options.election_timeout;
     }
     if (sim->now >= process->entropy_until) {
-        uint64_t slot = 2 * sim->now / sim->options.election_timeout;
+        uint64_t half_timeouts = 2 * sim->now / sim->options.election_timeout;
         uint64_t life = (process->timeout_seed << 6 | process->id) + (process->lives << 40);
-        process->entropy = raft_hash_word(raft_hash_word(RAFT_HASH_SEED, life), slot);
-        process->entropy_until = ((slot + 1) * sim->options.election_timeout + 1) / 2;
+        process->entropy = raft_hash_word(raft_hash_word(RAFT_HASH_SEED, life), half_timeouts);
+        process->entropy_until = ((half_timeouts + 1) * sim->options.election_timeout + 1) / 2;
     }
     return process->entropy;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of a cluster's settings. tree/fields.h reads and writes them by this table, for cluster
- * files (IN_FILE), for config.json (IN_COURSE) and for the stored cluster.json (IN_STORE).
+ * The table of a cluster's settings. tree/fields.h reads and writes them by this table, in three
+ * "forms": a user's cluster file (IN_FILE), the config.json of a course's message queue
+ * (IN_COURSE), and the cluster.json that raftctl stores (IN_STORE).
  */
 #include "app/apps.h"
 #include "spec/paths.h"
@@ -28,13 +29,13 @@ static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
 static const char *const copies[] = {RAFT_COPIES(X) NULL};
 #undef X
 
-/* A stored path may have any character. */
+/* Replaces the default check, which refuses unprintable characters: a stored path may have them. */
 static bool has_text(const char *text)
 {
     return text[0] != 0;
 }
 
-static bool is_recipe(const char *text)
+static bool is_object(const char *text)
 {
     return text[0] == '{';
 }
@@ -46,8 +47,9 @@ static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
 static const struct raft_fields_rows ids = {id_rows, 1};
 
 /* A row begins with the key, its kind, and the forms that allow it; IN_BOTH is IN_FILE | IN_STORE.
- * A key has two rows if its forms differ. `up -f` compares the settings that have a `given` bit.
- * `wanted` is the text for an error message. cluster.json is written in the order of the rows. */
+ * A key has two rows if its forms differ. `given` is the bit that is set if a file has the key;
+ * `up -f` compares those settings. `wanted` is the text for an error message, and `take` a function
+ * that reads the value. cluster.json is written in the order of the rows. */
 static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, IN_STORE, ALWAYS_STORED, .words = schemas,
      .wanted = "\"raftctl.cluster/1\""},
@@ -121,7 +123,7 @@ static const struct raft_fields_row rows[] = {
     {"get", OF_RECIPE},
     {"cas", OF_RECIPE},
     {"setup", OF_RECIPE},
-    {"recipe", RAFT_FIELD_TEXT, IN_STORE, SPEC(recipe), .is_fine = is_recipe, .wanted = "a recipe"},
+    {"recipe", RAFT_FIELD_TEXT, IN_STORE, SPEC(recipe), .is_fine = is_object, .wanted = "a recipe"},
     {"own_ports", RAFT_FIELD_BOOL, IN_STORE, SPEC(has_own_ports)},
     {"next_id", RAFT_FIELD_NUMBER, IN_STORE, ALWAYS_STORED, SPEC(next_id), RANGE(1, UINT32_MAX),
      .wanted = "a number"},

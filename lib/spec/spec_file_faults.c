@@ -11,7 +11,7 @@
 
 #define LINK_WANTED "links: n1>n2, n1-n2, n2 (all of its), or all"
 
-static void take_link(struct raft_fields *fields, const struct raft_tree *value)
+static void read_link(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_spec_fault *fault = fields->into;
     if ((value->kind != RAFT_TREE_TEXT && value->kind != RAFT_TREE_INTEGER) ||
@@ -24,7 +24,7 @@ static void take_link(struct raft_fields *fields, const struct raft_tree *value)
 }
 
 /* Reads one property of a bad link, such as loss or delay. */
-static void take_quality(struct raft_fields *fields, const struct raft_tree *value)
+static void read_quality(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_spec_fault *fault = fields->into;
     enum raft_link_quality quality;
@@ -38,14 +38,14 @@ static void take_quality(struct raft_fields *fields, const struct raft_tree *val
 
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
 
-/* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file gives a
- * text such as "20%", and cluster.json a plain number. */
+/* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file (IN_FILE)
+ * gives a text such as "20%", and the stored cluster.json (IN_STORE) a plain number. */
 static const struct raft_fields_row fault_rows[] = {
-    {"link", .forms = IN_FILE, .needed = IN_FILE, .take = take_link, .wanted = LINK_WANTED},
+    {"link", .forms = IN_FILE, .needed = IN_FILE, .take = read_link, .wanted = LINK_WANTED},
     {"links", RAFT_FIELD_TEXT, .forms = IN_STORE, .needed = IN_STORE, FAULT(links),
      .is_fine = raft_spec_links_are_fine, .wanted = LINK_WANTED},
 #define X(name, text, unit)                                                                        \
-    {text, .forms = IN_FILE, .take = take_quality},                                                \
+    {text, .forms = IN_FILE, .take = read_quality},                                                \
         {text,                                                                                     \
          RAFT_FIELD_NUMBER,                                                                        \
          .forms = IN_STORE,                                                                        \
@@ -75,7 +75,7 @@ void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *v
     raft_spec_reading_of(fields)->faults = value;
     for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
         struct raft_spec_fault *fault = &spec->faults[spec->faults_count++];
-        fields->into = fault;
+        fields->into = fault; /* The rows write into this struct. */
         if (raft_fields_read(fields, at, raft_spec_fault_fields) &&
             !raft_link_is_shaped(&fault->link)) {
             raft_fields_complain(fields, at,
@@ -87,6 +87,7 @@ void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *v
     fields->given |= RAFT_SPEC_GIVEN_FAULTS;
 }
 
+/* Checks that the links of each fault exist. It runs later, when the nodes are known. */
 void raft_spec_check_file_faults(struct raft_fields *fields)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);

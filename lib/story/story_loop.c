@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Loops: "for $x in A B 1..3", lines, "end". The lines are played once for each value of $x. The
- * trace of all rounds follows the end.
+ * output has the loop's lines once, and after `end` the trace of all rounds. A story may contain
+ * the trace of an earlier run: its lines begin with [, and are skipped.
  */
 #include <string.h>
 
@@ -27,23 +28,22 @@ static bool substitute(struct raft_story *story, const struct loop *loop, const 
 bool raft_story_loop(struct raft_story *story, const char **text)
 {
     struct loop loop = {.head = story->split, .line = story->line};
-    story->split = (struct raft_words){0}; /* The loop keeps the words of its head. */
+    story->split = (struct raft_words){0}; /* loop.head owns the words of this line from here on. */
     char **words = loop.head.words;
     bool good = loop.head.count >= 4 && words[1][0] == '$' && words[1][1] != '\0' &&
                 strcmp(words[2], "in") == 0;
-    good = good || raft_story_fail(story, "usage: for $x in A B 1..3");
+    good = good || raft_story_fail(story, "usage: for $x in A B 1..3"); /* It returns false. */
     good = good && find_end(story, &loop, text);
-    unsigned last = story->line;
+    unsigned end_line = story->line;
     for (size_t i = 3; good && i < loop.head.count; i++) {
         good = play_value(story, &loop, words[i]);
     }
-    story->line = good ? last : story->line;
+    story->line = good ? end_line : story->line; /* An error keeps the number of its own line. */
     raft_words_finish(&loop.head);
     return good;
 }
 
-/* Finds the body and the line `end`, and moves *text behind them. Copies these lines to the output,
- * except for those of an old trace, which begin with [. */
+/* Finds the body and the line `end`, copies them to the output, and moves *text behind them. */
 static bool find_end(struct raft_story *story, struct loop *loop, const char **text)
 {
     loop->body = *text;
@@ -60,7 +60,7 @@ static bool find_end(struct raft_story *story, struct loop *loop, const char **t
             return raft_story_fail(story, "no loop in a loop");
         }
         if (raft_story_begins(line, "end")) {
-            loop->end = line;
+            loop->end = line; /* No word may follow `end`. */
             return raft_story_split(story, line, bytes) && raft_story_options(story, 1, "", "end");
         }
     }

@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* `ahead` is the world's time minus the node's, modulo 2^64. The record has the world's times. */
-static void fill_core(struct raft_shm_node *record, const struct raft_status *core, raft_time ahead)
+/* The core has times of the node's own clock; 0 = none. Adding `offset` gives the world's time,
+ * also if the node's clock is ahead: the sum wraps around. */
+static void fill_core(struct raft_shm_node *record, const struct raft_status *core,
+                      raft_time offset)
 {
     record->role = core->role;
     record->substate = core->substate;
@@ -21,8 +23,8 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
     record->durable = core->durable;
     record->snapshot_index = core->snapshot.index;
     record->snapshot_term = core->snapshot.term;
-    record->heard = core->heard != 0 ? core->heard + ahead : 0;
-    record->election_deadline = core->election_deadline != 0 ? core->election_deadline + ahead : 0;
+    record->heard = core->heard != 0 ? core->heard + offset : 0;
+    record->election_deadline = core->election_deadline != 0 ? core->election_deadline + offset : 0;
     record->votes_granted = core->votes_granted;
     record->config_index = core->config_index;
     record->config_committed = core->config_committed ? 1 : 0;
@@ -35,13 +37,13 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
         record->peers[i].state = peer->state;
         record->peers[i].match = peer->match;
         record->peers[i].next = peer->next;
-        record->peers[i].heard = peer->heard != 0 ? peer->heard + ahead : 0;
+        record->peers[i].heard = peer->heard != 0 ? peer->heard + offset : 0;
         record->peers[i].inflight = peer->inflight;
     }
 }
 
-/* Returns the record of a node that is down, made from its disk. */
-static struct raft_shm_node read_disk(const struct raft_sim_process *process)
+/* For a node that is down. Its incarnation matches no life so far, so it is not current. */
+static struct raft_shm_node make_record_from_disk(const struct raft_sim_process *process)
 {
     const struct raft_chain *chain = &process->facts->disk.chain;
     return (struct raft_shm_node){.incarnation = process->lives + 1,
@@ -60,7 +62,7 @@ static struct raft_shm_node read_disk(const struct raft_sim_process *process)
 struct raft_shm_node raft_story_record(struct raft_sim_process *process)
 {
     if (process->node == NULL) {
-        return read_disk(process);
+        return make_record_from_disk(process);
     }
     struct raft_node_status status;
     struct raft_comms_counters counters;
@@ -111,12 +113,12 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
                                     .service = {.incarnation = process->lives},
                                     .node = raft_story_record(process)};
     node->parked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
-    if (process->node != NULL && raft_node_is_unregistered(process->node)) {
+    if (process->node != NULL && raft_node_is_unregistered(process->node)) { /* It has no vote. */
         enum raft_wait_kind kind = raft_node_wait(process->node).kind;
-        uint64_t waiting = kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT
-                               ? RAFT_SHM_WAITS_AS_COPY
-                               : RAFT_SHM_WAITS_FOR_VOTE;
-        node->node.waiting = raft_node_wait_is_for_vote(kind) ? waiting : 0;
+        uint64_t wait_flag = kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT
+                                 ? RAFT_SHM_WAITS_AS_COPY
+                                 : RAFT_SHM_WAITS_FOR_VOTE;
+        node->node.waiting = raft_node_wait_is_for_vote(kind) ? wait_flag : 0;
     }
 }
 

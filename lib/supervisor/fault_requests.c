@@ -28,7 +28,7 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
                            enum raft_shm_change change)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        bool gone = former->list[i].id != 0;
+        bool gone = former->list[i].id != 0; /* 0: the entry was free */
         for (uint32_t j = 0; gone && j < RAFT_FAULTS_MAX; j++) {
             gone = supervisor->faults.list[j].id != former->list[i].id;
         }
@@ -39,24 +39,26 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
-/* Looks for a lasting fault with this rule. *positions has a bit for each entry of the list to
- * search; the bit of the found one is cleared. */
-static bool take_rule(const struct raft_faults *faults, const char *rule, uint64_t *positions)
+/* Looks for a fault without a deadline that has this rule (its command line). *unmatched has a bit
+ * for each entry of the list to search; the bit of the found one is cleared. */
+static bool match_former_fault(const struct raft_faults *faults, const char *rule,
+                               uint64_t *unmatched)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        if ((*positions >> i & 1) != 0 && fault->until == 0 && strcmp(fault->rule, rule) == 0) {
-            *positions &= ~(UINT64_C(1) << i);
+        if ((*unmatched >> i & 1) != 0 && fault->until == 0 && strcmp(fault->rule, rule) == 0) {
+            *unmatched &= ~(UINT64_C(1) << i);
             return true;
         }
     }
     return false;
 }
 
+/* Adds the faults of the cluster file, except those that a killed supervisor has left active. */
 void raft_fault_begin(struct raft_supervisor *supervisor)
 {
     const struct raft_spec *spec = &supervisor->spec;
-    uint64_t former = supervisor->faults.used; /* of a supervisor that was killed */
+    uint64_t unmatched = supervisor->faults.used;
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_fault fault = {.kind = "link", .link = spec->faults[i].link};
         char missing[RAFT_SPEC_LINKS_BYTES];
@@ -67,7 +69,7 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
         char link[RAFT_LINK_TEXT];
         raft_link_text(&fault.link, link, sizeof link);
         snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link);
-        if (take_rule(&supervisor->faults, fault.rule, &former)) {
+        if (match_former_fault(&supervisor->faults, fault.rule, &unmatched)) {
             continue;
         }
         fault.made = raft_shm_now(supervisor->shm);
@@ -90,7 +92,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
         const struct raft_fault *fault = &faults->list[i];
         if (fault->id != 0 && raft_fault_is_over(fault)) {
             report_fault(supervisor, fault, RAFT_SHM_CHANGE_NODE_LEFT);
-            (void)raft_faults_heal(faults, fault->id, 0); /* It is there. */
+            (void)raft_faults_heal(faults, fault->id, 0); /* The count is always 1. */
         }
     }
     /* Reports each fault that affects the added node. */
@@ -174,7 +176,8 @@ static void follow_members(const struct raft_supervisor *supervisor, const struc
     }
 }
 
-/* Reads a fault; false if the request is malformed. */
+/* Reads a fault; false if the request is malformed. "rows" has a mask of receivers for each slot,
+ * and one more for the nodes that are added later. */
 static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
 {
     const struct raft_json *rows = raft_json_get(json, "rows");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Small functions that all files of the supervisor use: they look up a node, write cluster.json
- * and write events. A "child" is the supervisor's entry for the process of one node. */
+/* Small functions that all files of the supervisor use: they look up a node, store a verdict, write
+ * cluster.json and events, and link sockets. A "child" is the entry for the process of one node. */
 #include "supervisor/supervisor_state.h"
 
 #include <errno.h>
@@ -41,7 +41,7 @@ void raft_child_keep_verdict(const struct raft_supervisor *supervisor,
           record.exit_reason == RAFT_SHM_EXIT_INVARIANT))) {
         struct raft_view_checks checks;
         raft_view_checks_init(&checks);
-        raft_view_checks_read(&checks, supervisor->shm); /* It stores what it finds. */
+        raft_view_checks_read(&checks, supervisor->shm); /* It stores the verdicts in the table. */
         raft_view_checks_finish(&checks);
     }
 }
@@ -96,13 +96,13 @@ void raft_supervisor_link(const struct raft_supervisor *supervisor, const char *
     const struct raft_running *running = &supervisor->running;
     char in_run[PATH_MAX];
     char in_sockets[PATH_MAX];
-    struct stat about;
+    struct stat status;
     snprintf(in_run, sizeof in_run, "%.*s/%.24s", PATH_MAX - 32, running->run, name);
     snprintf(in_sockets, sizeof in_sockets, "%.*s/%.24s", PATH_MAX - 32, running->sockets, name);
     if (strcmp(in_run, in_sockets) == 0) {
         return;
     }
-    bool is_real_in_run = !is_ours && lstat(in_run, &about) == 0 && S_ISSOCK(about.st_mode);
+    bool is_real_in_run = !is_ours && lstat(in_run, &status) == 0 && S_ISSOCK(status.st_mode);
     const char *link_path = is_real_in_run ? in_sockets : in_run;
     (void)unlink(link_path); /* It may not be there. */
     if (symlink(is_real_in_run ? in_run : in_sockets, link_path) != 0) {

@@ -3,7 +3,8 @@
  * raft_view_read() copies the records from the status table. raft_view_judge() derives the rest in
  * this order: members (members.c), leader and quorum (contact.c), each node's state, health. A
  * "polled" node is a server whose state comes only from probes. A "watched" server runs elsewhere:
- * its cluster lacks RAFT_CAN_CONTROL.
+ * its cluster lacks RAFT_CAN_CONTROL. In a raft_view_node, `service` is the supervisor's record of
+ * the process, `node` the node's own record, and `cause` what keeps it from working.
  */
 #include "view/view.h"
 
@@ -50,10 +51,11 @@ void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
 /* Has the last probe of this server got an answer with a field? */
 static bool has_answered(const struct raft_view_node *node)
 {
-    uint32_t unknown = node->node.unknown;
+    uint32_t unknown = node->node.unknown; /* bits of unknown fields, and flags of the probe */
+    bool knows_a_field = (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL;
     return raft_view_is_up(node) && raft_view_is_current(node) &&
            (unknown & RAFT_SHM_SILENT) == 0 &&
-           ((unknown & RAFT_SHM_ANSWERED) != 0 || (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL);
+           ((unknown & RAFT_SHM_ANSWERED) != 0 || knows_a_field);
 }
 
 void raft_view_judge(struct raft_view *view)
@@ -140,6 +142,7 @@ const char *raft_view_member_name(uint32_t flags)
 
 const char *raft_view_process_name(const struct raft_view_node *node)
 {
+    /* TOLD: the probe got an answer, but that names a problem. */
     bool is_denied = node->is_silent && node->cause.kind == RAFT_SHM_CAUSE_TOLD;
     return is_denied ? "denied" : node->is_silent ? "silent" : raft_shm_process_name(node->process);
 }
@@ -189,7 +192,7 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
     bool has_pid = runs || process == RAFT_SHM_PROCESS_STOPPING ||
                    (process == RAFT_SHM_PROCESS_STARTING && !is_forking);
     node->process = process;
-    if (has_pid && state == 0) {
+    if (has_pid && state == 0) { /* The process has ended. */
         node->process = RAFT_SHM_PROCESS_DOWN;
     } else if (runs) {
         node->process = state == 'T' ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
@@ -219,17 +222,18 @@ static void find_timing(struct raft_view *view, const struct raft_view_node *lea
 /* The node that claims to lead is the leader only if a majority has heard it lately. */
 static void find_leader(struct raft_view *view)
 {
-    const struct raft_view_node *best = raft_view_claimant(view);
-    find_timing(view, best);
-    if (best == NULL || raft_view_has_other_founding(best) || raft_view_has_second_group(view)) {
+    const struct raft_view_node *claimant = raft_view_claimant(view);
+    find_timing(view, claimant);
+    if (claimant == NULL || raft_view_has_other_founding(claimant) ||
+        raft_view_has_second_group(view)) {
         return;
     }
-    raft_time heard = raft_view_majority_heard(view, best, RAFT_MEMBER_VOTER);
+    raft_time heard = raft_view_majority_heard(view, claimant, RAFT_MEMBER_VOTER);
     raft_time old_half =
-        view->joint ? raft_view_majority_heard(view, best, RAFT_MEMBER_OLD_VOTER) : heard;
+        view->joint ? raft_view_majority_heard(view, claimant, RAFT_MEMBER_OLD_VOTER) : heard;
     heard = old_half < heard ? old_half : heard;
     if (heard != 0 && view->now - heard <= view->patience) {
-        view->leader = best->id;
+        view->leader = claimant->id;
         expect_change_at(view, view->quorum == 1 ? UINT64_MAX : heard + view->patience + 1);
     } else {
         /* Its next heartbeat may confirm it, without an event. */
@@ -286,7 +290,7 @@ static void find_highest(struct raft_view *view)
 
 /* Sets the cause APART for a server that is not seen to follow the leader, and for a program that
  * refuses the leader's appends. Such nodes do not report this themselves. */
-static void note_if_not_following(struct raft_view *view, struct raft_view_node *node)
+static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool refuses =
@@ -311,15 +315,15 @@ static void judge_nodes(struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
-        note_if_not_following(view, node);
+        set_cause_if_apart(view, node);
         /* A leader of the highest term is not stale while nodes of unknown role may follow it. */
         bool may_lead = (view->unknown & RAFT_KNOWN_LEADER) != 0 && node->node.term == view->term &&
                         (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
         node->stale_leader =
             leads && node->id != view->leader && !may_lead && !raft_view_is_contested(view);
-        bool is_old = (node->node.unknown & RAFT_SHM_SILENT) != 0;
+        bool is_outdated = (node->node.unknown & RAFT_SHM_SILENT) != 0;
         node->lag =
-            raft_view_knows(node, RAFT_KNOWN_COMMIT) && !is_old && !may_be_foreign(view, node)
+            raft_view_knows(node, RAFT_KNOWN_COMMIT) && !is_outdated && !may_be_foreign(view, node)
                 ? (int64_t)(view->commit - node->node.commit)
                 : -1;
         node->heartbeat_age_ms = -1;
@@ -338,7 +342,7 @@ static void judge_nodes(struct raft_view *view)
 
 static void read_faults(const struct raft_shm *shm, struct raft_view *view)
 {
-    uint64_t epoch = UINT64_MAX;
+    uint64_t epoch = UINT64_MAX; /* no version is known, so it reads in any case */
     if (!raft_shm_faults_read(shm, &epoch, &view->faults)) {
         raft_faults_init(&view->faults);
     }
@@ -362,7 +366,8 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
         raft_shm_disk_read(shm, node->slot, &node->disk);
         raft_shm_cause(shm, node->slot, &node->node, &node->cause);
         raft_view_read_probe_note(shm, node);
-        if (node->disk.present != 0 || node->cause.kind != RAFT_SHM_CAUSE_NONE) {
+        bool is_writing = node->disk.present != 0;
+        if (is_writing || node->cause.kind != RAFT_SHM_CAUSE_NONE) {
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }
     }
