@@ -24,7 +24,7 @@ const struct command command_help = {
     .run = run_help,
 };
 
-enum { OPTION_COLUMNS = 26 };
+enum { OPTION_COLUMNS = 26 }; /* the width of "  -x, --name VALUE", before the option's help */
 
 static const struct {
     int code;
@@ -54,7 +54,7 @@ static void print_options(const struct option_row *rows)
         snprintf(name, sizeof name, "--%s %s", rows->name, metavar);
         snprintf(help, sizeof help, rows->env != NULL ? "%s [%s]" : "%s", rows->help, rows->env);
         printf(rows->letter != 0 ? "  -%c, " : "      ", rows->letter);
-        printf("%-*s", OPTION_COLUMNS - 6, name);
+        printf("%-*s", OPTION_COLUMNS - (int)strlen("  -x, "), name);
         print_wrapped(help, OPTION_COLUMNS);
     }
 }
@@ -65,7 +65,7 @@ static void print_command(const struct command *command)
     snprintf(usage, sizeof usage, "usage: raftctl [-c NAME] %s%s%s%s", command->name,
              command->options != NULL ? " [options]" : "", command->usage[0] != 0 ? " " : "",
              command->usage);
-    print_wrapped(usage, 7);
+    print_wrapped(usage, (int)strlen("usage: "));
     printf("\n%s", command->summary);
     if (command->alias != NULL) {
         printf(" (also: %s)", command->alias);
@@ -101,8 +101,7 @@ static void add_group(struct help_column *column, const char *heading, enum comm
     }
 }
 
-/* Prints a group in one line. */
-static void print_group(const char *heading, enum command_group group, const char *page)
+static void print_group_in_one_line(const char *heading, enum command_group group, const char *page)
 {
     printf("%s", heading);
     for (uint32_t i = 0; i < commands_count; i++) {
@@ -124,12 +123,12 @@ static void print_overview(void)
     printf("usage: raftctl [-c NAME] COMMAND .. help COMMAND|options|targets|time|exit-codes\n");
     printf("Learn these first: up, status, put, kill, freeze, step, thaw, down\n");
     for (uint32_t i = 0; i < COLUMN_LINES; i++) {
-        printf("%-*s%s\n", right.lines[i][0] != 0 ? COLUMN_BYTES : 0, left.lines[i],
-               right.lines[i]);
+        int left_width = right.lines[i][0] != 0 ? COLUMN_BYTES : 0; /* no blanks at the end */
+        printf("%-*s%s\n", left_width, left.lines[i], right.lines[i]);
     }
-    print_group("Nodes", GROUP_NODES, "man raftctl");
-    print_group("Data ", GROUP_DATA, "man 7 raftctl-rest");
-    print_group("Tools", GROUP_TOOLS, "man raftctl");
+    print_group_in_one_line("Nodes", GROUP_NODES, "man raftctl");
+    print_group_in_one_line("Data ", GROUP_DATA, "man 7 raftctl-rest");
+    print_group_in_one_line("Tools", GROUP_TOOLS, "man raftctl");
 }
 
 static const char targets_help[] =

@@ -20,10 +20,10 @@ struct wait_run {
     struct raft_shm_cursor cursor;
     uint64_t end;                  /* monotonic ns */
     uint64_t true_since;           /* monotonic ns, 0 = not true now */
-    uint64_t died;                 /* by slot: nodes that died unexpectedly */
+    uint64_t died_slots;           /* mask of the nodes that died unexpectedly */
     bool hides_leader;             /* the messages of a program show no leader */
     raft_id dead;                  /* one that died unexpectedly; 0 = none */
-    bool has_event;                /* is_awaited was true */
+    bool has_awaited_event;        /* waiting->is_awaited was true for an event */
     bool has_node_ended;           /* waiting->node has ended, also by a command */
     uint64_t tested_at;            /* when the condition was last tested, in ns */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
@@ -43,6 +43,7 @@ int waiting_run(struct call *call, struct waiting *waiting)
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     int code = EXIT_DONE;
     for (;;) {
+        /* Reads the table's bell first, so that a change during the tests ends the sleep below. */
         uint32_t bell = raft_shm_bell(call->shm);
         follow_events(&run);
         call_refresh(call);
@@ -96,7 +97,7 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
     }
 }
 
-/* Reads the next event. cursor->lost counts only the lost events that may be after this seq. */
+/* Reads the next event. Clears cursor->lost if no lost event can have a seq above `after`. */
 static bool read_event(const struct call *call, uint64_t after, struct raft_shm_cursor *cursor,
                        struct raft_shm_event *event)
 {
@@ -107,7 +108,7 @@ static bool read_event(const struct call *call, uint64_t after, struct raft_shm_
 
 /* After events were lost, each `event` or `substate` term without a match is unknown. Call it
  * after raft_condition_holds(). True: there is such a term. */
-static bool mark_lost(struct raft_condition *condition, const struct raft_shm_cursor *cursor)
+static bool mark_unknown(struct raft_condition *condition, const struct raft_shm_cursor *cursor)
 {
     bool has_marked = false;
     for (uint32_t i = 0; cursor->lost > 0 && i < condition->terms_count; i++) {
@@ -127,7 +128,7 @@ static bool test_condition(struct raft_condition *condition, const struct raft_v
                            const struct raft_shm_cursor *cursor)
 {
     bool holds = raft_condition_holds(condition, view);
-    return mark_lost(condition, cursor) ? holds && raft_condition_is_holding(condition) : holds;
+    return mark_unknown(condition, cursor) ? holds && raft_condition_is_holding(condition) : holds;
 }
 
 bool waiting_test(struct call *call, struct raft_condition *condition,
@@ -164,18 +165,21 @@ static void follow_events(struct wait_run *run)
         if (event.seq <= run->waiting->after) {
             continue;
         }
-        run->has_event = run->has_event || (run->waiting->is_awaited != NULL &&
-                                            run->waiting->is_awaited(&event, run->waiting));
+        run->has_awaited_event =
+            run->has_awaited_event ||
+            (run->waiting->is_awaited != NULL && run->waiting->is_awaited(&event, run->waiting));
         /* A user's program has sent fields that cannot be read, so its leader stays unknown. */
         run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0;
-        bool death = event.type == RAFT_SHM_EVENT_PROCESS &&
-                     (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
-        run->has_node_ended |= death && run->waiting->node != 0 && event.node == run->waiting->node;
-        const struct raft_view_node *node =
-            death && run->call->view != NULL ? raft_view_find(run->call->view, event.node) : NULL;
+        bool is_death = event.type == RAFT_SHM_EVENT_PROCESS &&
+                        (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
+        run->has_node_ended |=
+            is_death && run->waiting->node != 0 && event.node == run->waiting->node;
+        const struct raft_view_node *node = is_death && run->call->view != NULL
+                                                ? raft_view_find(run->call->view, event.node)
+                                                : NULL;
         if (node != NULL && !was_asked(run->call, &event, node->slot)) {
             run->dead = event.node;
-            run->died |= UINT64_C(1) << node->slot;
+            run->died_slots |= UINT64_C(1) << node->slot;
         }
     }
 }
@@ -199,7 +203,7 @@ static int explain(struct wait_run *run, int code, const char *what)
 {
     complain(run->call, code, "%s", what);
     raft_condition_explain(run->waiting->condition, run->call->view, stderr);
-    if (mark_lost(run->waiting->condition, &run->cursor)) {
+    if (mark_unknown(run->waiting->condition, &run->cursor)) {
         fprintf(stderr, "some events were overwritten before they were read\n");
     }
     explain_cause(run->call);
@@ -224,7 +228,7 @@ static bool lost_quorum(const struct wait_run *run)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
-        bool has_died = (run->died >> node->slot & 1) != 0;
+        bool has_died = (run->died_slots >> node->slot & 1) != 0;
         left -= votes && has_died && node->process == RAFT_SHM_PROCESS_DOWN;
     }
     return left < view->quorum;
@@ -249,8 +253,9 @@ static int decide(struct wait_run *run)
     uint64_t now = raft_clock_ns();
     run->tested_at = now;
     bool is_ready = (!waiting->quorum_matters || have_all_started(view)) &&
-                    (waiting->is_awaited == NULL || run->has_event);
+                    (waiting->is_awaited == NULL || run->has_awaited_event);
     bool holds = test_condition(waiting->condition, view, &run->cursor) && is_ready;
+    /* The same, except that any leader counts as `stable`. */
     bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
     /* The condition `stable` measures hold_ms itself. */
     bool stable = raft_condition_is_only_stable(waiting->condition);
@@ -265,7 +270,7 @@ static int decide(struct wait_run *run)
     if (waiting->or_fail != NULL && test_condition(waiting->or_fail, view, &run->cursor)) {
         return explain(run, EXIT_FALSE, "the condition of --or-fail came true");
     }
-    if (waiting->or_fail != NULL && mark_lost(waiting->or_fail, &run->cursor) &&
+    if (waiting->or_fail != NULL && mark_unknown(waiting->or_fail, &run->cursor) &&
         raft_condition_may_hold(waiting->or_fail)) {
         return explain(run, EXIT_INCONCLUSIVE,
                        "the condition of --or-fail may have come true: events were overwritten");
@@ -283,7 +288,7 @@ static int decide(struct wait_run *run)
     if (view->cluster.going_down != 0 && !view_runs(view)) {
         return explain(run, EXIT_NOT_RUNNING, "the cluster went down");
     }
-    if (run->has_node_ended && run->has_event) {
+    if (run->has_node_ended && run->has_awaited_event) {
         return EXIT_DONE;
     }
     if (run->has_node_ended && view->cluster.going_down == 0) {

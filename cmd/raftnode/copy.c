@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Copies a log into a new store, and saves that store as one file. */
+/* Copies a log into a new store, and saves that store as one file, for --backup and --recover.
+ * Several functions end with raft_text_fail() also after a success: it returns the given code, and
+ * the message is used only after an error. */
 #include "copy.h"
 
 #include <errno.h>
@@ -54,7 +56,7 @@ static int make_unnamed_file(const char *directory)
     (void)snprintf(path, sizeof path, "%s/.copy.XXXXXX", directory);
     int fd = mkostemp(path, O_CLOEXEC);
     if (fd >= 0) {
-        (void)unlink(path); /* After an error the file keeps its name. */
+        (void)unlink(path); /* If this fails, the file is only left behind. */
     }
     return fd;
 }
@@ -192,7 +194,7 @@ static enum raft_error copy_snapshot(struct copy *copy)
     return error;
 }
 
-static void note_config(struct copy *copy, const struct raft_entry *entry)
+static void update_config(struct copy *copy, const struct raft_entry *entry)
 {
     const struct raft_span payload = {entry->data, entry->bytes};
     if (entry->type == RAFT_ENTRY_CONFIG &&
@@ -213,10 +215,11 @@ static enum raft_error copy_entries(struct copy *copy)
         error = raft_log_read(copy->from, next, state->last, BUFFER_BYTES, entries, &write.count,
                               buffer);
         for (uint32_t i = 0; error == RAFT_OK && i < write.count; i++) {
-            note_config(copy, &entries[i]);
+            update_config(copy, &entries[i]);
         }
         next += write.count;
-        write.commit = next > state->commit ? state->commit : 0; /* once that entry is copied */
+        bool has_reached_commit = next > state->commit;
+        write.commit = has_reached_commit ? state->commit : 0;
         error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
     }
     return error;
@@ -262,7 +265,8 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
                                 ? raft_log_lmdb_open(&options, &copy->to, NULL, 0)
                                 : raft_error_of_errno(errno);
     error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
-    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error; /* It is no copy. */
+    /* Writes the label again, in case the store has taken itself for a copy when it was opened. */
+    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error;
     raft_log_close(&copy->to);
     (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
     (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);
@@ -286,19 +290,19 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
         return copy_to_end(copy->fd, STDOUT_FILENO) ? RAFT_OK
                                                     : copy_fail(copy, "write to", "the output");
     }
-    /* Two processes may save one file. If the folder has no locks, they must not overlap. */
+    /* The lock lets two processes save the same file in turn. Not all file systems have locks. */
     (void)snprintf(part, sizeof part, "%s", file);
     int folder = open(dirname(part), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     (void)flock(folder, LOCK_EX);
     (void)snprintf(part, sizeof part, "%s.part", file);
-    (void)unlink(part); /* of a killed process */
+    (void)unlink(part); /* A killed process may have left it. */
     int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
     enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
     error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd, owner, group) : error;
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
                     fsync(fd) == 0 && rename(part, file) == 0;
-    error = is_saved || error != RAFT_OK ? error : copy_fail(copy, "write", file);
+    error = error == RAFT_OK && !is_saved ? copy_fail(copy, "write", file) : error;
     (void)close(fd); /* It was synced. */
     if (!is_saved) {
         (void)unlink(part);

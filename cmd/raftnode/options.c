@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "raft/types.h"
 
-/* The type of an option's value. INDEX is a signed number, ID any number from 1 to UINT32_MAX. */
-enum kind { KIND_TEXT, KIND_INDEX, KIND_HEX, KIND_ID, KIND_FD, KIND_FLAG };
+/* The type of an option's value. POSITIVE is a number from 1 to UINT32_MAX. */
+enum kind { KIND_TEXT, KIND_SIGNED, KIND_HEX, KIND_POSITIVE, KIND_FD, KIND_FLAG };
 
 /* An option: how it is read, and its line in the help. */
 struct option_line {
@@ -27,7 +27,7 @@ struct option_line {
 #define AT(field) offsetof(struct node_options, field)
 static const struct option_line rows[] = {
     {"spec", "FILE", KIND_TEXT, AT(spec), "the cluster's file (cluster.json)"},
-    {"id", "ID", KIND_ID, AT(id), "which of its nodes this is"},
+    {"id", "ID", KIND_POSITIVE, AT(id), "which of its nodes this is"},
     {"endpoint", "HOST:PORT", KIND_TEXT, AT(endpoint),
      "where it is, if the file does not say that"},
     {"data", "DIR", KIND_TEXT, AT(data), "the node's log; made if missing"},
@@ -43,13 +43,13 @@ static const struct option_line rows[] = {
      "where a fresh node with an empty store begins (start.json)"},
     {"lease-reads", NULL, KIND_FLAG, AT(lease_reads),
      "answer reads by lease: for all nodes or none, needs good clocks"},
-    {"snapshot-every", "N", KIND_ID, AT(snapshot_every),
+    {"snapshot-every", "N", KIND_POSITIVE, AT(snapshot_every),
      "take a snapshot after so many entries (default: 8192)"},
-    {"snapshot-keep", "N", KIND_ID, AT(snapshot_keep),
+    {"snapshot-keep", "N", KIND_POSITIVE, AT(snapshot_keep),
      "entries before a snapshot that stay (default: 1024)"},
     {"dump", "DIR", KIND_TEXT, AT(dump), "print the log of a node that does not run, and end"},
-    {"first", "A", KIND_INDEX, AT(first), "with --dump: from this entry on; -1 is the last one"},
-    {"last", "B", KIND_INDEX, AT(last), "with --dump: up to this entry"},
+    {"first", "A", KIND_SIGNED, AT(first), "with --dump: from this entry on; -1 is the last one"},
+    {"last", "B", KIND_SIGNED, AT(last), "with --dump: up to this entry"},
     {"json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object a line"},
     {"lost", NULL, KIND_FLAG, AT(lost),
      "with --dump: print only where the log ends, and where it had ended"},
@@ -69,6 +69,7 @@ static const struct option_line rows[] = {
 #undef AT
 
 enum { ROWS = sizeof rows / sizeof rows[0], FIRST_ROW = 256 }; /* getopt's value of rows[0] */
+enum { OPERAND = 1 }; /* getopt's value of a word that is no option */
 
 /* Writes to the caller's `message` of `bytes` bytes. Its value is false. */
 #define REFUSE(...) (raft_text_fail(message, bytes, RAFT_INVALID, __VA_ARGS__) == RAFT_OK)
@@ -97,13 +98,13 @@ static bool set_option(const struct option_line *row, const char *text,
     case KIND_FLAG:
         *(bool *)field = true;
         break;
-    case KIND_INDEX:
+    case KIND_SIGNED:
         is_valid = read_number(text + (text[0] == '-' ? 1 : 0), 10, INT64_MAX, &number);
         *(int64_t *)field = text[0] == '-' ? -(int64_t)number : (int64_t)number;
         break;
     case KIND_HEX:
         return read_number(text, 16, UINT64_MAX, field);
-    case KIND_ID:
+    case KIND_POSITIVE:
         is_valid = read_number(text, 10, UINT32_MAX, &number) && number != 0;
         *(uint32_t *)field = (uint32_t)number;
         break;
@@ -115,7 +116,7 @@ static bool set_option(const struct option_line *row, const char *text,
     return is_valid;
 }
 
-/* Reads CONFIG, then INDEX. */
+/* Stores a word that is no option. The first one is CONFIG, the second INDEX. */
 static bool set_operand(const char *text, struct node_options *options, char *message, size_t bytes)
 {
     uint64_t index = 0;
@@ -177,6 +178,7 @@ static bool find_job(const struct node_options *options, const char **job, char 
     return true;
 }
 
+/* An option counts as given if its value is not the default. */
 static void warn_of_dump_options(const struct node_options *options)
 {
     const char *ignored = options->lost         ? "--lost"
@@ -202,7 +204,8 @@ static bool check_options(const struct node_options *options, char *message, siz
         return true;
     }
     warn_of_dump_options(options);
-    if (options->config != NULL && (is_copy_job(options) || (options->status && !options->check))) {
+    bool is_status_job = options->status && !options->check; /* --check takes precedence. */
+    if (options->config != NULL && (is_copy_job(options) || is_status_job)) {
         return REFUSE("%s does not go with a config (see --help)", job);
     }
     if (options->data == NULL && job != NULL && !is_query_job(options)) {
@@ -246,7 +249,7 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
         int argument = rows[i].argument != NULL ? required_argument : no_argument;
         long_options[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
     }
-    /* "-" returns each operand in its place, as 1; ":" returns ':' for a missing argument. */
+    /* "-" returns each operand in its place; ":" returns ':' for a missing argument. */
     for (int at = 1, found; (found = getopt_long(argc, argv, "-:", long_options, NULL)) != -1;
          at = optind) {
         if (found == '?') {
@@ -256,10 +259,10 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
             const struct option_line *row = &rows[optopt - FIRST_ROW];
             return REFUSE("--%s needs %s", row->name, row->argument);
         }
-        if (found == 1 && !set_operand(optarg, options, message, bytes)) {
+        if (found == OPERAND && !set_operand(optarg, options, message, bytes)) {
             return false;
         }
-        if (found != 1 && !set_option(&rows[found - FIRST_ROW], optarg, options)) {
+        if (found != OPERAND && !set_option(&rows[found - FIRST_ROW], optarg, options)) {
             const struct option_line *row = &rows[found - FIRST_ROW];
             return REFUSE("--%s: \"%s\" is not a valid %s", row->name, optarg, row->argument);
         }

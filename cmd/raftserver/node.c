@@ -21,7 +21,7 @@
 #include "wire.h"
 
 enum { STEP_MS = 200 };     /* the time in which a frozen program must process one input */
-enum { REST_MS = 10 };      /* between two checks of await_others() */
+enum { CHECK_MS = 10 };     /* between two checks of await_others_if_leader() */
 enum { REQUEST_POLLS = 2 }; /* one opens the connection, and the next sends */
 enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has ended */
 
@@ -36,11 +36,12 @@ void server_tell_change(uint32_t change, uint64_t a, const char *text)
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }
 
-/* Adds `ready` to the relay's epoll set, or removes it. A turn then checks both with one call. */
-static void link_ready(int operation)
+/* Adds the descriptor server.ready (the program's output and the probes) to the relay's epoll set,
+ * or removes it. While it is there, a turn checks both with one call. */
+static void change_ready_watch(int operation)
 {
     struct epoll_event event = {.events = EPOLLIN};
-    if (server.relay != NULL) { /* It fails if nothing changes. */
+    if (server.relay != NULL) { /* The call fails if the set is already as wanted. */
         (void)epoll_ctl(raft_relay_fd(server.relay), operation, server.ready, &event);
     }
 }
@@ -56,13 +57,14 @@ void server_wait(int ms)
     struct pollfd fds[] = {
         {.fd = adapter.lines.ready, .events = POLLIN},
         {.fd = server.relay != NULL ? raft_relay_fd(server.relay) : -1, .events = POLLIN}};
-    link_ready(EPOLL_CTL_DEL); /* The probes are not served here. */
-    (void)poll(fds, 2, ms);    /* The caller checks what has happened. */
-    link_ready(EPOLL_CTL_ADD);
+    change_ready_watch(EPOLL_CTL_DEL); /* The probes are not served here. */
+    (void)poll(fds, 2, ms);            /* The caller checks what has happened. */
+    change_ready_watch(EPOLL_CTL_ADD);
     (void)poll_relay();
 }
 
-/* Writes a log line in JSON as "msg: error", which is shorter. Returns the end of the text. */
+/* Copies a line of the program's log. A line in JSON is shortened to "msg: error". Returns the end
+ * of the copy. */
 static char *copy_line(char *to, const char *line, size_t length)
 {
     struct raft_json *json = NULL;
@@ -85,6 +87,7 @@ static char *drop_time_stamps(const char *lines)
     char *text = raft_malloc(strlen(lines) + 1);
     char *end = text;
     while (*lines != 0) {
+        /* The first %n follows the date and time, the second an optional level such as "C | ". */
         int stamp = 0;
         (void)sscanf(lines,
                      "%*4[0-9]%*1[-/]%*[-/0-9]%*1[ T]%*[0-9:.,Z]%*[ ]%n%*1[A-Z]%*1[ ]|%*[ ]%n",
@@ -142,7 +145,7 @@ static bool is_other_stopping(void)
 
 /* Returns whether this node leads. A leader first waits until the other stopping nodes have ended,
  * because etcd would wait 7 s for one of them to take over. */
-static bool await_others(const struct raft_node *node)
+static bool await_others_if_leader(const struct raft_node *node)
 {
     struct raft_node_status status;
     uint64_t began = raft_clock_ms();
@@ -151,7 +154,7 @@ static bool await_others(const struct raft_node *node)
     bool leads = adapter.lines.program != NULL && status.core.role == RAFT_ROLE_LEADER;
     while (leads && raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
         seen = is_other_stopping() ? raft_clock_ms() : seen;
-        server_wait(REST_MS);
+        server_wait(CHECK_MS);
         (void)lines_fill(&adapter.lines); /* only for the log */
     }
     return leads;
@@ -185,7 +188,7 @@ static enum raft_error start(struct raft_node *node, raft_time now)
     if (server.relay != NULL) {
         raft_relay_set_gate(server.relay, raft_gate_of(adapter.common.comms));
     }
-    link_ready(EPOLL_CTL_ADD);
+    change_ready_watch(EPOLL_CTL_ADD);
     wire_start();
     return raft_comms_start(adapter.common.comms, raft_node_receive, node);
 }
@@ -195,7 +198,7 @@ static void destroy(struct raft_node *node)
     if (server.relay != NULL) {
         raft_relay_set_gate(server.relay, NULL);
     }
-    (void)await_others(node); /* The program ends in any role. */
+    (void)await_others_if_leader(node); /* The program is stopped in any role. */
     wire_stop();
     probes_close();
     raft_comms_stop(adapter.common.comms);
@@ -244,7 +247,7 @@ static void run(struct raft_node *node)
 }
 
 /* Lets a frozen program process a request or a message, so that the step shows what it causes. */
-static void await_step(void)
+static void process_input_if_frozen(void)
 {
     bool is_step = raft_gate_is_closed(raft_gate_of(adapter.common.comms));
     for (int i = 0; i < REQUEST_POLLS && is_step; i++) {
@@ -257,7 +260,7 @@ static void submit(struct raft_node *node, const struct raft_session_name *name,
                    struct raft_span command, raft_node_done done, void *context)
 {
     clients_submit(node, name, command, done, context);
-    await_step();
+    process_input_if_frozen();
 }
 
 static void receive(void *node, const struct raft_packet *packet, const struct raft_address *from)
@@ -268,7 +271,7 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     }
     wire_receive(packet);
     if (packet->kind == RAFT_PACKET_REQUEST || packet->kind == RAFT_PACKET_LINE) {
-        await_step();
+        process_input_if_frozen();
     }
 }
 
@@ -281,7 +284,9 @@ static void hide_lower_commit(struct raft_node_status *status)
     static raft_index former; /* the highest one before the last sign of a restart */
     static uint32_t ports;
     uint32_t count = server.relay != NULL ? raft_relay_count_ports(server.relay) : 0;
-    if (server.relay != NULL ? count != ports : (status->unknown & RAFT_SHM_SILENT) != 0) {
+    bool is_silent = (status->unknown & RAFT_SHM_SILENT) != 0;
+    bool may_have_restarted = server.relay != NULL ? count != ports : is_silent;
+    if (may_have_restarted) {
         former = adapter.lines.program != NULL ? highest : 0;
     }
     ports = count;
@@ -303,7 +308,7 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
 /* etcd hands over leadership before it ends. Its messages pass only while the node runs. */
 static bool terminate(struct raft_node *node)
 {
-    if (is_terminated || !wire_is_used() || !await_others(node)) {
+    if (is_terminated || !wire_is_used() || !await_others_if_leader(node)) {
         return false;
     }
     raft_program_terminate(adapter.lines.program, raft_shm_now(adapter.shm) * 1000);
@@ -311,7 +316,7 @@ static bool terminate(struct raft_node *node)
     return true;
 }
 
-/* These two pass on that a watched raftnode has lost its data. */
+/* This function and the next one report that a watched raftnode has lost its data, and its vote. */
 static bool is_unregistered(const struct raft_node *node)
 {
     (void)node;

@@ -2,7 +2,8 @@
  *
  * raftshim PATH ARGV0 [ARGUMENT..] loads the program PATH as execve() would, so it also works for
  * static programs. start() turns the traps on, maps the ELF files of the program and its dynamic
- * linker, builds a stack, and jumps to the entry point.
+ * linker, builds a stack, and jumps to the entry point. REAL(name, ..) makes a system call that is
+ * not trapped.
  */
 #include <elf.h>
 #include <fcntl.h>
@@ -21,6 +22,7 @@ struct shim_image {
 
 char *program_path;
 
+/* Maps zeroed memory for the whole segment, and then its part of the file over it. */
 static bool load_segment(long fd, const Elf64_Phdr *segment, long base)
 {
     long page_offset = (long)segment->p_vaddr % PAGE;
@@ -34,20 +36,21 @@ static bool load_segment(long fd, const Elf64_Phdr *segment, long base)
                                        (long)segment->p_offset - page_offset) < 0)) {
         return false;
     }
+    /* The rest of the file's last page belongs to .bss, so it must be zero. */
     if (segment->p_memsz > segment->p_filesz && (rights & PROT_WRITE) != 0) {
         memset((char *)at + file_bytes, 0, (size_t)(whole_pages(file_bytes) - file_bytes));
     }
     return true;
 }
 
-static void load(const char *path, struct shim_image *image)
+static void load_elf(const char *path, struct shim_image *image)
 {
     Elf64_Ehdr head = {0};
     Elf64_Phdr segments[SEGMENTS] = {{0}};
     long fd = REAL(open, path, O_RDONLY);
     long end = 0;
     REAL(read, fd, &head, sizeof head);
-    bool is_valid = skip_prefix((char *)head.e_ident, ELFMAG "\2") != NULL &&
+    bool is_valid = skip_prefix((char *)head.e_ident, ELFMAG "\2") != NULL && /* 2: 64 bits */
                     head.e_machine == EM_X86_64 && head.e_phnum <= SEGMENTS &&
                     REAL(pread64, fd, segments, head.e_phnum * sizeof *segments, head.e_phoff) > 0;
     for (const Elf64_Phdr *p = segments; p < segments + SEGMENTS; p++) {
@@ -102,13 +105,15 @@ static long copy_vdso(const Elf64_Ehdr *real)
  * them their texts. `from` points at ARGV0 on our own stack, which has the same layout. */
 static long *make_stack(long count, char **from, const struct shim_image *program, long linker)
 {
-    char *bottom = allocate(3L * STACK_BYTES); /* The kernel allows less than 8 MB of each. */
+    /* Three parts: free stack, pointers, texts. The kernel allows less than 8 MB of each. */
+    char *bottom = allocate(3L * STACK_BYTES);
     long *stack = (long *)(bottom + STACK_BYTES);
     char *text = bottom + 2L * STACK_BYTES;
     long *to = stack;
-    REAL(mprotect, bottom, PAGE, PROT_NONE);
+    REAL(mprotect, bottom, PAGE, PROT_NONE); /* a guard against stack overflow */
     *to++ = count;
-    for (int list = 0; list < 2; list++, from++, to++) { /* the arguments, then the environment */
+    /* Copies two lists: the arguments and the environment. Each ends with a NULL. */
+    for (int list = 0; list < 2; list++, from++, to++) {
         for (; *from != NULL; text += strlen(*from++) + 1) {
             *to++ = (long)memcpy(text, *from, strlen(*from));
         }
@@ -119,15 +124,15 @@ static long *make_stack(long count, char **from, const struct shim_image *progra
                          [AT_ENTRY] = program->entry,    [AT_BASE] = linker,
                          [AT_PLATFORM] = (long)"x86_64", [AT_RANDOM] = (long)text,
                          [AT_EXECFN] = (long)path};
+    /* Copies the auxiliary vector, which has pairs of a key and a value. */
     for (const union shim_word *aux = (void *)from; aux[0].n != AT_NULL; aux += 2) {
         if (aux[0].n == AT_HWCAP2 && (aux[1].n & HAS_FSGSBASE) == 0) {
             end_life(RAFT_VIRTUAL_MACHINE, 0, "the processor or the kernel lacks FSGSBASE");
         }
         bool is_ours = aux[0].n <= AT_EXECFN && ours[aux[0].n] != 0;
         *to++ = aux[0].n;
-        *to++ = aux[0].n == AT_SYSINFO_EHDR ? copy_vdso(aux[1].p)
-                : is_ours                   ? ours[aux[0].n]
-                                            : aux[1].n;
+        long value = is_ours ? ours[aux[0].n] : aux[1].n;
+        *to++ = aux[0].n == AT_SYSINFO_EHDR ? copy_vdso(aux[1].p) : value;
     }
     return stack;
 }
@@ -144,9 +149,9 @@ void start(long *first)
     paths_begin();
     calls_begin();
     program_path = argv[1];
-    load(program_path, &program);
+    load_elf(program_path, &program);
     if (program.interpreter[0] != 0) {
-        load(program.interpreter, &linker);
+        load_elf(program.interpreter, &linker);
     }
     long *stack = make_stack(first[0] - 2, argv + 2, &program, linker.base);
     __asm__ volatile("mov %0, %%rsp; xor %%edx, %%edx; jmp *%1"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. */
+/* Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. Also
+ * runs the commands that make the faults, and computes the time limits. */
 #include "chaos/chaos_watch.h"
 
 #include <inttypes.h>
@@ -87,7 +88,7 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
     }
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         if (chaos->before.nodes.ids[i] == node->id) {
-            return chaos->nodes[i].until_ms == 0;
+            return chaos->nodes[i].until_ms == 0; /* 0: chaos has not stopped it. */
         }
     }
     /* The node was not up when the run began. It may have been started or added since. */
@@ -124,7 +125,7 @@ static void forget_removed(struct chaos *chaos)
             memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
             memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
             memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
-            chaos->readers = 0; /* Its bits have moved. */
+            chaos->readers = 0; /* This mask uses the indexes of `nodes`, which have changed. */
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
     }
@@ -145,6 +146,7 @@ static void sleep_briefly(struct chaos *chaos)
     }
 }
 
+/* Returns the election timeout in real time: it is longer if the cluster's clock runs slowly. */
 uint64_t chaos_timeout_ms(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
@@ -183,9 +185,10 @@ static void update_clients_and_judge(struct chaos *chaos)
     if (chaos->wrong != NULL) {
         struct raft_view_rule rule = chaos_wrong_answers;
         rule.causes = chaos->recipe != NULL ? server_causes : rule.causes;
+        /* The times of the answers count from the clients' start. This is its wall time. */
         rule.zero_us =
             raft_shm_wall(chaos->call->shm) / 1000 - (raft_clock_ms() - clients->begin_ms) * 1000;
-        rule.end_us = rule.zero_us + (clients->answers.wrong_ms + 1) * 1000; /* ms are cut off */
+        rule.end_us = rule.zero_us + (clients->answers.wrong_ms + 1) * 1000; /* rounded up */
         raft_view_checks_accuse(&chaos->checks, chaos->call->shm, RAFT_LIVE_STATE_MACHINE, text,
                                 &rule);
     }
@@ -214,7 +217,7 @@ int chaos_watch(struct chaos *chaos)
     if (chaos->clients != NULL) {
         update_clients_and_judge(chaos);
     }
-    chaos->broken_ms = chaos_now_ms(chaos);
+    chaos->broken_ms = chaos_now_ms(chaos); /* It is used only if a check has failed. */
     if (!view_runs(chaos->call->view) || chaos->call->view->cluster.going_down != 0) {
         return call_stopped(chaos->call);
     }

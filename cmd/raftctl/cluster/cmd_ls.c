@@ -20,7 +20,7 @@ const struct command command_ls = {
     .run = run_ls,
 };
 
-/* Has a user's program violated a rule of Raft? The first line of `status` shows the same. */
+/* Has a user's program violated a rule of Raft? `status` shows the same in its first line. */
 static bool is_unsafe(const struct call *call)
 {
     struct raft_view_checks checks;
@@ -34,7 +34,7 @@ static bool is_unsafe(const struct call *call)
     return has_failed;
 }
 
-static void add_flag(struct raft_json *json, const char *key, bool is_known, bool value)
+static void add_bool_or_null(struct raft_json *json, const char *key, bool is_known, bool value)
 {
     if (is_known) {
         raft_json_add_bool(json, key, value);
@@ -51,39 +51,38 @@ static void add_cluster(struct call *listed, const struct raft_spec *spec, bool 
     bool is_open = call_open(listed, true) == EXIT_DONE; /* It prints its own errors. */
     bool runs = is_open && view_runs(listed->view);
     const struct raft_view *view = runs ? listed->view : &stopped;
-    /* The nodes of `connect` may run elsewhere. */
+    /* A cluster made by `connect` is only watched. Its nodes may run while the watcher does not. */
     bool is_unknown = !is_open || (!runs && spec != NULL && raft_spec_is_watched(spec));
-    enum raft_health idle_health = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
-    enum raft_health health = runs ? view->health : idle_health;
-    const char *idle_state = is_unknown ? "not watched" : "stopped";
-    const char *state = runs || !is_open ? raft_health_text(health) : idle_state;
-    /* Servers such as etcd have no app and no timing of raftctl. */
+    enum raft_health health_if_not_running = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
+    enum raft_health health = runs ? view->health : health_if_not_running;
+    const char *state_if_not_running = is_unknown ? "not watched" : "stopped";
+    const char *state = runs || !is_open ? raft_health_text(health) : state_if_not_running;
+    /* Servers with a recipe, such as etcd, have no app and no timing of raftctl. Watched raftnodes
+     * have a recipe too; they are recognized by the ability ASK_LEADER. */
     bool has_app = spec != NULL &&
                    (spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0);
-    const char *no_app = spec != NULL ? "-" : "?";
+    const char *app_placeholder = spec != NULL ? "-" : "?";
     uint32_t nodes = spec != NULL ? spec->nodes_count : 0;
     char up[16];
     snprintf(up, sizeof up, is_unknown ? "-" : "%u", view->up);
 
     table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
     table_add(table, is_current ? BOLD : PLAIN, "%s", listed->paths.name);
+    enum colour state_colour = runs ? GREEN : DIM;
     bool has_failed = runs && is_unsafe(listed);
-    table_add(table,
-              has_failed ? RED
-              : runs     ? GREEN
-                         : DIM,
-              "%s%s", has_failed ? "UNSAFE" : state, view->frozen ? ", FROZEN" : "");
+    table_add(table, has_failed ? RED : state_colour, "%s%s", has_failed ? "UNSAFE" : state,
+              view->frozen ? ", FROZEN" : "");
     table_add(table, PLAIN, spec != NULL ? "%s/%u" : "%s/?", up, nodes);
     table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
-    table_add(table, PLAIN, "%s", has_app ? spec->app : no_app);
-    table_add(table, PLAIN, "%s", has_app ? spec->timing : no_app);
+    table_add(table, PLAIN, "%s", has_app ? spec->app : app_placeholder);
+    table_add(table, PLAIN, "%s", has_app ? spec->timing : app_placeholder);
 
     struct raft_json *json = raft_json_add_object(list, NULL);
     raft_json_add_string(json, "name", listed->paths.name);
     raft_json_add_bool(json, "current", is_current);
-    add_flag(json, "running", is_open, runs);
+    add_bool_or_null(json, "running", is_open, runs);
     raft_json_add_string(json, "health", raft_health_name(health));
-    add_flag(json, "frozen", is_open, view->frozen);
+    add_bool_or_null(json, "frozen", is_open, view->frozen);
     raft_json_add_known(json, "nodes", spec != NULL, nodes);
     raft_json_add_known(json, "up", !is_unknown, view->up);
     raft_json_add_id(json, "leader", 'n', view->leader);
@@ -95,12 +94,12 @@ static int run_ls(struct call *call)
 {
     struct clusters clusters;
     char current[RAFT_CLUSTER_NAME_MAX + 1] = "";
-    char in_file[RAFT_CLUSTER_NAME_MAX + 1] = "";
+    char name_in_file[RAFT_CLUSTER_NAME_MAX + 1] = "";
     char message[256] = "";
     const char *wanted = options_text(&call->options, "cluster", NULL);
-    if (wanted == NULL && cluster_file_name(call, in_file, sizeof in_file) == EXIT_DONE &&
-        in_file[0] != 0) {
-        wanted = in_file;
+    if (wanted == NULL && cluster_file_name(call, name_in_file, sizeof name_in_file) == EXIT_DONE &&
+        name_in_file[0] != 0) {
+        wanted = name_in_file;
     }
     enum raft_error error =
         raft_paths_choose(wanted, current, sizeof current, message, sizeof message);

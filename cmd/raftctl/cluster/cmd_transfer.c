@@ -47,19 +47,21 @@ const struct command command_campaign = {
 
 enum { TIMEOUT_MS = 30000 };
 
-/* Waits until `to` leads, or with to 0 any node but `from`. `after`: the seq before the request. */
+/* Waits until `to` leads; if `to` is 0, until any node but `from` leads. `after` is the number of
+ * the last event before the request. */
 static void wait_for_handover(struct call *call, raft_id from, raft_id to, uint64_t after)
 {
-    char want[64];
+    char condition[64];
     struct waiting waiting = {
         .after = after, .timeout_ms = call_timeout(call, TIMEOUT_MS), .deaths_matter = true};
-    snprintf(want, sizeof want, to != 0 ? "leader=n%u" : "leader!=n%u", to != 0 ? to : from);
-    must(waiting_for(call, &waiting, want));
+    snprintf(condition, sizeof condition, to != 0 ? "leader=n%u" : "leader!=n%u",
+             to != 0 ? to : from);
+    must(waiting_for(call, &waiting, condition));
 }
 
 static int run_transfer(struct call *call)
 {
-    raft_id to = 0;
+    raft_id to = 0; /* 0 = the leader chooses */
     must(call->argc > 0 ? call_open_node(call, &to) : call_open(call, false));
     raft_id leader = call->view->leader;
     uint64_t after = call->view->seq;
@@ -87,7 +89,7 @@ static int run_transfer(struct call *call)
     } else {
         watched_transfer(call, to);
     }
-    const struct raft_json *answer = call->answer;
+    const struct raft_json *answer = call->answer; /* to the request above */
     wait_for_handover(call, leader, to, after);
     struct raft_target target = {.count = 1, .ids = {call->view->leader}};
     print_change(call, answer, &target, "n%u leads now, term %llu", call->view->leader,
@@ -104,7 +106,7 @@ static int run_campaign(struct call *call)
     }
     struct raft_json *answer =
         must_send_to_node(call, id, request_new(call, "campaign"), call_timeout(call, TIMEOUT_MS));
-    /* Only a frozen node answers with "input". The rest of its election waits. */
+    /* Only a frozen node answers with "input": it has made one step of its election. */
     if (raft_json_get(answer, "input") != NULL) {
         parked_print(call, id, answer);
     } else {

@@ -8,7 +8,8 @@
 
 #include "cluster/export.h"
 
-static void place(struct export_plan *plan)
+/* Checks that compose accepts the cluster's name, and gives each node a container's address. */
+static void place_nodes(struct export_plan *plan)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789_-";
     const char *name = plan->spec.name;
@@ -18,7 +19,7 @@ static void place(struct export_plan *plan)
               "with a letter or a digit",
               plan->source, name);
     }
-    snprintf(plan->before, sizeof plan->before, "n");
+    snprintf(plan->before, sizeof plan->before, "n"); /* The host names are n1, n2 and so on. */
     export_place_in_containers(plan);
 }
 
@@ -77,6 +78,7 @@ static void write_compose(const struct export_plan *plan)
 
 static void write_files(const struct export_plan *plan)
 {
+    /* Shell code for the script `update`: list the ids, run a command in node $1, restart it. */
     const struct export_engine engine = {
         .list = "docker compose config --services | sed -n 's/^n\\([0-9]*\\)$/\\1/p'",
         .run = "docker compose exec -T \"n$1\"",
@@ -87,5 +89,5 @@ static void write_files(const struct export_plan *plan)
 
 const struct export_format export_compose = {.name = "compose",
                                              .files = "compose.yaml and the script update",
-                                             .place = place,
+                                             .place = place_nodes,
                                              .write = write_files};

@@ -63,7 +63,8 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
     char path[PATH_MAX];
     char start[PATH_MAX];
     struct raft_spec spec;
-    bool crash = up->file != NULL && up->file->spec.restart_crash;
+    bool file_restarts = up->file != NULL && up->file->spec.restart_crash;
+    const char *restart = options_text(given, "restart", file_restarts ? "crash" : "never");
     struct raft_spec_options options = {
         .name = call->paths.name,
         .file = up->file,
@@ -72,8 +73,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         .timing = options_text(given, "timing", NULL),
         .transport = options_text(given, "transport", NULL),
         .seed = options_number(given, "seed", 0),
-        .restart_crash =
-            strcmp(options_text(given, "restart", crash ? "crash" : "never"), "crash") == 0,
+        .restart_crash = strcmp(restart, "crash") == 0,
         .base_port = (uint16_t)options_number(given, "base-port", 0),
         .lease_reads = options_given(given, "lease-reads"),
         .paper = options_given(given, "paper"),
@@ -88,7 +88,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
     enum raft_error error = raft_spec_make(&options, &spec, message, message_bytes);
     raft_paths_spec(&call->paths, path, sizeof path);
     raft_paths_start(&call->paths, start, sizeof start);
-    (void)unlink(start); /* Mostly there is none; one may be left of an `up` that was killed. */
+    (void)unlink(start); /* An `up` that was killed may have left this file. */
     if (error == RAFT_OK && up->file != NULL && up->file->has_starts) {
         error = raft_start_write(start, up->file->starts, spec.nodes_count, message, message_bytes);
     }
@@ -223,7 +223,9 @@ static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool mus
     }
 }
 
-/* Gives a stopped cluster its ports, identity and name. The caller holds the lock. */
+/* Updates the ports and the name of a stopped cluster. If its folder is a copy of another
+ * cluster's, it also gets an identity of its own. port: --base-port, or 0. The caller holds the
+ * lock. */
 static void prepare_stopped(struct up *up, uint16_t port)
 {
     const struct call *call = up->call;
@@ -234,8 +236,9 @@ static void prepare_stopped(struct up *up, uint16_t port)
     read_spec(call, &spec);
     uint16_t former_port = raft_spec_base_port(&spec);
     bool is_copy = raft_data_is_copy(&call->paths, original);
+    bool needs_new_ports = is_copy || (port != 0 && port != former_port);
     if (spec.recipe[0] != 0) {
-        prepare_server_ports(up, &spec, is_copy || (port != 0 && port != former_port));
+        prepare_server_ports(up, &spec, needs_new_ports);
     }
     /* Scripts rely on ports that the user chose, so a copy gets new ones only on request. */
     if (is_copy && spec.has_own_ports && port == 0) {
@@ -245,7 +248,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
               name, base_name(original), original, former_port, name, raft_ports_find_base(&spec));
     }
     must_succeed(call, raft_data_copy_hard_links(&call->paths, message, sizeof message), message);
-    if (is_copy || (port != 0 && port != former_port)) {
+    if (needs_new_ports) {
         must_succeed(call, raft_ports_move(&spec, port, &up->sockets, message, sizeof message),
                      message);
     }
@@ -294,7 +297,7 @@ void up_prepare_data(struct up *up)
                   up->runs ? "down, then " : "");
     }
     update_http_open(up, &spec);
-    if (!up->runs) { /* One that runs may have its run files elsewhere. */
+    if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */
         must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
         up_lock_data(up);
         must(call_open(call, true));

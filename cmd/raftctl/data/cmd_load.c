@@ -9,7 +9,8 @@
 #include "data/workload.h"
 #include "exit_watcher.h"
 
-enum { RATE = 100, RATE_MAX = 100000, SECOND_US = 1000000, ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
+enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
+enum { SECOND_US = 1000000, ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
 
 static int run_load(struct call *call);
 
@@ -44,7 +45,8 @@ struct load_tally {
     char why[ASK_REASON_BYTES]; /* of the last failure */
 };
 
-/* Repeats the first change until it is acknowledged, because it creates the topic of a queue. */
+/* Sends write `number` and counts its result. Until one write has succeeded (has_written), it sends
+ * write 1 again, because that one creates the topic of a queue. */
 static void write_entry(const struct call *call, const struct asking *asking, uint64_t number,
                         bool has_written, struct load_tally *tally)
 {
@@ -62,7 +64,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     }
     uint64_t begun = workload_now_us();
     workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
-    uint64_t taken = workload_now_us() - begun;
+    uint64_t duration_us = workload_now_us() - begun;
     if (answer.outcome == RAFT_CLIENT_OK) {
         tally->written++;
     } else {
@@ -70,7 +72,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
         ask_describe_failure(&answer, tally->why);
     }
     tally->unknown += answer.outcome == RAFT_CLIENT_UNKNOWN ? 1 : 0;
-    tally->slowest_us = taken > tally->slowest_us ? taken : tally->slowest_us;
+    tally->slowest_us = duration_us > tally->slowest_us ? duration_us : tally->slowest_us;
 }
 
 static void print_tally(const struct call *call, const struct load_tally *tally)
@@ -115,18 +117,19 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
 static struct load_tally write_entries(const struct call *call, const struct asking *asking)
 {
-    uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE);
+    uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE_DEFAULT);
     uint64_t for_ms = call_duration(call);
     uint64_t next_us = workload_now_us();
     uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
     struct load_tally tally = {.begun_us = next_us};
-    struct pollfd reader = output_reader();
+    struct pollfd output = output_reader();
     uint64_t number = 0;
     struct load_tally sum = {.written = 0};
     for (uint64_t now = next_us; now < end_us; now = workload_now_us()) {
         uint64_t wake_us = next_us < end_us ? next_us : end_us;
         uint64_t left_ms = wake_us > now ? (wake_us - now) / 1000 : 0;
-        if (poll(&reader, 1, (int)left_ms) > 0 || next_us >= end_us) {
+        /* Sleeps until the next write is due. A closed output ends the poll and the loop. */
+        if (poll(&output, 1, (int)left_ms) > 0 || next_us >= end_us) {
             break;
         }
         write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);

@@ -46,6 +46,8 @@ const struct command command_lab = {
     .run = run_lab,
 };
 
+enum { NOT_RUN = -1 }; /* in place of an exit code */
+
 struct course {
     char folder[PATH_MAX];
     struct raft_tree *exercises; /* a list; owned */
@@ -78,7 +80,8 @@ static const char *get_text(const struct raft_tree *exercise, const char *key)
     return field != NULL ? field->text : "";
 }
 
-static const struct raft_tree *get_first(const struct raft_tree *exercise, const char *key)
+/* Returns the first item of this list or map, or NULL. The others follow by `next`. */
+static const struct raft_tree *get_items(const struct raft_tree *exercise, const char *key)
 {
     const struct raft_tree *field = raft_tree_find(exercise, key);
     return field != NULL ? field->first : NULL;
@@ -86,7 +89,7 @@ static const struct raft_tree *get_first(const struct raft_tree *exercise, const
 
 /* Adds [index, term, key, value] of a put for the page, because a recording has no values. An entry
  * that changes the members gets the key "". */
-static void note_value(void *values, raft_id id, const struct raft_entry *entry)
+static void add_entry_value(void *values, raft_id id, const struct raft_entry *entry)
 {
     struct raft_kv_command command = {.key = {"", 0}, .value = {"", 0}};
     (void)id;
@@ -107,7 +110,7 @@ static void add_lesson(struct raft_json *lessons, const struct raft_tree *exerci
     char title[256];
     struct record_sim sim;
     struct raft_json *values = raft_json_array();
-    const struct raft_player_observer observer = {.context = values, .appended = note_value};
+    const struct raft_player_observer observer = {.context = values, .appended = add_entry_value};
     raft_player_observe(player, &observer);
     while (raft_player_position(player) < raft_player_end(player) && raft_player_next(player)) {
     }
@@ -121,7 +124,7 @@ static void add_lesson(struct raft_json *lessons, const struct raft_tree *exerci
     raft_json_add_string(lesson, "intro", get_text(exercise, "about"));
     raft_json_add_string(lesson, "task", get_text(exercise, "task"));
     struct raft_json *questions = raft_json_add_object(lesson, "questions");
-    for (const struct raft_tree *one = get_first(exercise, "questions"); one; one = one->next) {
+    for (const struct raft_tree *one = get_items(exercise, "questions"); one; one = one->next) {
         raft_json_add_string(questions, one->key, one->text);
     }
     raft_json_add(lessons, NULL, lesson);
@@ -151,14 +154,14 @@ static int save_course(const struct call *call, const struct course *course, con
     return report_save_page(call, (const char *)course_page, json, path);
 }
 
-/* Runs a line of the exercise. Returns its exit code, or -1; its output is in lab->child. */
+/* Runs a line of the exercise. Returns its exit code, or NOT_RUN; its output is in lab->child. */
 static int run_line(struct lab *lab, const char *line)
 {
     char *argv[RAFT_WORDS_MAX + 4] = {"raftctl", "-c", lab->cluster};
     char message[300] = "";
     struct raft_words words;
     const struct script_seen seen = {.output = lab->child.output, .bytes = lab->child.bytes};
-    int code = -1;
+    int code = NOT_RUN;
     if (lab->child.signal == 0 &&
         script_split(line, &lab->variables, &words, message, sizeof message)) {
         memcpy(argv + 3, words.words, words.count * sizeof *argv);
@@ -169,7 +172,8 @@ static int run_line(struct lab *lab, const char *line)
         }
         raft_words_finish(&words);
     }
-    return code >= 0 || message[0] == '\0' ? code : complain(lab->call, -1, "%s", message);
+    bool has_error = code < 0 && message[0] != '\0';
+    return has_error ? complain(lab->call, NOT_RUN, "%s", message) : code;
 }
 
 /* Runs this line and the next ones. Returns the one that has failed, or NULL. */
@@ -181,6 +185,7 @@ static const char *run_lines(struct lab *lab, const struct raft_tree *line)
     return line != NULL ? line->text : NULL;
 }
 
+/* Prints the head, and then the text. Its further lines are indented by the width of the head. */
 static void print_paragraph(const char *head, const char *text)
 {
     printf("%s", head);
@@ -189,7 +194,7 @@ static void print_paragraph(const char *head, const char *text)
 
 static void print_questions(const struct raft_tree *exercise, bool has_answers)
 {
-    for (const struct raft_tree *one = get_first(exercise, "questions"); one; one = one->next) {
+    for (const struct raft_tree *one = get_items(exercise, "questions"); one; one = one->next) {
         print_paragraph("  - ", one->key);
         if (has_answers) {
             print_paragraph("    ", one->text);
@@ -211,10 +216,10 @@ static void print_exercise(const struct lab *lab)
                    "a message with one entry that follows it.");
     print_paragraph("Task:  ", get_text(exercise, "task"));
     printf("\nTry:\n");
-    for (const struct raft_tree *line = get_first(exercise, "try"); line; line = line->next) {
+    for (const struct raft_tree *line = get_items(exercise, "try"); line; line = line->next) {
         int length = (int)strcspn(line->text, "#");
-        printf("  %s %-*.*s%s\n", lab->raftctl, line->text[length] != '\0' ? 26 : 0, length,
-               line->text, line->text + length);
+        int width = line->text[length] != '\0' ? 26 : 0; /* aligns the comments */
+        printf("  %s %-*.*s%s\n", lab->raftctl, width, length, line->text, line->text + length);
     }
     printf("\nQuestions:\n");
     print_questions(exercise, false);
@@ -234,7 +239,7 @@ static int set_up(struct lab *lab, const char *folder)
         int code = run_line(lab, line);
         failed = code == EXIT_DONE || code == EXIT_NO_SUCH ? NULL : line;
     }
-    failed = failed != NULL ? failed : run_lines(lab, get_first(lab->exercise, "setup"));
+    failed = failed != NULL ? failed : run_lines(lab, get_items(lab->exercise, "setup"));
     if (failed == NULL) {
         (void)snprintf(line, sizeof line, "use %s", lab->cluster);
         failed = run_line(lab, line) == EXIT_DONE ? NULL : line;
@@ -260,13 +265,13 @@ static int check_goals(struct lab *lab)
                         number);
     }
     lab->child.shown = stdout;
-    for (const struct raft_tree *one = get_first(lab->exercise, "show"); one; one = one->next) {
+    for (const struct raft_tree *one = get_items(lab->exercise, "show"); one; one = one->next) {
         printf("$ %s %s\n", lab->raftctl, one->text);
         (void)run_line(lab, one->text); /* It may fail while the task is not done. */
     }
     lab->child.shown = NULL;
     bool is_done = true;
-    for (const struct raft_tree *one = get_first(lab->exercise, "goals"); one; one = one->next) {
+    for (const struct raft_tree *one = get_items(lab->exercise, "goals"); one; one = one->next) {
         bool is_seen = run_lines(lab, one->first) == NULL;
         print_paragraph(is_seen ? "\nSeen:    " : "\nMISSING: ", one->key);
         is_done &= is_seen;
@@ -283,13 +288,14 @@ static int check_goals(struct lab *lab)
 static int run_exercise(const struct call *call, const struct course *course,
                         const struct raft_tree *exercise)
 {
-    const char *other = getenv("RAFTCTL_CLUSTER"); /* It and a cluster file override `use`. */
+    /* `use` can choose the cluster only if neither this variable nor a cluster file names one. */
+    const char *env_cluster = getenv("RAFTCTL_CLUSTER");
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
-    bool is_current = cluster_file_name(call, name, sizeof name) == EXIT_DONE && name[0] == '\0' &&
-                      (other == NULL || other[0] == '\0');
+    bool can_use = cluster_file_name(call, name, sizeof name) == EXIT_DONE && name[0] == '\0' &&
+                   (env_cluster == NULL || env_cluster[0] == '\0');
     struct lab lab = {.call = call, .exercise = exercise};
     (void)snprintf(lab.cluster, sizeof lab.cluster, LAB_CLUSTER "%u", exercise->position + 1);
-    (void)snprintf(lab.raftctl, sizeof lab.raftctl, is_current ? "raftctl" : "raftctl -c %s",
+    (void)snprintf(lab.raftctl, sizeof lab.raftctl, can_use ? "raftctl" : "raftctl -c %s",
                    lab.cluster);
     if (options_given(&call->options, "answers")) {
         print_questions(exercise, true);

@@ -10,8 +10,9 @@
 #include "record/elections_json.h"
 #include "recorder/reasons.h"
 
-enum { NS_PER_MS = 1000000, TEXT = 320 };
+enum { NS_PER_MS = 1000000, TEXT_BYTES = 320 };
 
+/* Adds a time as milliseconds since `begin`. The time 0 means "never", and becomes null. */
 static void add_ms(struct raft_json *json, const char *key, uint64_t time, uint64_t begin)
 {
     if (time == 0) {
@@ -21,7 +22,7 @@ static void add_ms(struct raft_json *json, const char *key, uint64_t time, uint6
     }
 }
 
-/* Lists what each voter answered. */
+/* Lists what each voter answered. "lost" is a granted vote that the candidate has not counted. */
 static struct raft_json *list_votes(const struct raft_elections *elections,
                                     const struct raft_candidacy *candidacy,
                                     const struct raft_target *voters, bool is_pre)
@@ -35,7 +36,7 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
         const struct raft_answered *vote = raft_elections_answer(candidacy, voters->ids[i], is_pre);
         enum raft_answer answer = vote != NULL ? vote->answer : RAFT_ANSWER_NONE;
         struct raft_json *json = raft_json_add_object(votes, NULL);
-        char why[TEXT];
+        char why[TEXT_BYTES];
         raft_json_add_id(json, "voter", 'n', voters->ids[i]);
         raft_json_add_string(json, "answer", answers[answer]);
         if (answer == RAFT_ANSWER_REFUSED) {
@@ -53,9 +54,9 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
                                             const struct raft_target *voters, uint64_t begin)
 {
     struct raft_json *json = raft_json_object();
-    char why[TEXT];
-    char timer[TEXT];
-    char former[TEXT];
+    char why[TEXT_BYTES];
+    char timer[TEXT_BYTES];
+    char former[TEXT_BYTES];
     raft_reasons_start(candidacy, why, sizeof why);
     raft_reasons_timer(candidacy, timer, sizeof timer);
     raft_reasons_former(candidacy, former, sizeof former);
@@ -78,18 +79,19 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
     return json;
 }
 
+/* leader: the one that the timeline shows for this term, or 0. An elected candidate replaces it. */
 static void write_title(const struct raft_round *round, raft_id leader, char *text, size_t bytes)
 {
-    bool is_open = false;
+    bool is_undecided = false;
     for (uint32_t i = 0; i < round->count; i++) {
         leader = round->list[i]->is_elected ? round->list[i]->id : leader;
-        is_open |= round->list[i]->end == 0;
+        is_undecided |= round->list[i]->end == 0;
     }
     if (leader != 0) {
         (void)snprintf(text, bytes, "n%u became the leader of term %" PRIu64, leader, round->term);
     } else if (round->result == RAFT_RESULT_NOT_STARTED) {
         (void)snprintf(text, bytes, "Only pre-votes for term %" PRIu64 " were seen", round->term);
-    } else if (round->result == RAFT_RESULT_SPLIT && !is_open) {
+    } else if (round->result == RAFT_RESULT_SPLIT && !is_undecided) {
         (void)snprintf(text, bytes, "Split vote: term %" PRIu64 " got no leader", round->term);
     } else {
         (void)snprintf(text, bytes, "No leader of term %" PRIu64 " was seen", round->term);
@@ -132,7 +134,7 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
     }
 }
 
-/* Says how a term began, or why it got no leader. leader: by the timeline; 0 = none. */
+/* Says how a term began, or why it got no leader. leader: as for write_title(). */
 static struct raft_json *describe_round(const struct raft_elections *elections,
                                         const struct raft_round *round, raft_id leader,
                                         bool has_unread, struct raft_json *candidates)
@@ -160,10 +162,10 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     return json;
 }
 
-/* Did this node ever vote, or want to lead? After a change of the members only the term of this
- * candidacy counts, because the node may have been removed. */
-static bool has_voted(const struct raft_elections *elections,
-                      const struct raft_candidacy *candidacy, raft_id id)
+/* Did this node answer any candidacy, or make one? If the members have changed before this
+ * candidacy, only its term is searched, because the node may have been removed. */
+static bool has_taken_part(const struct raft_elections *elections,
+                           const struct raft_candidacy *candidacy, raft_id id)
 {
     for (size_t i = 0; i < elections->count; i++) {
         if (candidacy->is_after_change && elections->list[i].term != candidacy->term) {
@@ -185,8 +187,8 @@ static void find_voters(const struct raft_elections *elections, const struct raf
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
-        bool votes =
-            (seen != NULL && raft_view_is_voter(seen)) || has_voted(elections, candidacy, node->id);
+        bool votes = (seen != NULL && raft_view_is_voter(seen)) ||
+                     has_taken_part(elections, candidacy, node->id);
         if (votes && node->count > 0 && node->spans[0].begin <= candidacy->begin) {
             voters->ids[voters->count++] = node->id;
         }

@@ -19,7 +19,7 @@ uint64_t record_sim_time(const struct raft_player *player)
 }
 
 /* Begins another recording if the story has begun another cluster. Returns the time. */
-static uint64_t follow_cluster(struct record_sim *sim)
+static uint64_t switch_recording_if_new(struct record_sim *sim)
 {
     uint64_t now = record_sim_time(sim->player);
     bool is_new = raft_player_clusters(sim->player) != sim->cluster;
@@ -41,7 +41,7 @@ static uint64_t follow_cluster(struct record_sim *sim)
 static void note_event(void *context, const struct raft_shm_event *event)
 {
     struct record_sim *sim = context;
-    uint64_t now = follow_cluster(sim);
+    uint64_t now = switch_recording_if_new(sim);
     raft_recording_event(sim->recording, event, now);
     if (sim->report != NULL) {
         report_event(sim->report, event, now);
@@ -53,7 +53,7 @@ static void note_start(void *context, const struct raft_player_start *start)
 {
     static struct raft_scene_node node;
     struct record_sim *sim = context;
-    uint64_t now = follow_cluster(sim);
+    uint64_t now = switch_recording_if_new(sim);
     node = (struct raft_scene_node){.id = start->id,
                                     .votes = true,
                                     .term = start->term,
@@ -125,7 +125,7 @@ void record_sim_begin(struct record_sim *sim, struct raft_player *player)
 }
 
 /* Makes the failure of the run its last step. */
-static void note_failure(struct record_sim *sim)
+static void record_failure(struct record_sim *sim)
 {
     static const struct {
         const char *check, *verdict, *rule;
@@ -145,7 +145,7 @@ static void note_failure(struct record_sim *sim)
         return;
     }
     const struct raft_sim *world = raft_player_world(sim->player);
-    failure.found = sim->now = 1 + time * 1000;
+    failure.found = sim->now = 1 + time * 1000; /* as in record_sim_time() */
     failure.rule = check;
     sim->verdict = "unsafe";
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -163,7 +163,7 @@ static void note_failure(struct record_sim *sim)
 
 void record_sim_end(struct record_sim *sim)
 {
-    note_failure(sim);
+    record_failure(sim);
     raft_recording_end(sim->recording, sim->now);
     raft_player_observe(sim->player, NULL);
 }
@@ -178,8 +178,9 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
     size_t share = count > 0 ? bytes_max / count : bytes_max;
     for (uint32_t i = 0; i < sim->count; i++) {
         char name[256];
+        bool is_last_place = i + 1 >= RECORD_SIM_MAX; /* It has the newest cluster. */
         (void)snprintf(name, sizeof name, sim->count > 1 ? "%.200s, cluster %u" : "%.200s", title,
-                       1 + (i + 1 < RECORD_SIM_MAX ? i : sim->cluster));
+                       1 + (is_last_place ? sim->cluster : i));
         if (raft_recording_steps(sim->recordings[i]) > 0) {
             struct raft_json *json = raft_recording_json(sim->recordings[i], name, NULL, share);
             raft_json_add_string(json, "verdict", i + 1 == sim->count ? sim->verdict : NULL);
@@ -199,7 +200,7 @@ void record_sim_free(struct record_sim *sim)
 
 /* -- after each step ----------------------------------------------------------------------------*/
 
-static void note_frozen(struct record_sim *sim, uint64_t now)
+static void record_frozen(struct record_sim *sim, uint64_t now)
 {
     const struct raft_sim *world = raft_player_world(sim->player);
     const struct raft_scene *scene = raft_recording_present(sim->recording);
@@ -210,7 +211,7 @@ static void note_frozen(struct record_sim *sim, uint64_t now)
 }
 
 /* A message that was sent, and is neither received nor on its way, is lost. */
-static void note_lost_and_held(struct record_sim *sim)
+static void record_lost_and_held(struct record_sim *sim)
 {
     const struct raft_message *message;
     uint64_t now = record_sim_time(sim->player);
@@ -229,8 +230,9 @@ static void note_lost_and_held(struct record_sim *sim)
 
 void record_sim_step(struct record_sim *sim, const struct raft_view *view)
 {
-    uint64_t now = follow_cluster(sim);
+    uint64_t now = switch_recording_if_new(sim);
     const char *command = raft_player_last_command(sim->player);
+    /* A comment of the story is a heading. Before the cluster exists, it describes the run. */
     if (command != NULL && command[0] == '#') {
         command += 1 + strspn(command + 1, " ");
         if (raft_player_world(sim->player) != NULL) {
@@ -239,15 +241,15 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
             raft_recording_about(sim->recording, command);
         }
     }
-    for (uint32_t i = 0; i < view->nodes_count; i++) { /* A program shows only a part. */
+    for (uint32_t i = 0; i < view->nodes_count; i++) { /* Some fields may be unknown. */
         if (view->nodes[i].process != RAFT_SHM_PROCESS_DOWN) {
             raft_recording_unknown(sim->recording, view->nodes[i].id, view->nodes[i].node.unknown);
         }
     }
-    note_frozen(sim, now);
+    record_frozen(sim, now);
     raft_recording_timers(sim->recording, view, now);
     if (sim->is_exact) {
-        note_lost_and_held(sim);
+        record_lost_and_held(sim);
     }
 }
 

@@ -71,8 +71,8 @@ const struct command command_assert = {
 
 enum { TIMEOUT_MS = 30000 };
 
-static void parse(const struct call *call, int argc, const char *const *argv, uint64_t after,
-                  struct raft_condition **condition)
+static void parse_condition(const struct call *call, int argc, const char *const *argv,
+                            uint64_t after, struct raft_condition **condition)
 {
     waiting_parse(call, argc, argv, after, "", condition);
     raft_condition_set_hold(*condition, options_number(&call->options, "hold", 0) * 1000);
@@ -83,7 +83,7 @@ static void parse(const struct call *call, int argc, const char *const *argv, ui
 static void open_cluster(struct call *call)
 {
     struct raft_condition *condition = NULL;
-    parse(call, call->argc, call->argv, 0, &condition);
+    parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
     must(call_open(call, true));
     if (call->view == NULL) {
@@ -91,7 +91,8 @@ static void open_cluster(struct call *call)
     }
 }
 
-/* A node that does not exist is no error, but it may be a typing mistake. */
+/* Prints the result with --json. Warns if a true condition names a node that does not exist: that
+ * is no error, but it may be a typing mistake. */
 static void print_result(const struct call *call, const struct raft_condition *condition, int code)
 {
     char message[512];
@@ -119,9 +120,9 @@ static int run_wait(struct call *call)
     const char *or_fail = options_text(&call->options, "or-fail", NULL);
     open_cluster(call);
     waiting.after = options_number(&call->options, "after", call->view->seq);
-    parse(call, call->argc, call->argv, waiting.after, &waiting.condition);
+    parse_condition(call, call->argc, call->argv, waiting.after, &waiting.condition);
     if (or_fail != NULL) {
-        parse(call, 1, &or_fail, waiting.after, &waiting.or_fail);
+        parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
     if (call->view->frozen && !raft_condition_holds(waiting.condition, call->view)) {
         say_frozen(call, "raftctl thaw lets time go on");
@@ -142,11 +143,13 @@ static int run_assert(struct call *call)
     struct raft_condition *condition = NULL;
     struct raft_shm_cursor cursor = {.next = 1};
     open_cluster(call);
-    parse(call, call->argc, call->argv, options_number(&call->options, "after", 0), &condition);
+    parse_condition(call, call->argc, call->argv, options_number(&call->options, "after", 0),
+                    &condition);
     bool holds = waiting_test(call, condition, &cursor);
-    int code = holds                                ? EXIT_DONE
-               : raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE
-                                                    : EXIT_FALSE;
+    int code = EXIT_DONE;
+    if (!holds) {
+        code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+    }
     print_result(call, condition, code);
     if (!holds) {
         (void)complain(call, code, code == EXIT_FALSE ? "not true" : "not known");

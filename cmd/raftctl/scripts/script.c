@@ -103,7 +103,7 @@ static bool check_command(struct parsing *parsing)
     return true;
 }
 
-/* let NAME = COMMAND .., ! COMMAND .., COMMAND .. */
+/* Parses a line of the form: [let NAME =] [!] [raftctl] COMMAND .. */
 static bool parse_command(struct parsing *parsing)
 {
     size_t at = 0;
@@ -143,8 +143,8 @@ static bool parse_expect(struct parsing *parsing)
 {
     char why[200];
     char *last = parsing->words.words[parsing->words.count - 1];
-    if (last[0] == '~' && has_variable(parsing)) {
-        last[1] = '\0'; /* Skips the check of the regular expression: it has dummy values. */
+    if (last[0] == '~' && has_variable(parsing)) { /* ~ begins a regular expression. */
+        last[1] = '\0'; /* It is not checked, because its variables have only dummy values here. */
     }
     parsing->line.kind = SCRIPT_EXPECT;
     if (!parsing->has_command) {
@@ -164,9 +164,9 @@ bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *
 static bool parse_repeat(struct parsing *parsing)
 {
     char why[200];
-    bool is_read_later = parsing->words.count == 2 && has_variable(parsing);
+    bool is_known_only_at_run = parsing->words.count == 2 && has_variable(parsing);
     parsing->line.kind = SCRIPT_REPEAT;
-    if (!is_read_later &&
+    if (!is_known_only_at_run &&
         !script_read_rounds(&parsing->words, &parsing->line.rounds, why, sizeof why)) {
         return fail(parsing, "%s", why);
     }
@@ -201,7 +201,7 @@ static bool parse_words(struct parsing *parsing)
     return is_word(parsing, 0, "end") ? parse_end(parsing) : parse_command(parsing);
 }
 
-static void keep_line(struct parsing *parsing)
+static void append_line(struct parsing *parsing)
 {
     struct script *script = parsing->script;
     script->lines =
@@ -220,7 +220,7 @@ static bool parse_line(struct parsing *parsing, char *text)
         is_good = parse_words(parsing);
     }
     if (is_good && parsing->words.count > 0) {
-        keep_line(parsing);
+        append_line(parsing);
     } else {
         free(parsing->line.text);
     }
@@ -228,7 +228,7 @@ static bool parse_line(struct parsing *parsing, char *text)
     return is_good;
 }
 
-/* A terminated copy without blanks around it. */
+/* Returns an allocated copy of the line, without the blanks at both ends. */
 static char *copy_line(const char *start, size_t bytes)
 {
     while (bytes > 0 && strchr(" \t", start[bytes - 1]) != NULL) {
@@ -246,6 +246,7 @@ static char *copy_line(const char *start, size_t bytes)
 static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
 {
     const char *end = text + bytes;
+    /* The variables that each script has. */
     script_set(&parsing->variables, "seq", "0");
     script_set(&parsing->variables, "round", "0");
     script_set(&parsing->variables, "run", "0");
@@ -265,7 +266,7 @@ static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
             parsing->script->lines[parsing->open_repeats[parsing->depth - 1]].number;
         return fail(parsing, "the end of this repeat is missing");
     }
-    if (!parsing->has_command) { /* It must not pass: it may be a wrong file or a broken pipe. */
+    if (!parsing->has_command) { /* An error: it may be a wrong file, or a pipe has broken. */
         snprintf(parsing->message, parsing->message_bytes, "%s: there is no command in it",
                  parsing->script->file);
     }

@@ -19,7 +19,7 @@
 /* A story in which no time passes runs on for so many election timeouts. */
 enum { IDLE_TIMEOUTS = 10 };
 
-/* Steps of a seed between two reads of the table, which are slow. */
+/* Reading the table is slow. In the run of a seed (a trial) it is read only after so many steps. */
 enum { STEPS_AT_ONCE = 50 };
 
 /* The page that is being made. It is static for the hook of a failed assertion. */
@@ -31,7 +31,7 @@ static struct sim_page {
     struct raft_view *view;
     struct report report;
     struct record_sim sim;
-    raft_assert_hook former;
+    raft_assert_hook former_hook;
     bool has_unjudged; /* a cluster has ended before its liveness was checked */
 } page;
 
@@ -75,7 +75,7 @@ static void add_check(struct raft_json *checks, const char *name, const char *wh
 static struct raft_json *list_checks(struct raft_player *player, const struct raft_guest *guest)
 {
     struct raft_json *checks = raft_json_array();
-    const char *failed;
+    const char *failed; /* the name of the checker */
     raft_time time;
     const char *text = raft_player_verdict(player, &failed, &time);
     if (text != NULL) {
@@ -99,9 +99,9 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     return checks;
 }
 
-static int save(void)
+static int save_page(void)
 {
-    (void)raft_assert_set_hook(page.former);
+    (void)raft_assert_set_hook(page.former_hook);
     record_sim_end(&page.sim);
     raft_timeline_end(&page.report.timeline, page.view, page.sim.now);
     raft_json_free(&page.report.recordings);
@@ -115,23 +115,23 @@ static int save(void)
 }
 
 /* raftctl's own nodes run in this process, which ends when one of them fails an assertion. */
-static void save_crash(const char *file, int line, const char *text)
+static void save_page_after_assertion(const char *file, int line, const char *text)
 {
     end_without_memory(text);
     struct raft_sim *world = page.sim.player != NULL ? raft_player_world(page.sim.player) : NULL;
     if (world != NULL && page.guest == NULL) {
         world->rule = "each assertion in the code must hold";
         raft_sim_fail(world, "program", "an assertion has failed: %s:%d: %s", file, line, text);
-        (void)save(); /* It prints its own errors. */
+        (void)save_page(); /* It prints its own errors. */
     }
-    page.former(file, line, text);
+    page.former_hook(file, line, text);
 }
 
 /* Plays one step, and notes if it ends a cluster whose liveness was not checked. */
-static bool step(struct raft_player *player)
+static bool play_step(struct raft_player *player)
 {
     const struct raft_sim *world = raft_player_world(player);
-    bool is_unjudged = world != NULL && !world->has_demanded;
+    bool is_unjudged = world != NULL && !world->has_demanded; /* has_demanded: it was checked */
     uint32_t cluster = raft_player_clusters(player);
     bool has_moved = raft_player_next(player);
     page.has_unjudged |= is_unjudged && raft_player_clusters(player) != cluster;
@@ -144,13 +144,14 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     struct raft_view *view = raft_calloc(1, sizeof *view);
     page =
         (struct sim_page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
-    page.former = raft_assert_set_hook(save_crash);
+    page.former_hook = raft_assert_set_hook(save_page_after_assertion);
     uint64_t end = raft_player_end(player);
     report_begin(&page.report, true);
     (void)raft_player_go(player, 0);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;
-    while ((raft_player_position(player) < end || raft_player_is_trial(player)) && step(player)) {
+    while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
+           play_step(player)) {
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
             sample_table(&page.sim, view);
@@ -164,5 +165,5 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     while (raft_player_time(player) < until && raft_player_next(player)) {
         sample_table(&page.sim, view);
     }
-    return save();
+    return save_page();
 }

@@ -3,7 +3,7 @@
  * Runs the command lines that the dashboard sends to a simulated cluster. Those in `verbs` move the
  * player (player/player.h) or show its state; all others are commands of a story. The player's
  * position counts its steps. A story command at an earlier position begins another branch of the
- * run.
+ * run. raft_player_wake() thaws a cluster that a breakpoint has frozen.
  */
 #include "simulate/sim_line.h"
 
@@ -42,8 +42,8 @@ struct line_verb {
 
 static int run_step(struct sim_line *line, char **words);
 static int run_go(struct sim_line *line, char **words);
-static int run_seek(struct sim_line *line, char **words);
-static int run_time(struct sim_line *line, char **words);
+static int run_next_or_previous(struct sim_line *line, char **words);
+static int run_freeze_or_thaw(struct sim_line *line, char **words);
 static int run_rate(struct sim_line *line, char **words);
 static int run_held(struct sim_line *line, char **words);
 static int run_log(struct sim_line *line, char **words);
@@ -55,12 +55,12 @@ static const struct line_verb verbs[] = {
     {"step", "[--back] [N]", "the next N events (1), or back to before the last N", 3, run_step},
     {"step", "--until CONDITION", "go on until it is true: 'commit>=4'", 3, run_step},
     {"step", "--all", "go on until no message is on its way", 2, run_step},
-    {"next", "election|commit|comment", "go on to the next one", 2, run_seek},
-    {"previous", "election|commit|comment", "go back to the one before", 2, run_seek},
+    {"next", "election|commit|comment", "go on to the next one", 2, run_next_or_previous},
+    {"previous", "election|commit|comment", "go back to the one before", 2, run_next_or_previous},
     {"go", "POSITION|TIME|start|end", "go there: 120, 104ms, 1.5s", 2, run_go},
-    {"continue", "", "let time go on, to a breakpoint", 1, run_time},
-    {"thaw", "[NODE]", "the same; one node goes on", 2, run_time},
-    {"freeze", "[NODE]", "stop time, or one node", 2, run_time},
+    {"continue", "", "let time go on, to a breakpoint", 1, run_freeze_or_thaw},
+    {"thaw", "[NODE]", "the same; one node goes on", 2, run_freeze_or_thaw},
+    {"freeze", "[NODE]", "stop time, or one node", 2, run_freeze_or_thaw},
     {"rate", "X", "speed of time: 0.01 is a hundredth of real time", 2, run_rate},
     {"held", "[deliver|drop|copy n2.7]", "the messages on their way; the fate of one", 3, run_held},
     {"log", "", "the terms of all entries, | = committed up to here", 2, run_log},
@@ -75,7 +75,7 @@ static int run_as_story_command(struct sim_line *line, char **words);
 static int fail(struct sim_line *line, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 static int print_position(struct sim_line *line, const char *what);
-static void print_flights(struct sim_line *line);
+static void print_messages_in_flight(struct sim_line *line);
 
 int sim_line_run(struct sim_line *line, const char *text)
 {
@@ -91,7 +91,7 @@ int sim_line_run(struct sim_line *line, const char *text)
         step += strcmp(step[0], "raftctl") == 0 && step[1] != NULL ? 1 : 0;
         long at = ftell(line->out);
         code = run_words(line, step);
-        line->failure_at = code != EXIT_DONE && at > 0 ? at : 0;
+        line->failure_at = code != EXIT_DONE && at > 0 ? at : 0; /* where its message begins */
         while (*step != NULL) {
             step++;
         }
@@ -133,12 +133,12 @@ static int run_as_story_command(struct sim_line *line, char **words)
     char command[RAFT_PLAYER_TEXT] = "";
     for (size_t used = 0; *words != NULL; words++) {
         char *text = command + used;
-        bool is_plain = **words != '\0' && strpbrk(*words, " \t'\"\\#") == NULL &&
-                        raft_text_find_lookalike(*words) == NULL;
-        if (used + strlen(*words) * (is_plain ? 1 : QUOTED_MAX) + MARGIN > sizeof command) {
+        bool needs_no_quotes = **words != '\0' && strpbrk(*words, " \t'\"\\#") == NULL &&
+                               raft_text_find_lookalike(*words) == NULL;
+        if (used + strlen(*words) * (needs_no_quotes ? 1 : QUOTED_MAX) + MARGIN > sizeof command) {
             return fail(line, EXIT_USAGE, "the command is too long");
         }
-        if (is_plain) {
+        if (needs_no_quotes) {
             (void)snprintf(text, sizeof command - used, "%s", *words);
         } else {
             (void)raft_spec_program_append(text, sizeof command - used, *words); /* It fits. */
@@ -152,7 +152,7 @@ static int run_as_story_command(struct sim_line *line, char **words)
 /* Runs `step --until CONDITION`, or `step --all` if condition is NULL. */
 static int step_until(struct sim_line *line, const char *condition)
 {
-    char message[256] = "messages are on their way all the time";
+    char message[256] = "messages are on their way all the time"; /* if --all fails */
     raft_player_wake(line->player);
     int code;
     if (condition != NULL) {
@@ -179,8 +179,8 @@ static int run_step(struct sim_line *line, char **words)
     const char *number = words[is_back ? 2 : 1];
     uint64_t count = 1;
     uint64_t position = raft_player_position(line->player);
-    if ((number != NULL && !raft_text_number(number, &count)) ||
-        (!is_back && words[1] != NULL && words[2] != NULL)) {
+    bool has_extra_word = !is_back && words[1] != NULL && words[2] != NULL;
+    if ((number != NULL && !raft_text_number(number, &count)) || has_extra_word) {
         return fail(line, EXIT_USAGE,
                     "usage: step [--back] [N], step --until CONDITION, step --all");
     }
@@ -230,6 +230,7 @@ static int run_go(struct sim_line *line, char **words)
     return print_position(line, NULL);
 }
 
+/* Describes the election, commit or comment that `next` or `previous` has reached, or writes "". */
 static void describe_found(struct raft_player *player, enum raft_player_mark mark, char *text,
                            size_t bytes)
 {
@@ -249,7 +250,7 @@ static void describe_found(struct raft_player *player, enum raft_player_mark mar
     }
 }
 
-static int run_seek(struct sim_line *line, char **words)
+static int run_next_or_previous(struct sim_line *line, char **words)
 {
     static const struct {
         const char *name;
@@ -279,10 +280,10 @@ static int run_seek(struct sim_line *line, char **words)
     return fail(line, EXIT_USAGE, "usage: %s election|commit|comment", words[0]);
 }
 
-static int run_time(struct sim_line *line, char **words)
+static int run_freeze_or_thaw(struct sim_line *line, char **words)
 {
     if (words[1] != NULL) {
-        return run_as_story_command(line, words); /* of some nodes */
+        return run_as_story_command(line, words); /* It freezes or thaws only some nodes. */
     }
     line->goes = strcmp(words[0], "freeze") != 0;
     if (line->goes) {
@@ -296,11 +297,13 @@ static int run_rate(struct sim_line *line, char **words)
 {
     char *end = NULL;
     double rate = words[1] != NULL ? strtod(words[1], &end) : line->rate;
-    if ((end != NULL && (end == words[1] || *end != '\0')) || !(rate >= 0.0001 && rate <= 100)) {
+    bool is_malformed = end != NULL && (end == words[1] || *end != '\0');
+    if (is_malformed || !(rate >= 0.0001 && rate <= 100)) {
         return fail(line, EXIT_USAGE, "a rate is 0.0001 to 100: 0.01 is a hundredth of real time");
     }
     line->rate = rate;
-    return run_time(line, (char *[]){line->goes ? "thaw" : "freeze", NULL});
+    /* Repeats the present state, which prints it with the new rate. */
+    return run_freeze_or_thaw(line, (char *[]){line->goes ? "thaw" : "freeze", NULL});
 }
 
 static int run_held(struct sim_line *line, char **words)
@@ -311,7 +314,7 @@ static int run_held(struct sim_line *line, char **words)
     } fates[] = {{"deliver", "deliver"}, {"drop", "lose"}, {"copy", "copy"}};
     char command[80];
     if (words[1] == NULL) {
-        print_flights(line);
+        print_messages_in_flight(line);
         return EXIT_DONE;
     }
     const char *number = words[2] != NULL ? strrchr(words[2], '.') : NULL;
@@ -330,7 +333,7 @@ static int run_held(struct sim_line *line, char **words)
     return fail(line, EXIT_USAGE, "usage: held [deliver|drop|copy n2.7]");
 }
 
-static void print_flights(struct sim_line *line)
+static void print_messages_in_flight(struct sim_line *line)
 {
     static struct raft_sim_flight flights[FLIGHTS_MAX];
     struct raft_sim *sim = raft_player_world(line->player);
@@ -350,7 +353,7 @@ static void print_flights(struct sim_line *line)
     }
 }
 
-/* "n1  1 1 2 | 4", the last entries of a long log. */
+/* Prints the terms of each node's last entries, "n1  1 1 2 | 4", with | after the commit index. */
 static int run_log(struct sim_line *line, char **words)
 {
     raft_term terms[TERMS_MAX];

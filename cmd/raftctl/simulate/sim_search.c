@@ -2,6 +2,7 @@
  *
  * Plays the stories of a search and counts the results. Many seeds are played by one worker process
  * for each core. A worker writes each result (struct sim_run) to its pipe, which the parent polls.
+ * The "guest" is a user's program as the nodes; without one, raftctl's own nodes run.
  */
 #include "simulate/sim_search.h"
 
@@ -20,7 +21,7 @@
 #include "story/story.h"
 #include "supervisor/spawn.h"
 
-enum { WORKERS_MAX = 64, POLL_MS = 200, PARTS_MAX = 1000 };
+enum { WORKERS_MAX = 64, POLL_MS = 200, STORIES_PER_SEED_MAX = 1000 };
 #define WORKER_BYTES (UINT64_C(1) << 30) /* memory for one worker and its many processes */
 
 _Static_assert(sizeof(struct sim_run) <= PIPE_BUF, "a pipe passes a run in one piece");
@@ -41,6 +42,7 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     return &story;
 }
 
+/* Returns the verdict of a run in which this checker has failed. */
 static enum sim_verdict find_verdict(const struct sim_search *search, const char *checker)
 {
     static const enum sim_verdict verdicts[] = {
@@ -53,6 +55,7 @@ static enum sim_verdict find_verdict(const struct sim_search *search, const char
     return search->guest != NULL ? verdicts[raft_guest_report(search->guest)->stop] : SIM_UNSAFE;
 }
 
+/* Writes the counts and the verdict of the story to `run`, and frees the story. */
 static void end_story(const struct sim_search *search, struct raft_story *story,
                       struct sim_run *run)
 {
@@ -85,6 +88,7 @@ static void end_story(const struct sim_search *search, struct raft_story *story,
         if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
             append(run->text, sizeof run->text, "no node has sent a message to another node; ");
         }
+        /* The offset `finding` skips the time and the checker's name. */
         append(run->text, sizeof run->text, "%s", raft_sim_failure(sim) + sim->audit->finding);
     } else if (story->why[0] != '\0') {
         run->verdict = SIM_FAILED;
@@ -100,7 +104,8 @@ void sim_play(struct sim_search *search, const char *story, FILE *out, struct si
     end_story(search, playing, run);
 }
 
-/* Until --time is over, further stories follow, without their first line (`nodes ..`). */
+/* Generates stories and plays them in one cluster, until --time is over. Only the first keeps its
+ * first line (`nodes ..`), which makes the cluster. */
 char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
 {
     struct raft_story *story = begin_story(search, out);
@@ -110,7 +115,7 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
     FILE *all = open_memstream(&text, &bytes);
     bool goes_on = true;
     ASSERT(all != NULL);
-    for (uint64_t part = 0; goes_on && part < PARTS_MAX; part++) {
+    for (uint64_t part = 0; goes_on && part < STORIES_PER_SEED_MAX; part++) {
         plan.seed = seed + (part << 40); /* far from the seeds of other runs */
         char *written = raft_hunt_write(&plan);
         const char *lines = part == 0 ? written : strchr(written, '\n') + 1;
@@ -136,9 +141,10 @@ static int rank(enum sim_verdict verdict)
     return ranks[verdict];
 }
 
-/* Names the checks that only some runs could not make, and how many. Of several reasons it keeps
- * the first in the alphabet, so that the order of the runs does not matter. */
-static void add_unread(struct sim_search *search, const struct sim_run *run)
+/* For each check, counts the runs that could not make it, and writes a text with that count. A
+ * check that has a text from the start is skipped. Of several reasons it keeps the first in the
+ * alphabet, so that the order of the runs does not matter. */
+static void count_unchecked(struct sim_search *search, const struct sim_run *run)
 {
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct sim_unread *unread = &search->unread[check];
@@ -167,7 +173,7 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     }
     search->verdicts[run->verdict]++;
     sum->runs++;
-    add_unread(search, run);
+    count_unchecked(search, run);
     sum->time += run->counts.time;
     sum->packets += run->counts.packets;
     sum->elections += run->counts.elections;
@@ -281,8 +287,9 @@ static void read_worker(struct sim_search *search, struct workers *workers, uint
         append(run.text, sizeof run.text,
                "a process of raftctl ended while it played seed %" PRIu64, run.seed);
     }
-    if (raft_guest_is_interrupted || (!is_read && next >= workers->seeds)) {
-        return; /* The terminal sends its signal to the programs too. */
+    bool has_finished = !is_read && next >= workers->seeds;
+    if (raft_guest_is_interrupted || has_finished) {
+        return; /* After Ctrl-C a run does not count: its programs got the signal too. */
     }
     workers->played[i]++;
     sim_count(search, &run);

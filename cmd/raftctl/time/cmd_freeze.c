@@ -44,11 +44,11 @@ enum { TIMEOUT_MS = 30000 };
 
 static int run_freeze_or_thaw(struct call *call)
 {
-    bool freezes = call->command == &command_freeze;
-    struct raft_target nodes = {.count = 0};
+    bool is_freeze = call->command == &command_freeze;
+    struct raft_target nodes = {.count = 0}; /* none = the whole cluster */
     char names[512];
     must(call_open(call, false));
-    if (freezes) {
+    if (is_freeze) {
         call_stoppable(call);
     }
     if (call->argc > 0) {
@@ -61,7 +61,7 @@ static int run_freeze_or_thaw(struct call *call)
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     bool is_unchanged = raft_json_bool(answer, "already", false);
     names_of(&nodes, names, sizeof names);
-    if (freezes) {
+    if (is_freeze) {
         long long parked = (long long)raft_json_integer(answer, "parked", 0);
         print_change(call, answer, &nodes, "frozen%s%s%s: %lld node%s parked in %.1f ms",
                      is_unchanged ? " already" : "", nodes.count > 0 ? " " : "", names, parked,

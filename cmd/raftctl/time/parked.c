@@ -7,7 +7,7 @@
 
 #include "waiting.h"
 
-/* Complains that none of these nodes is frozen. */
+/* Ends the command, because none of these nodes is both frozen and up. */
 static _Noreturn void refuse(const struct call *call, const struct raft_target *nodes)
 {
     char names[512];
@@ -22,9 +22,9 @@ static _Noreturn void refuse(const struct call *call, const struct raft_target *
 
 void parked_find(struct call *call, const char *target, bool or_holding, struct raft_target *nodes)
 {
-    char condition[1024] = "frozen ";
+    char condition[1024] = "frozen "; /* "frozen n1,n3" is true when these nodes have parked. */
     struct raft_target named;
-    uint32_t frozen = 0;
+    uint32_t frozen_count = 0;
     must(call_target(call, target != NULL ? target : "all", &named));
     *nodes = (struct raft_target){.count = 0};
     for (uint32_t i = 0; i < named.count; i++) {
@@ -32,16 +32,17 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
         const struct raft_view_node *node = raft_view_find(call->view, id);
         bool is_up = node != NULL && node->process == RAFT_SHM_PROCESS_UP;
         if (is_up && raft_shm_is_gated(call->shm, node->slot)) {
-            append(condition, sizeof condition, "%sn%u", frozen++ > 0 ? "," : "", id);
+            append(condition, sizeof condition, "%sn%u", frozen_count++ > 0 ? "," : "", id);
             nodes->ids[nodes->count++] = id;
         } else if (is_up && or_holding && node->node.held_in + node->node.held_out > 0) {
+            /* It is not frozen, but has held inputs or messages. */
             nodes->ids[nodes->count++] = id;
         }
     }
     if (nodes->count == 0) {
         refuse(call, &named);
     }
-    if (frozen > 0) {
+    if (frozen_count > 0) {
         struct waiting waiting = {.after = call->view->seq, .timeout_ms = PARKED_TIMEOUT_MS};
         must(waiting_for(call, &waiting, condition));
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws the dashboard's table of nodes. The titles of its columns are in the upper border, the
- * commit rate is in the lower one. A wider pane shows more columns.
+ * commit rate is in the lower one. A wider pane shows more columns. top_pane_node_lines() draws a
+ * short form: one line for each node, without a border.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,7 +44,8 @@ static void write_timer(const struct raft_view *view, const struct raft_view_nod
 {
     raft_time due = node->node.election_deadline;
     bool runs = raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_TIMER);
-    if (runs && due != 0 && due < UINT64_MAX / 2 && node->node.role != RAFT_ROLE_LEADER) {
+    bool is_set = due != 0 && due < UINT64_MAX / 2; /* A huge time means "never". */
+    if (runs && is_set && node->node.role != RAFT_ROLE_LEADER) {
         top_words_duration(due > view->now ? (due - view->now) / 1000 : 0, text,
                            RAFT_FIELD_TEXT_BYTES);
     }
@@ -53,7 +55,7 @@ static void write_timer(const struct raft_view *view, const struct raft_view_nod
 static const struct column {
     const char *title;
     int pane_width_min; /* a narrower pane leaves the column out */
-    const char *format; /* of view/fields.h; NULL: see write */
+    const char *format; /* for raft_fields_format(); NULL = `write` makes the text */
     write_function *write;
 } columns[] = {
     {"term", 0, "{term}", NULL},
@@ -116,7 +118,8 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
         if (raft_text_number(text, &number)) {
             top_words_number(number, width, text, sizeof text);
         }
-        top_pen_field(pen, raft_view_is_up(node) ? TOP_PLAIN : TOP_DIM, text, -width - GAP);
+        /* A negative width aligns the text to the right. */
+        top_pen_field(pen, raft_view_is_up(node) ? TOP_PLAIN : TOP_DIM, text, -(width + GAP));
     }
 }
 
@@ -153,8 +156,8 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     int names_x = box->x + TOP_PANE_MARGIN + (id_width > TITLE_WIDTH ? id_width : TITLE_WIDTH);
     int role_x = names_x + names_width;
     top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD);
-    struct top_pen pen = top_pane_row(frame, box, -1);
-    pen.x = role_x - 1; /* Each title begins with a blank. */
+    struct top_pen pen = top_pane_row(frame, box, -1); /* the upper border */
+    pen.x = role_x - 1;                                /* Each title begins with a blank. */
     top_pen_text(&pen, TOP_DIM, " role ");
     pen.x = role_x + ROLE_WIDTH + GAP - 1;
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {

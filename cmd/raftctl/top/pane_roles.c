@@ -30,8 +30,9 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
     }
     uint64_t from = age == 0 ? model->timeline.end : (column - age) * length;
     uint64_t to = from + length;
+    /* The time before a node's first start is not shown as "down". */
     if (node->count > 1 && node->spans[0].state == RAFT_TIMELINE_DOWN && !node->has_forgotten) {
-        from = from > node->spans[1].begin ? from : node->spans[1].begin; /* its first start */
+        from = from > node->spans[1].begin ? from : node->spans[1].begin;
     }
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
 }
@@ -41,8 +42,8 @@ static bool draw_stretch(enum raft_timeline_state state, int columns, struct top
 {
     const struct top_role *role = &top_roles[state];
     bool utf8 = pen->frame->utf8;
-    int rest = columns - (int)strlen(role->name);
-    bool has_name = rest >= 0 && state != RAFT_TIMELINE_UNKNOWN;
+    int spare_columns = columns - (int)strlen(role->name);
+    bool has_name = spare_columns >= 0 && state != RAFT_TIMELINE_UNKNOWN;
     uint8_t style = state == RAFT_TIMELINE_FOLLOWER ? TOP_DIM : role->style;
     uint32_t rune = (uint32_t)role->letter;
     if (state == RAFT_TIMELINE_FOLLOWER) {
@@ -52,26 +53,26 @@ static bool draw_stretch(enum raft_timeline_state state, int columns, struct top
     } else if (has_name) {
         rune = utf8 ? THIN_LINE : '-';
     }
-    int before = has_name && rest > 0 ? 1 : 0; /* keeps the name apart from letters */
+    int before = has_name && spare_columns > 0 ? 1 : 0; /* keeps the name apart from letters */
     top_pen_repeat(pen, style, rune, before);
     top_pen_text(pen, style, has_name ? role->name : "");
-    top_pen_repeat(pen, style, rune, has_name ? rest - before : columns);
+    top_pen_repeat(pen, style, rune, has_name ? spare_columns - before : columns);
     return !has_name && state != RAFT_TIMELINE_UNKNOWN;
 }
 
-/* Returns the mask of the states whose letters it has drawn. */
-static uint32_t draw_line(const struct top_model *model, raft_id id, struct top_pen *pen)
+/* Draws the stretches of one node. Returns the mask of the states whose letters it has drawn. */
+static uint32_t draw_node_row(const struct top_model *model, raft_id id, struct top_pen *pen)
 {
     uint32_t letters = 0;
-    for (int left = pen->end - pen->x; left > 0;) {
-        enum raft_timeline_state state = top_pane_role_at(model, id, (uint32_t)left - 1);
+    for (int columns_left = pen->end - pen->x; columns_left > 0;) {
+        enum raft_timeline_state state = top_pane_role_at(model, id, (uint32_t)columns_left - 1);
         int columns = 1;
-        while (columns < left &&
-               top_pane_role_at(model, id, (uint32_t)(left - 1 - columns)) == state) {
+        while (columns < columns_left &&
+               top_pane_role_at(model, id, (uint32_t)(columns_left - 1 - columns)) == state) {
             columns++;
         }
         letters |= draw_stretch(state, columns, pen) ? 1U << state : 0;
-        left -= columns;
+        columns_left -= columns;
     }
     return letters;
 }
@@ -91,7 +92,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         pen = top_pane_row(frame, box, row);
         top_pane_name(model, node->id, &pen);
-        letters |= draw_line(model, node->id, &pen);
+        letters |= draw_node_row(model, node->id, &pen);
     }
     pen = top_pane_row(frame, box, row); /* The legend of the drawn letters follows. */
     pen.x--;                             /* Its outer blanks may be in the margins. */
@@ -102,7 +103,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     }
     const char *more = pen.x + needed > pen.end ? " ? more " : ""; /* The help has all letters. */
     for (int i = 0; i < RAFT_TIMELINE_STATES_COUNT; i++) {
-        /* The letters that are easiest to guess come last. */
+        /* Begins at INSTALLING and wraps around: letters that are easy to guess come last. */
         int state = (RAFT_TIMELINE_INSTALLING + i) % RAFT_TIMELINE_STATES_COUNT;
         const char *name = top_roles[state].name;
         if ((letters >> state & 1) != 0 &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Collects the commands that were run in the dashboard as a script for `raftctl run`.
+ * Collects the commands that were run in the dashboard as a script for `raftctl run`. A command
+ * line has one or more steps, separated by "; ". Each step becomes a line of the script.
  */
 #include "top/session.h"
 
@@ -41,8 +42,10 @@ static void add_steps(struct top_session *session, const char *line, size_t coun
         raft_text_append(session->text, sizeof session->text, "%s",
                          has_failed && i == count ? "! " : "");
         for (; *at != '\0' && (quote != 0 || !ends_step(at)); at++) {
-            if (quote != 0 ? *at == quote : (*at == '\'' || *at == '"')) {
-                quote = quote != 0 ? 0 : *at;
+            if (quote == 0 && (*at == '\'' || *at == '"')) {
+                quote = *at;
+            } else if (*at == quote) {
+                quote = 0;
             }
             raft_text_append(session->text, sizeof session->text, "%s%c",
                              needs_escape(*at, quote) ? "\\" : "", *at);
@@ -53,7 +56,8 @@ static void add_steps(struct top_session *session, const char *line, size_t coun
 
 /* Returns "heal --newest" for a line that has healed the newest fault by its id, as the key u does.
  * The fault will have another id when the script runs. Returns other lines unchanged. */
-static const char *rename_fault(const struct top_outcome *outcome, const struct top_model *model)
+static const char *replace_fault_id(const struct top_outcome *outcome,
+                                    const struct top_model *model)
 {
     char line[32];
     snprintf(line, sizeof line, "heal f%llu", (unsigned long long)model->healed_id);
@@ -64,9 +68,10 @@ static const char *rename_fault(const struct top_outcome *outcome, const struct 
     return is_newest ? "heal --newest" : outcome->command;
 }
 
-/* In the queue app the key w creates a new topic each time. For such a line, adds one whose topic
- * ends in $run, so that each run of the script creates a topic too. False: it is another line. */
-static bool add_topic(struct top_session *session, const char *line)
+/* In the queue app the key w creates a new topic each time, such as "top1-57". Adds such a line
+ * with $run after the dash, so that each run of the script has a new topic too. False: it is
+ * another line. */
+static bool add_if_topic_creation(struct top_session *session, const char *line)
 {
     static const char verb[] = "queue create top";
     const char *number = line + sizeof verb - 1;
@@ -89,12 +94,13 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
     const char *line = outcome->command;
     if (strlen(session->text) + ROOM_MIN > sizeof session->text) {
         session->is_full = true;
-    } else if (outcome->is_beside) {
+    } else if (outcome->is_beside) { /* A client's command that waits while others run. */
         if (outcome->has_ended) {
             raft_text_append(session->text, sizeof session->text,
                              "# In the frozen cluster, beside the steps: %s\n", line);
         }
     } else if (!outcome->has_ended) {
+        /* A command begins. If a leader was elected since the last one, the script waits too. */
         if (session->count > 0 && model->view.term > session->term && model->view.leader != 0) {
             raft_text_append(session->text, sizeof session->text, "wait leader\n");
         }
@@ -105,8 +111,8 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
         count -= is_interrupted && count > 0;
         if (outcome->exit_code != EXIT_DONE) {
             add_steps(session, line, count, !is_interrupted);
-        } else if (!add_topic(session, line)) {
-            add_steps(session, rename_fault(outcome, model), count, false);
+        } else if (!add_if_topic_creation(session, line)) {
+            add_steps(session, replace_fault_id(outcome, model), count, false);
         }
         session->count += count > 0;
     }
