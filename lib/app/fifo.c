@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A queue of messages, stored in a list of blocks. */
+/* A queue of messages, stored in a list of blocks. After a freeze, a reader (fifo->frozen) reads
+ * the messages of that moment. Blocks that the queue drops meanwhile are "kept" for it. */
 #include "app/fifo.h"
 
 #include <stdlib.h>
@@ -21,13 +22,13 @@ struct raft_fifo_block {
 };
 
 static void add_block(struct raft_fifo *fifo, uint32_t bytes);
-static size_t free_kept(struct raft_fifo_frozen *frozen);
+static size_t free_reader_block(struct raft_fifo_frozen *frozen);
 static struct raft_span read_message(const struct raft_fifo_block *block, uint32_t at);
 
 size_t raft_fifo_shrink(struct raft_fifo *fifo)
 {
     if (fifo->frozen != NULL && fifo->frozen->kept > 0) {
-        return free_kept(fifo->frozen);
+        return free_reader_block(fifo->frozen);
     }
     struct raft_fifo_block *block = fifo->first;
     if (block == NULL) {
@@ -80,9 +81,11 @@ void raft_fifo_drop(struct raft_fifo *fifo)
     if (fifo->first == NULL) {
         fifo->last = NULL;
     }
-    struct raft_fifo_frozen *frozen = fifo->frozen; /* Its reader may still need the block. */
-    if (frozen != NULL && frozen->left > 0 && block->number >= frozen->block->number &&
-        block->number <= frozen->taken + frozen->count) {
+    struct raft_fifo_frozen *frozen = fifo->frozen;
+    bool is_needed_by_reader = frozen != NULL && frozen->left > 0 &&
+                               block->number >= frozen->block->number &&
+                               block->number <= frozen->taken + frozen->count;
+    if (is_needed_by_reader) {
         frozen->kept++;
     } else {
         free(block);
@@ -110,7 +113,7 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
     }
     if (frozen->at == frozen->block->end) {
         if (frozen->kept > 0) {
-            (void)free_kept(frozen);
+            (void)free_reader_block(frozen);
         } else {
             frozen->block = frozen->block->next;
         }
@@ -125,7 +128,7 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
 void raft_fifo_thaw(struct raft_fifo *fifo)
 {
     while (fifo->frozen != NULL && fifo->frozen->kept > 0) {
-        (void)free_kept(fifo->frozen);
+        (void)free_reader_block(fifo->frozen);
     }
     free(fifo->frozen);
     fifo->frozen = NULL;
@@ -134,14 +137,14 @@ void raft_fifo_thaw(struct raft_fifo *fifo)
 void raft_fifo_seek(const struct raft_fifo *fifo, uint64_t number, struct raft_fifo_walk *walk)
 {
     const struct raft_fifo_block *block = fifo->first;
-    uint64_t rest = number > fifo->taken + 1 ? number - fifo->taken - 1 : 0;
+    uint64_t to_skip = number > fifo->taken + 1 ? number - fifo->taken - 1 : 0;
     struct raft_span message;
-    while (block != NULL && rest >= block->count) {
-        rest -= block->count;
+    while (block != NULL && to_skip >= block->count) {
+        to_skip -= block->count;
         block = block->next;
     }
     *walk = (struct raft_fifo_walk){.block = block, .at = block != NULL ? block->begin : 0};
-    while (block != NULL && rest-- > 0) {
+    while (block != NULL && to_skip-- > 0) {
         (void)raft_fifo_next(walk, &message); /* The block has enough messages. */
     }
 }
@@ -177,7 +180,7 @@ static void add_block(struct raft_fifo *fifo, uint32_t bytes)
 
 /* Frees the reader's block, which the queue does not have any more, and goes to the next one.
  * Returns its bytes. */
-static size_t free_kept(struct raft_fifo_frozen *frozen)
+static size_t free_reader_block(struct raft_fifo_frozen *frozen)
 {
     struct raft_fifo_block *block = frozen->block;
     size_t bytes = sizeof *block + block->room;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Encodes and describes commands of the key-value app.
+ * Encodes, decodes and describes the commands of the key-value app, and decodes its results.
  */
 #include "app/kv.h"
 #include "base/bytes.h"
@@ -48,7 +48,7 @@ bool raft_kv_result(struct raft_span bytes, struct raft_kv_result *result)
     uint64_t status = raft_reader_number(&reader, 1);
     result->status = (enum raft_kv_status)status;
     result->value = raft_reader_span(&reader, reader.left);
-    return !reader.bad && status <= RAFT_KV_BAD;
+    return !reader.bad && status <= RAFT_KV_BAD; /* RAFT_KV_BAD is the highest status. */
 }
 
 bool raft_kv_describe(struct raft_span command, struct raft_app_words *words)

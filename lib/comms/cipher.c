@@ -10,7 +10,7 @@
 
 enum {
     BLOCK_BYTES = 64, /* of the key stream; block 0 holds the one-time key of the tag */
-    TEXT_BYTES = RAFT_CIPHER_STREAM_BYTES - BLOCK_BYTES /* precomputed key stream for the body */
+    PRECOMPUTED_BYTES = RAFT_CIPHER_STREAM_BYTES - BLOCK_BYTES /* of key stream for the body */
 };
 
 _Static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == RAFT_CIPHER_NONCE_BYTES &&
@@ -87,13 +87,14 @@ void raft_cipher_begin(struct raft_cipher *cipher, const uint8_t nonce[RAFT_CIPH
 
 void raft_cipher_apply(const struct raft_cipher_stream *stream, uint8_t *body, size_t bytes)
 {
-    size_t first = bytes < TEXT_BYTES ? bytes : TEXT_BYTES;
-    for (size_t i = 0; i < first; i++) {
+    /* The head of the body uses the precomputed key stream; the rest continues after its blocks. */
+    size_t head_bytes = bytes < PRECOMPUTED_BYTES ? bytes : PRECOMPUTED_BYTES;
+    for (size_t i = 0; i < head_bytes; i++) {
         body[i] ^= stream->bytes[BLOCK_BYTES + i];
     }
-    int status =
-        crypto_stream_chacha20_xor_ic(body + first, body + first, bytes - first, stream->number,
-                                      RAFT_CIPHER_STREAM_BYTES / BLOCK_BYTES, stream->pair->key);
+    int status = crypto_stream_chacha20_xor_ic(
+        body + head_bytes, body + head_bytes, bytes - head_bytes, stream->number,
+        RAFT_CIPHER_STREAM_BYTES / BLOCK_BYTES, stream->pair->key);
     ASSERT(status == 0);
 }
 
@@ -103,14 +104,15 @@ void raft_cipher_sign(const struct raft_cipher_stream *stream, struct raft_span 
                       uint8_t tag[RAFT_CIPHER_TAG_BYTES])
 {
     crypto_onetimeauth_state state;
-    uint8_t end[2 * RAFT_CIPHER_TAG_BYTES] = {0};
-    size_t zeros = (0 - data.bytes) % RAFT_CIPHER_TAG_BYTES;
+    uint8_t trailer[2 * RAFT_CIPHER_TAG_BYTES] = {0};
+    size_t zeros =
+        (RAFT_CIPHER_TAG_BYTES - data.bytes % RAFT_CIPHER_TAG_BYTES) % RAFT_CIPHER_TAG_BYTES;
     for (size_t i = 0; i < 8; i++) {
-        end[zeros + i] = (uint8_t)((uint64_t)data.bytes >> 8 * i);
+        trailer[zeros + i] = (uint8_t)((uint64_t)data.bytes >> 8 * i);
     }
     int status = crypto_onetimeauth_init(&state, stream->bytes);
     status |= crypto_onetimeauth_update(&state, data.data, data.bytes);
-    status |= crypto_onetimeauth_update(&state, end, zeros + RAFT_CIPHER_TAG_BYTES);
+    status |= crypto_onetimeauth_update(&state, trailer, zeros + RAFT_CIPHER_TAG_BYTES);
     status |= crypto_onetimeauth_final(&state, tag);
     ASSERT(status == 0);
 }

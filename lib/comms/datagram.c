@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes and checks the header of a datagram. Checks return RAFT_DROP_NONE for a good one. */
+/* Encodes and decodes datagrams: the header and its checksum here, the body through a serializer.
+ * Checks return RAFT_DROP_NONE for a good datagram, else the reason to drop it. */
 #include "comms/datagram.h"
 
 #include <string.h>
@@ -67,6 +68,7 @@ enum raft_drop raft_datagram_open(struct raft_span datagram, struct raft_datagra
     return RAFT_DROP_NONE;
 }
 
+/* Marks the datagram as sealed: encrypted and authenticated. */
 void raft_datagram_mark(uint8_t *datagram)
 {
     datagram[AT_VERSION] |= RAFT_WIRE_SEALED;
@@ -84,6 +86,7 @@ uint8_t raft_datagram_version(struct raft_span datagram)
     return ((const uint8_t *)datagram.data)[AT_VERSION];
 }
 
+/* The header's type is either a type of Raft message or another kind of packet. False: neither. */
 static bool set_packet_kind(uint8_t type, struct raft_packet *packet)
 {
     switch (type) {
@@ -101,7 +104,7 @@ static bool set_packet_kind(uint8_t type, struct raft_packet *packet)
     case RAFT_PACKET_STATE:
         packet->kind = (enum raft_packet_kind)type;
         return true;
-    default: /* received, so it may be anything */
+    default: /* The byte comes from the network, so it may have any value. */
         return false;
     }
 }

@@ -21,8 +21,8 @@ enum { DIGEST_BYTES = 8 };
 enum { CALL_COST_BYTES = 64 }; /* added for each call, so that tiny pieces reach bytes_max too */
 
 struct machine {
-    struct raft_app app;  /* first */
-    struct machine *self; /* not const, for functions that get a const app */
+    struct raft_app app;  /* first, so that a pointer to it can be cast to the machine */
+    struct machine *self; /* lets functions that get a const app change the machine */
     struct raftctl_config config;
     uint64_t digest;
     uint64_t snapshot_digest; /* the digest when the snapshot began */
@@ -78,7 +78,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
     struct machine *machine = (struct machine *)app;
     struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.apply(machine->config.context, index, command.data, command.bytes, &output);
-    if (machine->config.applied == NULL) {
+    if (machine->config.applied == NULL) { /* The state is in memory. */
         machine->digest = raft_hash_bytes(machine->digest, result, output.bytes);
     }
     return output.bytes;
@@ -109,6 +109,7 @@ static bool freeze(struct raft_app *app)
     return machine->config.freeze != NULL;
 }
 
+/* Writes the next pieces, or the whole state. Returns whether more follows. */
 static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t bytes_max,
                            struct raft_app_sink *sink)
 {
@@ -146,13 +147,13 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     size_t work = 0;
     do {
         size_t rest = bytes - *cursor;
-        size_t read = config->load_piece(config->context, state + *cursor, rest, *cursor);
-        machine->is_malformed = has_state && (read == 0 || read > rest);
+        size_t read_bytes = config->load_piece(config->context, state + *cursor, rest, *cursor);
+        machine->is_malformed = has_state && (read_bytes == 0 || read_bytes > rest);
         if (!has_state || machine->is_malformed) {
             return false;
         }
-        *cursor += read;
-        work += read + CALL_COST_BYTES;
+        *cursor += read_bytes;
+        work += read_bytes + CALL_COST_BYTES;
     } while (*cursor < bytes && work < bytes_max);
     return *cursor < bytes;
 }
@@ -191,6 +192,7 @@ static bool find_applied(struct raft_app *app, raft_index *index)
     return true;
 }
 
+/* Asks an app with its state on disk for the result of a command that it has applied before. */
 static size_t recall(const struct raft_app *app, raft_index index, void *result)
 {
     const struct machine *machine = (const struct machine *)app;

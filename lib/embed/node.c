@@ -66,7 +66,7 @@ enum raftctl_error raft_embed_translate(enum raft_error error)
     return RAFTCTL_INVALID;
 }
 
-/* Retries a command that was refused because there was no leader. */
+/* Sends a command and waits for its reply. Without a leader, it retries until the timeout. */
 static enum raftctl_error call_with_retries(struct raft_server *server, raft_embed_caller send,
                                             struct raft_span command, struct raft_server_wait *wait,
                                             size_t *bytes)
@@ -120,7 +120,7 @@ enum raftctl_error raftctl_ask(struct raftctl_node *node, const void *question,
                            (struct raft_span){question, question_bytes}, timeout_ms, answer, bytes);
 }
 
-static void give_answer(void *context, const struct raft_server_reply *reply)
+static void pass_reply_to_caller(void *context, const struct raft_server_reply *reply)
 {
     struct raft_embed_request *request = context;
     raft_embed_answers_give(request, translate_status(reply->status), reply->result);
@@ -130,8 +130,9 @@ static void give_answer(void *context, const struct raft_server_reply *reply)
 typedef enum raft_error (*send_function)(struct raft_server *server, struct raft_span command,
                                          raft_server_done done, void *context);
 
-static enum raftctl_error send(struct raftctl_node *node, send_function send_to_server,
-                               struct raft_span command, raftctl_done done, void *context)
+/* Sends a command or a query without waiting. `done` gets the answer later; it may be NULL. */
+static enum raftctl_error send_async(struct raftctl_node *node, send_function send_to_server,
+                                     struct raft_span command, raftctl_done done, void *context)
 {
     struct raft_embed_request *request = NULL;
     if (done != NULL) {
@@ -142,8 +143,8 @@ static enum raftctl_error send(struct raftctl_node *node, send_function send_to_
                                                .is_command = send_to_server == raft_server_submit,
                                                .thread_slot = raft_mailbox_thread_slot()};
     }
-    enum raft_error error =
-        send_to_server(node->server, command, request != NULL ? give_answer : NULL, request);
+    enum raft_error error = send_to_server(node->server, command,
+                                           request != NULL ? pass_reply_to_caller : NULL, request);
     if (error != RAFT_OK) {
         free(request);
     }
@@ -153,13 +154,13 @@ static enum raftctl_error send(struct raftctl_node *node, send_function send_to_
 enum raftctl_error raftctl_submit(struct raftctl_node *node, const void *command, size_t bytes,
                                   raftctl_done done, void *context)
 {
-    return send(node, raft_server_submit, (struct raft_span){command, bytes}, done, context);
+    return send_async(node, raft_server_submit, (struct raft_span){command, bytes}, done, context);
 }
 
 enum raftctl_error raftctl_query(struct raftctl_node *node, const void *question, size_t bytes,
                                  raftctl_done done, void *context)
 {
-    return send(node, raft_server_query, (struct raft_span){question, bytes}, done, context);
+    return send_async(node, raft_server_query, (struct raft_span){question, bytes}, done, context);
 }
 
 enum raftctl_error raftctl_read_keys(struct raftctl_node *node, const char *key_file, char *why,

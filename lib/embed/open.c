@@ -15,14 +15,15 @@
 #include "server/mailbox.h"
 #include "server/open.h"
 
+/* The names of these settings in struct raftctl_config, for the server's error messages. */
 static const struct raft_server_names names = {.directory = "directory",
                                                .election = "election_ms",
                                                .heartbeat = "heartbeat_ms",
                                                .members = "members"};
 
-/* The members of a configuration as the server takes them. */
+/* config->members, split into the form that the server needs. */
 struct member_list {
-    char *text; /* owned */
+    char *text; /* owned; the endpoints below point into it */
     struct raft_server_place self;
     struct raft_server_place others[RAFT_NODES_MAX];
     uint32_t others_count;
@@ -158,7 +159,7 @@ static void free_node(struct raftctl_node **node)
 {
     raft_server_free(&(*node)->server); /* answers the remaining requests */
     (*node)->answers.is_closed = true;  /* No other thread may use the node any more. */
-    raftctl_dispatch(*node);            /* frees it */
+    raftctl_dispatch(*node);            /* runs the last callbacks, and frees a closed node */
     *node = NULL;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Maintains the list of breakpoints.
+ * Adds breakpoints to the list and removes them. A "point" is a place where a node can stop, such
+ * as before-send. A slot of the list with id 0 is free.
  */
 #include <string.h>
 
@@ -19,8 +20,8 @@ static const uint64_t points_with_type = BIT(RAFT_POINT_BEFORE_SEND) | BIT(RAFT_
                                          BIT(RAFT_POINT_AFTER_PROCESS);
 static const uint64_t points_with_peer = points_with_type | BIT(RAFT_POINT_SNAPSHOT);
 
-static enum raft_error check_parts(const struct raft_break *breakpoint, char *message,
-                                   size_t message_bytes);
+static enum raft_error check_fits_point(const struct raft_break *breakpoint, char *message,
+                                        size_t message_bytes);
 
 void raft_breaks_init(struct raft_breaks *breaks)
 {
@@ -31,7 +32,7 @@ void raft_breaks_init(struct raft_breaks *breaks)
 enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_break *added,
                                 uint64_t *id, char *message, size_t message_bytes)
 {
-    enum raft_error error = check_parts(added, message, message_bytes);
+    enum raft_error error = check_fits_point(added, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
@@ -54,10 +55,10 @@ enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_br
 uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id)
 {
     uint32_t removed = 0;
-    breaks->points = 0;
+    breaks->points = 0; /* The loop rebuilds this mask from the breakpoints that stay. */
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         struct raft_break *breakpoint = &breaks->list[i];
-        if (breakpoint->id != 0 && (id == 0 || breakpoint->id == id)) {
+        if (breakpoint->id != 0 && (id == 0 || breakpoint->id == id)) { /* id 0 removes all. */
             memset(breakpoint, 0, sizeof *breakpoint);
             removed++;
         }
@@ -66,8 +67,8 @@ uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id)
     return removed;
 }
 
-static enum raft_error check_parts(const struct raft_break *breakpoint, char *message,
-                                   size_t message_bytes)
+static enum raft_error check_fits_point(const struct raft_break *breakpoint, char *message,
+                                        size_t message_bytes)
 {
     const char *point = raft_point_name((enum raft_point)breakpoint->point);
     const char *action = raft_break_action_name((enum raft_break_action)breakpoint->action);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Parses, combines and prints link faults such as loss=20% and delay=50ms. */
+/* Parses, combines and prints link faults such as loss=20% and delay=50ms. Each of these is a
+ * "quality" of a link: a share in millionths, or a time in microseconds. */
 #include "faults/link.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@
 
 enum kind { SHARE, TIME };
 
-enum { MILLION = 1000000, DECIMALS_MAX = 6, WHOLE_MAX = 100000000 };
+enum { MILLION = 1000000, DECIMALS_MAX = 6, WHOLE_MAX = 100000000 /* before the decimal point */ };
 
 static const struct {
     const char *name;
@@ -122,7 +123,7 @@ static bool read_time(const char *text, uint64_t *us)
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcmp(text, units[i].name) == 0 && number <= UINT64_MAX / units[i].us) {
             *us = number * units[i].us / MILLION;
-            *us += *us == 0 && number > 0; /* never rounds to 0 */
+            *us = *us == 0 && number > 0 ? 1 : *us; /* never rounds to 0 */
             return true;
         }
     }

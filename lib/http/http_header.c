@@ -91,8 +91,9 @@ void raft_http_read_start(struct raft_http_reader *reader, char *line)
 {
     char *target = strchr(line, ' ');
     char *version = strrchr(line, ' ');
-    if (target == NULL || version == target || strspn(line, TOKEN) != (size_t)(target - line) ||
-        target == line) {
+    size_t method_bytes = strspn(line, TOKEN);
+    bool has_two_blanks = target != NULL && version != target;
+    if (!has_two_blanks || method_bytes == 0 || line + method_bytes != target) {
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
         return;
     }
@@ -107,7 +108,7 @@ void raft_http_read_start(struct raft_http_reader *reader, char *line)
 
 /* -- headers ------------------------------------------------------------------------------------*/
 
-static void take_host(struct raft_http_reader *reader, const char *value)
+static void read_host(struct raft_http_reader *reader, const char *value)
 {
     if (reader->has_host || !is_host(value)) {
         raft_http_reader_refuse(reader, 400, "the Host header is repeated or malformed");
@@ -119,7 +120,7 @@ static void take_host(struct raft_http_reader *reader, const char *value)
     }
 }
 
-static void take_length(struct raft_http_reader *reader, const char *value)
+static void read_content_length(struct raft_http_reader *reader, const char *value)
 {
     size_t digits = strspn(value, DIGITS);
     if (reader->has_length || digits == 0 || value[digits] != '\0') {
@@ -137,7 +138,7 @@ static void take_length(struct raft_http_reader *reader, const char *value)
 }
 
 /* Reads a list of codings, which may continue in another header. "chunked" must be the last. */
-static void take_encoding(struct raft_http_reader *reader, const char *value)
+static void read_transfer_encoding(struct raft_http_reader *reader, const char *value)
 {
     const char *at = value;
     do {
@@ -156,7 +157,7 @@ static void take_encoding(struct raft_http_reader *reader, const char *value)
     } while (*at++ == ',');
 }
 
-static void take_expect(struct raft_http_reader *reader, const char *value)
+static void read_expect(struct raft_http_reader *reader, const char *value)
 {
     if (strcasecmp(value, "100-continue") != 0) {
         raft_http_reader_refuse(reader, 417, "the only expectation supported is 100-continue");
@@ -166,7 +167,7 @@ static void take_expect(struct raft_http_reader *reader, const char *value)
 }
 
 /* Reads a list: some clients send "TE, close". */
-static void take_connection(struct raft_http_reader *reader, const char *value)
+static void read_connection(struct raft_http_reader *reader, const char *value)
 {
     for (const char *at = value; *at != '\0';) {
         at += strspn(at, ", \t");
@@ -182,12 +183,12 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line)
 {
     static const struct {
         const char *name;
-        void (*take)(struct raft_http_reader *reader, const char *value);
-    } rows[] = {{"Host", take_host},
-                {"Content-Length", take_length},
-                {"Transfer-Encoding", take_encoding},
-                {"Connection", take_connection},
-                {"Expect", take_expect}};
+        void (*read)(struct raft_http_reader *reader, const char *value);
+    } rows[] = {{"Host", read_host},
+                {"Content-Length", read_content_length},
+                {"Transfer-Encoding", read_transfer_encoding},
+                {"Connection", read_connection},
+                {"Expect", read_expect}};
     size_t name_bytes = strspn(line, TOKEN);
     if (name_bytes == 0 || line[name_bytes] != ':') {
         raft_http_reader_refuse(reader, 400,
@@ -206,10 +207,11 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line)
     line[name_bytes] = '\0';
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcasecmp(line, rows[i].name) == 0) {
-            rows[i].take(reader, value);
+            rows[i].read(reader, value);
             return;
         }
     }
+    /* Other headers are stored as name and value, each with its terminating 0. */
     raft_http_text_add(&reader->headers, line, name_bytes + 1);
     raft_http_text_add(&reader->headers, value, bytes + 1);
 }
@@ -240,8 +242,8 @@ int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
     return none_match != NULL && strcmp(none_match, "*") == 0 ? 304 : 200;
 }
 
-/* Other programs assume that requests with other methods have no body, and would read the body as
- * the next request. */
+/* For any other method, other programs assume that there is no body. They would read it as the next
+ * request. */
 static bool may_have_body(const char *method)
 {
     static const char *const methods[] = {"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"};

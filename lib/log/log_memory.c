@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A log in memory, for the simulator, tests and nodes without a data folder. */
+/* A log in memory, for the simulator, tests and nodes without a data folder. It has the entries
+ * after summary.base, up to summary.last. The "image" is the bytes of its snapshot. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,7 +59,7 @@ static raft_term find_term(const struct memory_log *self, const struct raft_log_
                                                                  : find_stored_term(self, index);
 }
 
-static void drop_tail(struct memory_log *self, raft_index last)
+static void drop_entries_after(struct memory_log *self, raft_index last)
 {
     for (raft_index i = last + 1; i <= self->summary.last; i++) {
         free((void *)(uintptr_t)find_record(self, i)->data);
@@ -66,8 +67,8 @@ static void drop_tail(struct memory_log *self, raft_index last)
     self->summary.last = last;
 }
 
-/* Removes the entries up to base, which may be after last. */
-static void drop_head(struct memory_log *self, raft_index base)
+/* The new base may be after the last entry; the log is then empty. */
+static void drop_entries_up_to(struct memory_log *self, raft_index base)
 {
     raft_index end = base < self->summary.last ? base : self->summary.last;
     for (raft_index i = self->summary.base + 1; i <= end; i++) {
@@ -86,7 +87,7 @@ static void *duplicate(const void *data, size_t bytes)
     return data != NULL && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : NULL;
 }
 
-static void put_image(struct memory_log *self, const void *image, size_t bytes)
+static void replace_image(struct memory_log *self, const void *image, size_t bytes)
 {
     free(self->image);
     self->image = duplicate(image, bytes);
@@ -105,12 +106,12 @@ static void append_entry(struct memory_log *self, const struct raft_entry *entry
 static void apply_write(struct memory_log *self, const struct raft_log_write *write)
 {
     if (raft_log_truncates(self->summary.last, write)) {
-        drop_tail(self, write->truncate - 1);
+        drop_entries_after(self, write->truncate - 1);
     }
     if (write->install != NULL) {
-        put_image(self, write->image, write->install->bytes);
-        drop_tail(self, write->keep_suffix ? self->summary.last : self->summary.base);
-        drop_head(self, write->install->index);
+        replace_image(self, write->image, write->install->bytes);
+        drop_entries_after(self, write->keep_suffix ? self->summary.last : self->summary.base);
+        drop_entries_up_to(self, write->install->index);
     }
     for (uint32_t i = 0; i < write->count; i++) {
         append_entry(self, &write->entries[i]);
@@ -204,8 +205,8 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     raft_term stored_term = has_entry ? find_stored_term(self, snapshot->index) : 0;
     enum raft_error error = raft_log_summary_compact(&summary, snapshot, first, stored_term);
     if (error == RAFT_OK) {
-        put_image(self, image, snapshot->bytes);
-        drop_head(self, first - 1);
+        replace_image(self, image, snapshot->bytes);
+        drop_entries_up_to(self, first - 1);
         self->summary = summary;
     }
     return error;
@@ -226,8 +227,9 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
 {
     struct memory_log *self = cast_log(log);
     bool is_new = raft_log_label_merge(&self->label, label);
-    if (is_new && self->label.folder != 0 && self->failure != RAFT_OK) {
-        return self->failure; /* The first label never fails: it belongs to the load. */
+    bool is_first = self->label.folder == 0; /* It is part of the load, which never fails here. */
+    if (is_new && !is_first && self->failure != RAFT_OK) {
+        return self->failure;
     }
     self->label = *label;
     return RAFT_OK;
@@ -236,7 +238,7 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
 static void close_log(struct raft_log *log)
 {
     struct memory_log *self = cast_log(log);
-    drop_tail(self, self->summary.base);
+    drop_entries_after(self, self->summary.base);
     free(self->image);
     free(self->records);
     free(self);
@@ -279,7 +281,7 @@ void raft_log_memory_lose(struct raft_log *log, raft_index last)
     const struct raft_last former = {self->summary.last, self->summary.last_term};
     last = last > self->summary.snapshot.index ? last : self->summary.snapshot.index;
     if (last < self->summary.last) {
-        drop_tail(self, last);
+        drop_entries_after(self, last);
         self->summary.last_term = find_stored_term(self, last);
         self->summary.commit = self->summary.commit < last ? self->summary.commit : last;
         raft_log_summary_note_loss(&self->summary, former);

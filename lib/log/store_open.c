@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Opens an LMDB log: makes a new store, or reads and checks the state of an old one.
+ *
+ * A store has a "mark" while its newest writes are in the journal (store.h). Several functions
+ * write their message "cannot .." in any case; the caller uses it only after an error.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +21,7 @@
 #include "log/store.h"
 
 /* Until the first start has succeeded, the directory and the folders above it may be new too. */
-static enum raft_error sync_names(const struct raft_store *self, const char *directory)
+static enum raft_error sync_directories(const struct raft_store *self, const char *directory)
 {
     enum raft_error error = raft_directory_sync(directory);
     return error == RAFT_OK && self->boots == 0 ? raft_directory_sync_parents(directory) : error;
@@ -41,7 +44,7 @@ static enum raft_error create_store(struct raft_store *self,
     }
     error = raft_store_end(self, &summary, error);
     if (error == RAFT_OK) {
-        error = sync_names(self, options->directory);
+        error = sync_directories(self, options->directory);
     }
     if (error == RAFT_OK && options->seed != NULL) {
         options->seed->written = true;
@@ -69,7 +72,7 @@ static enum raft_error read_log_end(struct raft_store *self, struct raft_table_v
     if (error != RAFT_OK) {
         return error;
     }
-    self->has_old_entries = true;
+    self->has_old_entries = true; /* `count` leaves out the entries up to base; some may be left. */
     summary->last = count == 0 ? summary->base : summary->last;
     if (summary->last < summary->base || count != summary->last - summary->base ||
         summary->commit > summary->last || summary->snapshot.index < summary->base ||
@@ -105,7 +108,7 @@ static enum raft_error read_snapshot(struct raft_store *self, struct raft_table_
     return error;
 }
 
-static enum raft_error read_lost(struct raft_store *self, struct raft_table_view *view)
+static enum raft_error read_lost_entries(struct raft_store *self, struct raft_table_view *view)
 {
     struct raft_record_lost record;
     enum raft_error error = read_record(view, "lost", &record, sizeof record);
@@ -115,7 +118,8 @@ static enum raft_error read_lost(struct raft_store *self, struct raft_table_view
     return error;
 }
 
-/* In formats without a founding (record.h) the label may be missing; the store gets a new one. */
+/* Reads the label: the ids of the folder and of the cluster's founding. In formats before
+ * RAFT_LOG_FORMAT_FOUNDED it may be missing; the store then gets a new one. */
 static enum raft_error read_label(struct raft_store *self, struct raft_table_view *view,
                                   uint64_t format)
 {
@@ -127,9 +131,9 @@ static enum raft_error read_label(struct raft_store *self, struct raft_table_vie
     return format >= RAFT_LOG_FORMAT_FOUNDED ? error : RAFT_OK;
 }
 
-/* If the store is a copy (origin.h), gives it another folder id, which becomes durable together
- * with the new origin. Stores of earlier versions have no origin. */
-static enum raft_error read_origin(struct raft_store *self, struct raft_table_view *view)
+/* Reads the origin (origin.h). If it shows a copy, gives the store another folder id, which becomes
+ * durable together with the new origin. Stores of earlier versions have no origin. */
+static enum raft_error relabel_if_copy(struct raft_store *self, struct raft_table_view *view)
 {
     struct raft_span bytes = {0};
     if (raft_table_view_named(view, "origin", &bytes) != RAFT_OK) {
@@ -167,7 +171,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     }
     self->identity = (struct raft_log_identity){
         .cluster = record.cluster, .node = record.node, .records = record.records};
-    if (record.format == RAFT_LOG_FORMAT) {
+    if (record.format == RAFT_LOG_FORMAT) { /* The oldest format has no journal. */
         return RAFT_OK;
     }
     self->has_images_format = record.format >= RAFT_LOG_FORMAT_IMAGES;
@@ -180,7 +184,8 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
         error = RAFT_VERSION;
     }
     self->is_marked = self->mark.salt != 0;
-    self->claimed = self->is_marked ? RAFT_INDEX_MAX : 0; /* until the journal is copied */
+    /* Until the journal is copied into the store, it may contain a snapshot of any index. */
+    self->claimed = self->is_marked ? RAFT_INDEX_MAX : 0;
     return error;
 }
 
@@ -216,10 +221,10 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
         error = read_snapshot(self, view);
     }
     if (error == RAFT_OK) {
-        error = read_origin(self, view);
+        error = relabel_if_copy(self, view);
     }
     if (error == RAFT_OK && self->has_lost) {
-        error = read_lost(self, view);
+        error = read_lost_entries(self, view);
     }
     if (error == RAFT_OK) {
         error = read_log_end(self, view);
@@ -235,7 +240,7 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
                                              char *message, size_t message_bytes)
 {
     raft_origin_renew(&self->origin);
-    enum raft_error error = sync_names(self, directory);
+    enum raft_error error = sync_directories(self, directory);
     snprintf(message, message_bytes, "log: cannot sync the directory %s: %s", directory,
              raft_error_text(error));
     return error;
@@ -243,8 +248,8 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
 
 /* Refuses an empty or missing data.mdb if last_write shows that it had data. If both data.mdb and
  * the journal are missing, someone has emptied the folder, which is allowed. */
-static enum raft_error check_not_lost(const struct raft_store *self, const char *directory,
-                                      char *message, size_t message_bytes)
+static enum raft_error check_data_file(const struct raft_store *self, const char *directory,
+                                       char *message, size_t message_bytes)
 {
     struct stat status;
     int fd = self->origin.directory_fd;
@@ -252,8 +257,9 @@ static enum raft_error check_not_lost(const struct raft_store *self, const char 
         return RAFT_OK;
     }
     bool is_missing = fstatat(fd, "data.mdb", &status, 0) != 0;
-    if (is_missing ? errno != ENOENT || faccessat(fd, "journal", F_OK, 0) != 0
-                   : status.st_size > 0) {
+    bool has_only_journal = is_missing && errno == ENOENT && faccessat(fd, "journal", F_OK, 0) == 0;
+    bool is_empty = !is_missing && status.st_size <= 0;
+    if (!has_only_journal && !is_empty) {
         return RAFT_OK;
     }
     snprintf(message, message_bytes,
@@ -283,10 +289,11 @@ static enum raft_error open_store(struct raft_store *self,
         snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
                  raft_error_text(error));
     }
-    /* Before the store and its journal are read: a running node writes them in the other order. */
+    /* Reads last_write first. A running node writes it last, so it is then never newer than the
+     * store and the journal that are read afterwards. */
     raft_last_write_read(options->directory, &self->last_write);
     if (error == RAFT_OK) {
-        error = check_not_lost(self, options->directory, message, message_bytes);
+        error = check_data_file(self, options->directory, message, message_bytes);
     }
     if (error != RAFT_OK) {
         return error;

@@ -15,7 +15,7 @@ struct raft_worker {
     pthread_cond_t changed;
     void (*task)(void *context); /* NULL = idle */
     void *context;
-    bool is_running;
+    bool has_thread;
     bool is_stopping;
 };
 
@@ -31,7 +31,7 @@ static void *run_thread(void *context)
             break;
         }
         raft_unlock(&worker->mutex);
-        worker->task(worker->context); /* The owner does not change it before it is idle. */
+        worker->task(worker->context); /* Only an idle worker gets another task. */
         raft_lock(&worker->mutex);
         worker->task = NULL;
         raft_wake(&worker->changed);
@@ -51,9 +51,10 @@ struct raft_worker *raft_worker_create(void)
 
 void raft_worker_run(struct raft_worker *worker, void (*task)(void *context), void *context)
 {
-    worker->is_running =
-        worker->is_running || raft_start_thread(&worker->thread, run_thread, worker) == 0;
-    if (!worker->is_running) {
+    if (!worker->has_thread) {
+        worker->has_thread = raft_start_thread(&worker->thread, run_thread, worker) == 0;
+    }
+    if (!worker->has_thread) { /* No thread can be started, so the caller runs the task. */
         task(context);
         return;
     }
@@ -92,7 +93,7 @@ void raft_worker_free(struct raft_worker **worker)
     ended->is_stopping = true;
     raft_wake(&ended->changed);
     raft_unlock(&ended->mutex);
-    int failed = ended->is_running ? pthread_join(ended->thread, NULL) : 0;
+    int failed = ended->has_thread ? pthread_join(ended->thread, NULL) : 0;
     failed |= pthread_cond_destroy(&ended->changed);
     failed |= pthread_mutex_destroy(&ended->mutex);
     ASSERT(failed == 0);

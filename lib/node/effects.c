@@ -24,7 +24,7 @@ static void note_promise(struct raft_native *node, const struct raft_message *me
 void raft_node_send(struct raft_native *node, struct raft_packet *packet,
                     const struct raft_address *address)
 {
-    const struct raft_address peer = {.bytes = 0};
+    const struct raft_address peer = {.bytes = 0}; /* empty: packet->to names the receiver */
     packet->from = node->options.core.id;
     packet->incarnation = node->options.incarnation;
     raft_node_folders_stamp(node, packet);
@@ -108,7 +108,7 @@ void raft_node_execute(struct raft_native *node, const struct raft_effect *effec
 
 static void execute_send(struct raft_native *node, const struct raft_effect *effect)
 {
-    if (effect->send.after <= node->durable) {
+    if (effect->send.after <= node->durable) { /* The write that it depends on is on disk. */
         raft_node_send_message(node, &effect->send.message);
     } else {
         /* If the outbox is full, the message is lost. */
@@ -132,7 +132,7 @@ static void execute_persist(struct raft_native *node, const struct raft_effect *
         NOTIFY(node, truncated, effect->persist.truncate);
     }
     if (effect->persist.install > 0) {
-        raft_node_answer_unknown(node, 0);
+        raft_node_answer_unknown(node, 0); /* all pending commands */
         raft_node_fetch_install(node, effect);
         NOTIFY(node, installed, &node->install.snapshot, effect->persist.keep_suffix,
                node->install.is_awaited ? 0 : raft_node_digest(node));
@@ -169,6 +169,7 @@ static struct raft_entry make_entry(struct raft_native *node, const struct raft_
         return entry;
     }
     ASSERT(node->source != NULL);
+    /* Proposed entries have no index and term yet. Those from a leader bring their own. */
     raft_index first = node->source_proposed ? effect->persist.append_first : node->source[0].index;
     ASSERT(index >= first && index - first < node->source_count);
     const struct raft_entry *source = &node->source[index - first];
@@ -245,7 +246,7 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
     NOTIFY(node, role, effect->role.from, effect->role.to, effect->role.term);
     raft_node_compare_reset(node);
     if (effect->role.from == RAFT_ROLE_LEADER) {
-        memset(node->batches, 0, sizeof node->batches); /* Ignores the reads that are open. */
+        memset(node->batches, 0, sizeof node->batches); /* Drops unsent batches and their reads. */
         raft_node_answer_unknown(node, raft_node_forward_keep_pending(node));
     }
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends entries to peers. The core requests a batch; the node sends as many entries as fit into one
- * datagram, or a single larger one, and reports how many. Entries that the tail no longer has are
- * read from the log. Meanwhile the batch waits, and a newer one replaces it.
+ * datagram, or a single larger one, and reports how many. The tail has the newest entries in
+ * memory; older ones are read from the log. Meanwhile the batch waits, and a newer one replaces it.
  */
 #include "base/assert.h"
 #include "node/internal.h"
@@ -27,7 +27,7 @@ static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch
 static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index);
 static const struct raft_entry *find_in_read(const struct source *source, raft_index index);
-static void keep_prev_term(struct raft_node_batch *batch, const struct source *read);
+static void save_prev_term(struct raft_node_batch *batch, const struct source *read);
 static uint32_t gather_entries(struct raft_native *node, const struct raft_effect *batch,
                                const struct source *source);
 static void send_append(struct raft_native *node, const struct raft_effect *batch,
@@ -45,21 +45,22 @@ void raft_node_replicate(struct raft_native *node, const struct raft_effect *eff
 {
     struct raft_node_batch *batch = find_batch(node, effect->replicate.peer);
     bool heartbeat = is_heartbeat(effect);
-    /* While the node gathers (node.h), a batch waits and replaces the former one. But a heartbeat
-     * must not replace waiting entries: it is sent before them. */
+    /* While node->gathers is set, batches are held back, and each replaces the former one. But a
+     * heartbeat must not replace waiting entries: it overtakes them. `after` is the write that must
+     * be durable before the batch is sent. */
     bool overtakes =
         heartbeat && batch->waiting && (batch->reading || !is_heartbeat(&batch->effect));
-    bool is_gathered = node->gathers && !overtakes;
-    bool may_leave = !is_gathered && effect->replicate.after <= node->durable;
-    if (may_leave && send_batch(node, effect, &tail)) {
+    bool is_held_back = node->gathers && !overtakes;
+    bool may_send = !is_held_back && effect->replicate.after <= node->durable;
+    if (may_send && send_batch(node, effect, &tail)) {
         return;
     }
-    if (batch->waiting && heartbeat && !is_gathered) {
+    if (batch->waiting && heartbeat && !is_held_back) {
         return; /* The waiting entries serve as a heartbeat too. */
     }
     batch->waiting = true;
     batch->effect = *effect;
-    if (may_leave && !batch->reading) {
+    if (may_send && !batch->reading) {
         start_read(node, batch);
     }
 }
@@ -112,12 +113,12 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
     if (!batch->waiting) {
         return true;
     }
-    /* A batch that is newer than the read may need the tail, or another read. */
+    /* A newer batch may have replaced the one that was read. It needs the tail, or another read. */
     if (send_waiting(node, batch, &read) || send_waiting(node, batch, &tail)) {
         return true;
     }
     if (count > 0 || !was_large) { /* After an empty result the next read has more room. */
-        keep_prev_term(batch, &read);
+        save_prev_term(batch, &read);
         batch->is_large = count == 0;
         start_read(node, batch);
     } else { /* The log could not be read. The core will try again. */
@@ -130,7 +131,7 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
 
 /* Saves the term of the entry before the batch. That entry may have filled the whole read, and the
  * next read must not include it again. */
-static void keep_prev_term(struct raft_node_batch *batch, const struct source *read)
+static void save_prev_term(struct raft_node_batch *batch, const struct source *read)
 {
     const struct raft_entry *entry = find_in_read(read, batch->effect.replicate.prev_index);
     if (entry != NULL) {
@@ -157,7 +158,7 @@ static bool send_batch(struct raft_native *node, const struct raft_effect *batch
 {
     raft_term prev_term = batch->replicate.prev_term;
     raft_index prev = batch->replicate.prev_index;
-    if (prev_term == 0 && prev > 0) {
+    if (prev_term == 0 && prev > 0) { /* The core does not know that term. */
         const struct raft_entry *entry = find_entry(node, source, prev);
         if (entry == NULL) {
             return false;
@@ -250,6 +251,7 @@ static void report_sent(struct raft_native *node, const struct raft_effect *batc
     raft_node_step(node, &event);
 }
 
+/* Returns the slot of this peer. If it has none, it gets the first slot that is idle. */
 static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer)
 {
     struct raft_node_batch *unused = NULL;

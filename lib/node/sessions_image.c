@@ -3,7 +3,8 @@
  * Writes the table of client sessions into a snapshot, and reads it back.
  *
  * The image lists the sessions from the least to the most recently used, so it does not depend on
- * their slots.
+ * their slots. Both directions work in pieces: freeze, write and thaw make an image; the functions
+ * raft_sessions_load_..() read one. Encode and decode do all at once.
  */
 #include "node/sessions_image.h"
 
@@ -23,9 +24,9 @@ enum {
     IMAGE_SESSION_BYTES = 16 + 8 + 8 + 8 + 4 /* client, seq, index, term, result bytes */
 };
 
-/* A copy of the table for a snapshot. It shares the results until "thaw" frees it. */
+/* A copy of the table for a snapshot. It holds a reference to each unwritten result. */
 struct raft_sessions_frozen {
-    bool is_begun; /* the head is written */
+    bool has_written_head;
     uint32_t count;
     uint32_t next; /* the session to be written */
     uint8_t head[IMAGE_HEAD_BYTES];
@@ -52,23 +53,23 @@ size_t raft_sessions_image_bytes(const struct raft_sessions *sessions)
 }
 
 /* Writes to a block of memory. */
-struct block {
+struct memory_sink {
     struct raft_app_sink sink;
     uint8_t *next;
 };
 
-static void write_block(struct raft_app_sink *sink, struct raft_span bytes)
+static void write_to_memory(struct raft_app_sink *sink, struct raft_span bytes)
 {
-    struct block *block = (struct block *)sink;
-    block->next = raft_bytes_put_span(block->next, bytes);
+    struct memory_sink *memory_sink = (struct memory_sink *)sink;
+    memory_sink->next = raft_bytes_put_span(memory_sink->next, bytes);
 }
 
 void raft_sessions_encode(const struct raft_sessions *sessions, uint8_t *image)
 {
-    struct block block = {.sink = {write_block}, .next = image};
+    struct memory_sink memory_sink = {.sink = {write_to_memory}, .next = image};
     struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
-    bool more = raft_sessions_write(frozen, SIZE_MAX, &block.sink);
-    ASSERT(!more && (size_t)(block.next - image) == raft_sessions_image_bytes(sessions));
+    bool more = raft_sessions_write(frozen, SIZE_MAX, &memory_sink.sink);
+    ASSERT(!more && (size_t)(memory_sink.next - image) == raft_sessions_image_bytes(sessions));
     raft_sessions_thaw(&frozen);
 }
 
@@ -80,21 +81,21 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
     uint8_t *to = raft_bytes_put(frozen->head, IMAGE_FORMAT, 4);
     to = raft_bytes_put(to, sessions->count, 4);
     (void)raft_bytes_put(to, sessions->watermark, 8);
-    struct frozen_session *last = frozen->list;
+    struct frozen_session *copy = frozen->list;
     for (uint32_t slot = sessions->oldest; slot != RAFT_SESSIONS_NONE;
          slot = sessions->slots[slot].newer) {
         const struct raft_session *session = &sessions->slots[slot];
-        memcpy(last->head, session->client, sizeof session->client);
-        to = raft_bytes_put(last->head + sizeof session->client, session->seq, 8);
+        memcpy(copy->head, session->client, sizeof session->client);
+        to = raft_bytes_put(copy->head + sizeof session->client, session->seq, 8);
         to = raft_bytes_put(to, session->index, 8);
         to = raft_bytes_put(to, session->term, 8);
         (void)raft_bytes_put(to, session->bytes, 4);
-        last->bytes = session->bytes;
-        last->result = session->bytes > 0 ? session->result : NULL;
-        if (last->result != NULL) {
-            last->result->references++;
+        copy->bytes = session->bytes;
+        copy->result = session->bytes > 0 ? session->result : NULL;
+        if (copy->result != NULL) {
+            copy->result->references++;
         }
-        last++;
+        copy++;
     }
     return frozen;
 }
@@ -103,9 +104,9 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
                          struct raft_app_sink *sink)
 {
     size_t bytes = 0;
-    if (!frozen->is_begun) {
+    if (!frozen->has_written_head) {
         raft_app_put_span(sink, (struct raft_span){frozen->head, sizeof frozen->head});
-        frozen->is_begun = true;
+        frozen->has_written_head = true;
     }
     while (frozen->next < frozen->count && bytes < bytes_max) {
         const struct frozen_session *session = &frozen->list[frozen->next++];
@@ -163,8 +164,8 @@ struct raft_sessions_load *raft_sessions_load_begin(const struct raft_sessions *
 bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max)
 {
     struct raft_reader *reader = &load->reader;
-    size_t end = reader->left > bytes_max ? reader->left - bytes_max : 0;
-    while (load->left > 0 && !reader->bad && reader->left > end) {
+    size_t bytes_for_later = reader->left > bytes_max ? reader->left - bytes_max : 0;
+    while (load->left > 0 && !reader->bad && reader->left > bytes_for_later) {
         uint32_t count = load->sessions->count;
         bool is_good = read_session(load->sessions, reader, load->applied);
         /* The count does not grow if a client appears twice, or if the results are too large. */
@@ -196,7 +197,8 @@ void raft_sessions_load_end(struct raft_sessions_load **load)
     }
 }
 
-/* Reads one session and records it as if its command had just run. */
+/* Reads one session and records it as if its command had just run. Its index must be higher than
+ * that of the previous session, and its term not lower. */
 static bool read_session(struct raft_sessions *sessions, struct raft_reader *reader,
                          raft_index applied)
 {

@@ -9,7 +9,8 @@
  */
 #include "node/internal.h"
 
-/* Election timeouts of silence. The restart of a voter takes less, and is not reported. */
+/* A peer counts as silent after so many election timeouts. The limit for a voter is high, so that a
+ * restart is not reported. */
 enum { LEARNER_TIMEOUTS = 4, VOTER_TIMEOUTS = 20 };
 
 /* Whether the peer runs this version and has caught up with its present folder. */
@@ -36,8 +37,8 @@ void raft_node_upgrade_run(struct raft_native *node)
     raft_id reported = founding->silent_voter;
     bool are_ready = true;
     founding->silent_voter = 0;
-    if (!node->leading || node->folders.label.folder == 0 ||
-        node->folders.voter_folders.founding != 0) {
+    bool is_upgraded = node->folders.voter_folders.founding != 0;
+    if (!node->leading || node->folders.label.folder == 0 || is_upgraded) {
         return;
     }
     if (founding->led_term != node->term) {
@@ -48,7 +49,8 @@ void raft_node_upgrade_run(struct raft_native *node)
     for (uint32_t i = 0; i < status.peers_count; i++) {
         const struct raft_peer_status *peer = &status.peers[i];
         bool is_voter = (peer->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
-        if (peer->flags != 0 && !is_ready(node, peer)) {
+        bool is_member = peer->flags != 0;
+        if (is_member && !is_ready(node, peer)) {
             are_ready &= !is_voter && is_silent(node, peer, LEARNER_TIMEOUTS);
             if (is_voter && is_silent(node, peer, VOTER_TIMEOUTS)) {
                 founding->silent_voter = peer->id;

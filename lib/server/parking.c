@@ -21,6 +21,8 @@
  * it sends SIGUSR1. */
 #define PARKED_SLEEP_NS UINT64_C(1000000000)
 
+enum { MESSAGES_LOST = 2 }; /* field `a` of the event FREEZE */
+
 static bool must_stop(const struct raft_server *server)
 {
     return raft_shm_is_gated(server->options.shm, server->options.slot);
@@ -59,8 +61,7 @@ void raft_parking_run_timers(struct raft_server *server)
 static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost)
 {
     struct raft_server_parking *parking = &server->parking;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
-                                   .a = 2}; /* 2: messages are lost */
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE, .a = MESSAGES_LOST};
     if (held == 0) {
         parking->is_loss_reported = false;
     }
@@ -81,6 +82,7 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     struct raft_shm_node *record = &server->publisher.record;
     uint64_t epoch = raft_shm_gate_epoch(server->options.shm);
     struct raft_gate_counts counts;
+    /* RAFT_SERVER_WORKS: the log thread has not finished its work. */
     bool is_parked = is_closed && must_stop(server) &&
                      raft_server_log_work(server->log_thread) != RAFT_SERVER_WORKS;
     if (is_closed != parking->was_closed) {
@@ -95,7 +97,7 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     uint32_t in = counts.waiting[RAFT_GATE_MESSAGE];
     report_lost(server, in + out, counts.lost);
     in += counts.waiting[RAFT_GATE_OUTCOME] + counts.waiting[RAFT_GATE_REQUEST];
-    epoch = is_parked ? epoch : 0;
+    epoch = is_parked ? epoch : 0; /* 0 = not parked */
     if (record->parked != epoch || record->held_in != in || record->held_out != out ||
         record->held_lost != counts.lost) {
         record->parked = epoch;
@@ -108,12 +110,13 @@ static void publish_parked(struct raft_server *server, bool is_closed)
 
 uint64_t raft_parking_end(struct raft_server *server)
 {
-    raft_time delayed = raft_gate_run(server->gate);
+    raft_time delay_ends = raft_gate_run(server->gate);
     raft_time deadline = raft_node_deadline(server->node);
     bool is_closed = raft_gate_is_closed(server->gate);
     publish_parked(server, is_closed);
     if (!is_closed) {
-        return raft_shm_real_until(server->options.shm, delayed < deadline ? delayed : deadline);
+        return raft_shm_real_until(server->options.shm,
+                                   delay_ends < deadline ? delay_ends : deadline);
     }
     return must_stop(server) ? PARKED_SLEEP_NS : 0; /* 0: it was thawed during this turn */
 }
@@ -152,7 +155,8 @@ static void signal_others(const struct raft_server *server)
     }
 }
 
-/* The clock stops first, so that all nodes stop at the same cluster time. */
+/* Publishes the hit of a breakpoint, and freezes the cluster or kills this node if it says so. The
+ * clock stops first, so that all nodes stop at the same cluster time. */
 static void note_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_server *server = context;

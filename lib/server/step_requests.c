@@ -19,7 +19,7 @@
 
 enum {
     DATAGRAMS_MAX = 4096, /* read before a step; a busy sender must not delay it for ever */
-    TERMS_MAX = 1000      /* entries that one edit appends */
+    APPENDED_MAX = 1000   /* entries that one edit appends */
 };
 
 /* Passes all new inputs to the gate, so that they are listed and can be chosen. */
@@ -52,7 +52,7 @@ static bool is_message(const struct raft_gate_message *message)
 static void add_fields(struct raft_json *row, const struct raft_message *message)
 {
     raft_json_add_known(row, "term", message->type != 0, (int64_t)message->term);
-    /* For both kinds of reply, this value means that the result is not known (raft/known.h). */
+    /* Both kinds of reply use this member of the union to say "result unknown" (raft/known.h). */
     bool has_result = message->append_reply.hint_term != RAFT_UNREAD;
     if (message->type == RAFT_MESSAGE_VOTE) {
         raft_json_add_bool(row, "pre", message->vote.pre);
@@ -88,7 +88,8 @@ static struct raft_json *render_message(const struct raft_gate_message *message)
 static void add_next(struct raft_json *answer, const struct raft_server *server)
 {
     struct raft_gate_message next;
-    if (raft_step_next(server, (1U << RAFT_GATE_KINDS) - 1, &next)) {
+    const uint32_t all_kinds = (1U << RAFT_GATE_KINDS) - 1;
+    if (raft_step_next(server, all_kinds, &next)) {
         struct raft_json *json = raft_json_add_object(answer, "next");
         raft_json_add_integer(json, "kind", next.kind);
         raft_json_add_count(json, "arrived", next.arrived);
@@ -159,8 +160,8 @@ static const struct {
 };
 
 /* Describes what the gate has done with the input. */
-static void describe(struct raft_step *step, const struct raft_gate_message *input,
-                     enum raft_gate_action action)
+static void describe_step(struct raft_step *step, const struct raft_gate_message *input,
+                          enum raft_gate_action action)
 {
     const char *verb = kinds[input->kind].done;
     if (action == RAFT_GATE_LOSE) {
@@ -217,7 +218,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     struct raft_step *step = raft_step_begin(server);
     if (raft_step_next(server, kinds_mask, &next) &&
         (next.kind != RAFT_GATE_TIMER || advance_to_timer(server, next.due))) {
-        if (next.id == RAFT_STEP_LINK) {
+        if (next.id == RAFT_STEP_LINK) { /* The delay of a link fault ends. */
             raft_step_cancel(step);
             return raft_step_send_delayed(server);
         }
@@ -227,7 +228,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
                            raft_node_timer_name(server->node, next.due));
         }
         (void)raft_gate_pass(gate, next.id, RAFT_GATE_DELIVER);
-        describe(step, &next, RAFT_GATE_DELIVER);
+        describe_step(step, &next, RAFT_GATE_DELIVER);
         return raft_step_end(step, raft_shm_seq(server->options.shm));
     }
     raft_step_cancel(step);
@@ -241,13 +242,15 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
 
 /* -- pass ---------------------------------------------------------------------------------------*/
 
-/* Returns an enum raft_gate_action, or RAFT_GATE_COPY + 1 for an unknown word. */
+enum { NO_ACTION = RAFT_GATE_COPY + 1 };
+
+/* Returns an enum raft_gate_action, or NO_ACTION for an unknown word. */
 static uint32_t read_action(const char *word)
 {
     static const char *const names[] = {
         [RAFT_GATE_DELIVER] = "deliver", [RAFT_GATE_LOSE] = "drop", [RAFT_GATE_COPY] = "copy"};
     uint32_t action = 0;
-    while (action <= RAFT_GATE_COPY && strcmp(names[action], word) != 0) {
+    while (action < NO_ACTION && strcmp(names[action], word) != 0) {
         action++;
     }
     return action;
@@ -258,8 +261,8 @@ static void publish_drop(struct raft_server *server, const struct raft_gate_mess
     raft_id self = server->options.node.core.id;
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_COMMAND,
-        .b = message->is_outgoing ? self : message->peer,
-        .c = message->is_outgoing ? message->peer : self,
+        .b = message->is_outgoing ? self : message->peer, /* sender */
+        .c = message->is_outgoing ? message->peer : self, /* receiver */
         .d = message->raft.id,
         .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = message->raft.type}};
     (void)snprintf(event.text, sizeof event.text, "held drop n%u.%llu", self,
@@ -275,7 +278,7 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     raft_id self = server->options.node.core.id;
     uint32_t action = read_action(word);
     struct raft_gate_message message;
-    if (action > RAFT_GATE_COPY) {
+    if (action == NO_ACTION) {
         return raft_control_error(EXIT_USAGE, "pass: expected deliver, drop or copy, not \"%s\"",
                                   word);
     }
@@ -290,7 +293,7 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     }
     struct raft_step *step = raft_step_begin(server);
     if (raft_gate_pass(server->gate, id, (enum raft_gate_action)action)) {
-        describe(step, &message, (enum raft_gate_action)action);
+        describe_step(step, &message, (enum raft_gate_action)action);
         if (action == RAFT_GATE_LOSE) {
             publish_drop(server, &message);
         }
@@ -368,7 +371,7 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
 
 /* Reads the request into edit and terms. Returns what is wrong, or NULL. */
 static const char *read_edit(const struct raft_json *request, raft_term present,
-                             raft_term terms[TERMS_MAX], struct raft_edit *edit)
+                             raft_term terms[APPENDED_MAX], struct raft_edit *edit)
 {
     const struct raft_json *append = raft_json_get(request, "append");
     size_t count = append != NULL ? raft_json_count(append) : 0;
@@ -381,7 +384,7 @@ static const char *read_edit(const struct raft_json *request, raft_term present,
     if (term == 0 && present != 0 && raft_json_get(request, "term") != NULL) {
         return "the term cannot go back to 0; give a term from 1"; /* In an edit, 0 = keep it. */
     }
-    if (count > TERMS_MAX) {
+    if (count > APPENDED_MAX) {
         return "at most 1000 entries can be appended at once";
     }
     for (size_t i = 0; i < count; i++) {
@@ -445,7 +448,7 @@ static const char *edit_node(struct raft_server *server, const struct raft_edit 
 struct raft_json *raft_server_answer_poke(struct raft_server *server,
                                           const struct raft_json *request)
 {
-    raft_term terms[TERMS_MAX];
+    raft_term terms[APPENDED_MAX];
     struct raft_edit edit;
     raft_id self = server->options.node.core.id;
     if (!raft_gate_is_closed(server->gate)) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Times the callbacks of the app, and reports those that block the event loop. */
+/* Watches the callbacks of the app. Reports those that block the event loop, ends the process after
+ * a result that is too large, and explains why the app could not be loaded. */
 #include "server/watchdog.h"
 
 #include <stdio.h>
@@ -8,9 +9,10 @@
 #include "base/assert.h"
 #include "base/clock.h"
 
-enum { BOUND_MS = 50, NS_PER_MS = 1000000 }; /* BOUND_MS: the default limit of one callback */
+enum { NS_PER_MS = 1000000 };
+enum { DEFAULT_BOUND_MS = 50 }; /* The bound limits the time of one callback. */
 
-/* From this limit on, the coarse clock is exact enough: it is at most 10 ms late. */
+/* For a bound of at least this, the coarse clock is exact enough: it is at most 10 ms late. */
 enum { COARSE_BOUND_MS = 20 };
 
 static uint64_t read_clock(void *context)
@@ -30,7 +32,8 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
                         const struct raft_server_patience *patience,
                         struct raft_server_errors *errors)
 {
-    watchdog->bound_ms = patience->callback_ms_max != 0 ? patience->callback_ms_max : BOUND_MS;
+    watchdog->bound_ms =
+        patience->callback_ms_max != 0 ? patience->callback_ms_max : DEFAULT_BOUND_MS;
     watchdog->clock = patience->clock;
     if (watchdog->clock.now_ns == NULL) {
         watchdog->clock.now_ns =
@@ -48,7 +51,8 @@ uint64_t raft_watchdog_begin(const void *context)
 void raft_watchdog_end(const void *context, uint64_t begin, const char *name)
 {
     const struct raft_server_watchdog *watchdog = context;
-    uint64_t ms = (raft_watchdog_begin(watchdog) - begin) / NS_PER_MS;
+    uint64_t now = watchdog->clock.now_ns(watchdog->clock.context);
+    uint64_t ms = (now - begin) / NS_PER_MS;
     if (ms <= watchdog->bound_ms) {
         return;
     }
