@@ -31,14 +31,14 @@ struct raft_adapter_probe {
         char line[REQUEST_BYTES];
     } requests[RAFT_NODES_MAX + 1]; /* by candidate: another one may ask before the answer comes */
     char answer[REQUEST_BYTES];     /* the newest vote that the program has granted */
-    char kept[2 * REQUEST_BYTES];   /* two lines: the newest granted request, and its answer */
-    int64_t kept_id;                /* msg_id of that request; -1 = none */
-    raft_term asked;                /* the term of the probe that was sent; 0 = none */
-    raft_id voted;                  /* the candidate that has the vote in that term */
-    raft_id other;                  /* the candidate of the first probe */
-    raft_time granted;              /* when the first probe was granted; 0 = it was not */
-    raft_id named;    /* the candidate of the newest probe; 0 after an answer without an id */
-    int64_t named_id; /* msg_id of that probe, or UNCLEAR_ID */
+    char saved[2 * REQUEST_BYTES];  /* two lines: the newest granted request, and its answer */
+    int64_t saved_id;               /* msg_id of that request; -1 = none */
+    raft_term probe_term;           /* the term of the probe that was sent; 0 = none */
+    raft_id voted_for;              /* the candidate that has the vote in that term */
+    raft_id first_candidate;        /* the candidate of the first probe */
+    raft_time granted_at;           /* when the first probe was granted; 0 = it was not */
+    raft_id pending_candidate;      /* of the newest probe; 0 after an answer without an id */
+    int64_t pending_id;             /* msg_id of that probe, or UNCLEAR_ID */
 };
 
 struct raft_adapter_probe *raft_adapter_probe_create(void)
@@ -49,13 +49,15 @@ struct raft_adapter_probe *raft_adapter_probe_create(void)
 /* The file is in the node's folder, so it is removed with the cluster. */
 #define VOTE_FILE "%s/.raftctl-vote"
 
+/* Remembers each candidate's newest request for a vote, and the newest vote that was granted. */
 void raft_adapter_probe_note(struct raft_adapter *adapter,
                              const struct raft_program_message *message, struct raft_span line)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     struct request *request = &probe->requests[message->from % (RAFT_NODES_MAX + 1)];
-    if (message->from == probe->named && message->meaning.type != RAFT_MESSAGE_APPEND) {
-        probe->named_id = UNCLEAR_ID;
+    if (message->from == probe->pending_candidate && message->meaning.type != RAFT_MESSAGE_APPEND) {
+        /* The real node has sent a message too. An answer without an id may be meant for it. */
+        probe->pending_id = UNCLEAR_ID;
     }
     if (message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre &&
         message->meaning.term >= request->term) {
@@ -69,6 +71,7 @@ void raft_adapter_probe_note(struct raft_adapter *adapter,
     }
 }
 
+/* The program has given this vote. Saves the request and its answer for the next process. */
 void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_id vote)
 {
     struct raft_adapter_probe *probe = adapter->probe;
@@ -77,7 +80,7 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     if (vote == 0 || request->term != term) {
         return;
     }
-    (void)snprintf(probe->kept, sizeof probe->kept, "%.*s\n%s", (int)strcspn(request->line, "\n"),
+    (void)snprintf(probe->saved, sizeof probe->saved, "%.*s\n%s", (int)strcspn(request->line, "\n"),
                    request->line, vote != adapter->id ? probe->answer : "");
     request->term = 0;
     if (adapter->folder == NULL) {
@@ -86,27 +89,27 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
     FILE *file = fopen(path, "we");
     if (file != NULL) {
-        (void)fputs(probe->kept, file);
+        (void)fputs(probe->saved, file);
         (void)fclose(file); /* After an error no probe is sent. */
     }
 }
 
-static struct raft_json *read_kept(const struct raft_adapter *adapter)
+static struct raft_json *read_saved_request(const struct raft_adapter *adapter)
 {
     char path[PATH_MAX + 16];
     char why[128];
-    char *text = adapter->probe->kept;
+    char *text = adapter->probe->saved;
     struct raft_json *request = NULL;
     if (adapter->folder != NULL) {
         (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
-        raft_file_read(path, text, sizeof adapter->probe->kept);
+        raft_file_read(path, text, sizeof adapter->probe->saved);
     }
     size_t bytes = strcspn(text, "\n");
     return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : NULL;
 }
 
 /* A member that is neither this node nor the candidate; 0 = none. */
-static raft_id find_other(struct raft_adapter *adapter, raft_id candidate)
+static raft_id find_other_member(struct raft_adapter *adapter, raft_id candidate)
 {
     const struct raft_config *config = &adapter->options.config;
     for (uint32_t i = 0; i < config->count; i++) {
@@ -118,8 +121,9 @@ static raft_id find_other(struct raft_adapter *adapter, raft_id candidate)
     return 0;
 }
 
-/* Returns whether a field may stay in a probe because program_fields ignores it. A field that may
- * name the candidate must not stay: a correct program grants the same candidate its vote again. */
+/* May this field be copied into a probe unchanged? The user's setting program_fields must say
+ * "ignore" for it. Also neither its key nor its value may suggest that it names the candidate: a
+ * correct program grants the same candidate its vote again. */
 static bool is_ignored(const struct raft_adapter *adapter, const struct raft_json *body,
                        const char *key, raft_id candidate)
 {
@@ -146,8 +150,9 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
     (void)snprintf(name, sizeof name, "n%u", from);
     for (size_t i = 0; (key = raft_json_key(body, i)) != NULL; i++) {
         int64_t number = raft_json_integer(body, key, -1);
-        bool is_known = strcmp(key, "msg_id") == 0 || strcmp(key, "type") == 0 ||
-                        !raft_json_bool(body, key, true) || is_ignored(adapter, body, key, from);
+        bool is_false = !raft_json_bool(body, key, true);
+        bool is_known = strcmp(key, "msg_id") == 0 || strcmp(key, "type") == 0 || is_false ||
+                        is_ignored(adapter, body, key, from);
         for (size_t k = 0; k < sizeof known / sizeof known[0]; k++) {
             is_known =
                 is_known || strcmp(key, raft_program_find_key(body, adapter->names, known[k])) == 0;
@@ -181,16 +186,16 @@ static bool change_request(struct raft_adapter *adapter, struct raft_json *reque
     }
     const char *last = raft_program_find_key(body, adapter->names, RAFT_PROGRAM_LAST_LOG_TERM);
     if (last[0] != 0) {
-        raft_json_add_count(body, last, adapter->probe->asked);
+        raft_json_add_count(body, last, adapter->probe->probe_term);
     }
     return true;
 }
 
-/* Makes the vote of an earlier process available as a proof. */
-static void remember_kept(struct raft_adapter *adapter)
+/* Adds the saved request and answer to the messages that a verdict can quote as evidence. */
+static void add_saved_to_proofs(struct raft_adapter *adapter)
 {
     const struct raft_adapter_probe *probe = adapter->probe;
-    for (const char *text = probe->kept; *text != 0; text += strspn(text, "\n")) {
+    for (const char *text = probe->saved; *text != 0; text += strspn(text, "\n")) {
         struct raft_program_message message;
         char why[128];
         const struct raft_span line = {text, strcspn(text, "\n")};
@@ -208,41 +213,43 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     char name[16];
-    struct raft_json *request = read_kept(adapter);
+    struct raft_json *request = read_saved_request(adapter);
     const struct raft_json *body = raft_json_get(request, "body");
     const char *key =
         body != NULL ? raft_program_find_key(body, adapter->names, RAFT_PROGRAM_TERM) : "";
-    (void)snprintf(name, sizeof name, "n%u", probe->voted);
-    probe->kept_id = raft_program_read_number(body, "msg_id");
-    bool is_asked = raft_json_integer(body, key, -1) == (int64_t)probe->asked &&
-                    strcmp(raft_json_string(request, "src", ""), name) == 0 &&
-                    change_request(adapter, request, probe->voted, other, id);
-    if (is_asked && id == PROBE_ID && adapter->folder != NULL) {
-        remember_kept(adapter);
+    (void)snprintf(name, sizeof name, "n%u", probe->voted_for);
+    probe->saved_id = raft_program_read_number(body, "msg_id");
+    bool is_sendable = raft_json_integer(body, key, -1) == (int64_t)probe->probe_term &&
+                       strcmp(raft_json_string(request, "src", ""), name) == 0 &&
+                       change_request(adapter, request, probe->voted_for, other, id);
+    if (is_sendable && id == PROBE_ID && adapter->folder != NULL) {
+        add_saved_to_proofs(adapter);
     }
-    if (is_asked) {
+    if (is_sendable) {
         char *text = raft_json_text(request);
         const struct raft_span line = {text, strlen(text)};
         raft_adapter_remember(
             adapter, &(struct raft_program_message){.from = other, .id = id, .reply_to = -1}, line);
         (void)adapter->host->write(adapter, line); /* It fits. */
         free(text);
-        probe->named = other;
-        probe->named_id = id;
+        probe->pending_candidate = other;
+        probe->pending_id = id;
     }
     raft_json_free(&request);
-    return is_asked;
+    return is_sendable;
 }
 
 void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft_id vote)
 {
     struct raft_adapter_probe *probe = adapter->probe;
-    probe->asked = term;
-    probe->voted = vote;
-    probe->granted = 0;
-    probe->named = 0;
-    probe->other = find_other(adapter, vote);
-    probe->asked = vote != 0 && send_probe(adapter, probe->other, PROBE_ID) ? term : 0;
+    probe->probe_term = term;
+    probe->voted_for = vote;
+    probe->granted_at = 0;
+    probe->pending_candidate = 0;
+    probe->first_candidate = find_other_member(adapter, vote);
+    if (vote == 0 || !send_probe(adapter, probe->first_candidate, PROBE_ID)) {
+        probe->probe_term = 0;
+    }
 }
 
 /* Reports that the first probe was granted. `answer` is the reply to the second probe, or NULL. */
@@ -252,56 +259,62 @@ static void report_granted_probe(struct raft_adapter *adapter,
     struct raft_adapter_probe *probe = adapter->probe;
     char text[256];
     char first[16] = "itself";
-    if (probe->voted != adapter->id) {
-        (void)snprintf(first, sizeof first, "n%u", probe->voted);
+    if (probe->voted_for != adapter->id) {
+        (void)snprintf(first, sizeof first, "n%u", probe->voted_for);
     }
-    raft_id third = find_other(adapter, probe->other);
-    struct raft_program_verdict verdict = {
-        RAFT_PROGRAM_RULE_VOTE_KEPT,
-        probe->asked,
-        {{probe->other, PROBE_ID}, {third, SECOND_PROBE_ID}, {probe->voted, probe->kept_id}}};
+    raft_id third = find_other_member(adapter, probe->first_candidate);
+    struct raft_program_verdict verdict = {RAFT_PROGRAM_RULE_VOTE_KEPT,
+                                           probe->probe_term,
+                                           {{probe->first_candidate, PROBE_ID},
+                                            {third, SECOND_PROBE_ID},
+                                            {probe->voted_for, probe->saved_id}}};
     if (answer != NULL && answer->meaning.vote_reply.granted) {
         verdict.rule = RAFT_PROGRAM_RULE_ONE_VOTE;
         (void)snprintf(text, sizeof text,
                        "n%u voted twice in term %llu: for n%u and for n%u (raftctl made up both "
                        "requests)",
-                       adapter->id, (unsigned long long)probe->asked, probe->other, third);
+                       adapter->id, (unsigned long long)probe->probe_term, probe->first_candidate,
+                       third);
     } else {
         (void)snprintf(
             text, sizeof text,
             "n%u forgot its vote for %s in term %llu, or checks it wrongly: after a restart it "
             "granted another vote in that term, for n%u (raftctl made up this request)",
-            adapter->id, first, (unsigned long long)probe->asked, probe->other);
+            adapter->id, first, (unsigned long long)probe->probe_term, probe->first_candidate);
     }
     adapter->host->broken(adapter, &verdict, text);
-    probe->asked = 0;
+    probe->probe_term = 0;
 }
 
+/* Sets reply_to in a vote reply that has none, if it is addressed to the probe's candidate. */
 void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_message *message)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     if (message->meaning.type == RAFT_MESSAGE_VOTE_REPLY && message->reply_to < 0 &&
-        probe->named != 0 && message->to == probe->named) {
-        message->reply_to = probe->named_id;
-        probe->named = 0;
+        probe->pending_candidate != 0 && message->to == probe->pending_candidate) {
+        message->reply_to = probe->pending_id;
+        probe->pending_candidate = 0;
     }
 }
 
+/* Judges the answers to the probes. Returns true for such an answer, which no node may get. */
 bool raft_adapter_probe_take(struct raft_adapter *adapter,
                              const struct raft_program_message *message)
 {
     struct raft_adapter_probe *probe = adapter->probe;
     bool is_answer = message->reply_to >= PROBE_ID && message->reply_to <= UNCLEAR_ID;
     bool is_vote = message->meaning.type == RAFT_MESSAGE_VOTE_REPLY;
-    if (probe->asked == 0) {
+    if (probe->probe_term == 0) {
         return is_answer;
     }
     if (message->reply_to == PROBE_ID && is_vote && message->meaning.vote_reply.granted) {
-        probe->granted = adapter->now;
-        if (!send_probe(adapter, find_other(adapter, probe->other), SECOND_PROBE_ID)) {
+        probe->granted_at = adapter->now;
+        if (!send_probe(adapter, find_other_member(adapter, probe->first_candidate),
+                        SECOND_PROBE_ID)) {
             report_granted_probe(adapter, NULL);
         }
-    } else if (probe->granted != 0 && (is_answer || adapter->now > probe->granted + ANSWER_US)) {
+    } else if (probe->granted_at != 0 &&
+               (is_answer || adapter->now > probe->granted_at + ANSWER_US)) {
         report_granted_probe(adapter,
                              message->reply_to == SECOND_PROBE_ID && is_vote ? message : NULL);
     }

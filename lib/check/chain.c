@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The chain of hashes and the map that the checkers use (chain.h).
+ *
+ * A key of the map is a pair (a, b), where a is not 0. The first pair with a small a is stored
+ * directly in map->places[a]. All others are in the hash table map->table.
  */
 #include "check/chain.h"
 
@@ -10,7 +13,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 
-enum { SLOTS_AT_FIRST = 128, PLACES_MAX = 1 << 14 };
+enum { SLOTS_AT_FIRST = 128, DIRECT_SLOTS_MAX = 1 << 14 };
 
 struct raft_check_slot {
     uint64_t a; /* 0 = free */
@@ -19,9 +22,10 @@ struct raft_check_slot {
 };
 
 static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t a, uint64_t b,
-                                           bool *fresh);
-static struct raft_check_slot *find_place(struct raft_check_map *map, uint64_t a, uint64_t b);
-static struct raft_check_slot *find_slot(const struct raft_check_map *map, uint64_t a, uint64_t b);
+                                           bool *is_new);
+static struct raft_check_slot *find_direct_slot(struct raft_check_map *map, uint64_t a, uint64_t b);
+static struct raft_check_slot *find_hashed_slot(const struct raft_check_map *map, uint64_t a,
+                                                uint64_t b);
 static void grow(struct raft_check_map *map);
 
 void raft_chain_finish(struct raft_chain *chain)
@@ -89,9 +93,9 @@ void raft_check_map_finish(struct raft_check_map *map)
 
 bool raft_check_map_note(struct raft_check_map *map, uint64_t a, uint64_t b, uint64_t value)
 {
-    bool fresh;
-    struct raft_check_slot *slot = find_or_add(map, a, b, &fresh);
-    if (fresh) {
+    bool is_new;
+    struct raft_check_slot *slot = find_or_add(map, a, b, &is_new);
+    if (is_new) {
         slot->value = value;
     }
     return slot->value == value;
@@ -99,8 +103,8 @@ bool raft_check_map_note(struct raft_check_map *map, uint64_t a, uint64_t b, uin
 
 uint64_t *raft_check_map_at(struct raft_check_map *map, uint64_t a, uint64_t b)
 {
-    bool fresh;
-    return &find_or_add(map, a, b, &fresh)->value;
+    bool is_new;
+    return &find_or_add(map, a, b, &is_new)->value;
 }
 
 bool raft_check_map_find(const struct raft_check_map *map, uint64_t a, uint64_t b, uint64_t *value)
@@ -109,7 +113,7 @@ bool raft_check_map_find(const struct raft_check_map *map, uint64_t a, uint64_t 
     if (a < map->places_count && map->places[a].a != 0 && map->places[a].b == b) {
         slot = &map->places[a];
     } else if (map->capacity > 0) {
-        slot = find_slot(map, a, b);
+        slot = find_hashed_slot(map, a, b);
     }
     if (slot == NULL || slot->a == 0) {
         return false;
@@ -120,29 +124,28 @@ bool raft_check_map_find(const struct raft_check_map *map, uint64_t a, uint64_t 
 
 /* Returns the slot of a pair; a new one has the value 0. */
 static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t a, uint64_t b,
-                                           bool *fresh)
+                                           bool *is_new)
 {
     ASSERT(a != 0);
-    struct raft_check_slot *slot = find_place(map, a, b);
+    struct raft_check_slot *slot = find_direct_slot(map, a, b);
     if (slot == NULL) {
         if (2 * (map->count + 1) > map->capacity) {
             grow(map);
         }
-        slot = find_slot(map, a, b);
+        slot = find_hashed_slot(map, a, b);
         map->count += slot->a == 0;
     }
-    *fresh = slot->a == 0;
-    if (*fresh) {
+    *is_new = slot->a == 0;
+    if (*is_new) {
         *slot = (struct raft_check_slot){.a = a, .b = b};
     }
     return slot;
 }
 
-/* `places` is an array indexed by a, for a small a. Returns NULL if the pair belongs in the hash
- * table instead: a is large, or its place has another b. */
-static struct raft_check_slot *find_place(struct raft_check_map *map, uint64_t a, uint64_t b)
+/* Returns NULL if the pair belongs in the hash table: a is large, or its slot has another b. */
+static struct raft_check_slot *find_direct_slot(struct raft_check_map *map, uint64_t a, uint64_t b)
 {
-    if (a >= PLACES_MAX) {
+    if (a >= DIRECT_SLOTS_MAX) {
         return NULL;
     }
     map->places =
@@ -152,7 +155,8 @@ static struct raft_check_slot *find_place(struct raft_check_map *map, uint64_t a
 }
 
 /* Returns the slot of the pair in the hash table, or the free slot where it belongs. */
-static struct raft_check_slot *find_slot(const struct raft_check_map *map, uint64_t a, uint64_t b)
+static struct raft_check_slot *find_hashed_slot(const struct raft_check_map *map, uint64_t a,
+                                                uint64_t b)
 {
     uint64_t hash = raft_hash_word(raft_hash_word(RAFT_HASH_SEED, a), b);
     size_t place = (size_t)hash & (map->capacity - 1);
@@ -169,7 +173,7 @@ static void grow(struct raft_check_map *map)
     map->table = raft_calloc(map->capacity, sizeof *map->table);
     for (size_t i = 0; i < old.capacity; i++) {
         if (old.table[i].a != 0) {
-            *find_slot(map, old.table[i].a, old.table[i].b) = old.table[i];
+            *find_hashed_slot(map, old.table[i].a, old.table[i].b) = old.table[i];
         }
     }
     free(old.table);

@@ -5,7 +5,8 @@
  * where take_frame() finds the messages.
  *
  * Each take_X() emits or stores the X at the start of its bytes, and returns its length. 0 means
- * that X is not complete, or that the decoder has stopped.
+ * that X is not complete, or that the decoder has stopped. flow->is_plain says that it has stopped:
+ * further bytes pass unchanged, unless it stopped inside a stream (is_broken).
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,8 +22,8 @@ enum { ALIVE, SHORT_APPEND, LONG_APPEND }; /* the first byte of a frame in the s
 enum { KEY_STEP = 8, KEY_ENTRY = 7 * KEY_STEP + 2, KEY_COMMIT = 8 * KEY_STEP };
 enum { MESSAGE_APPEND = 3, TLS_HANDSHAKE = 0x16 };
 
-#define UNKNOWN  "a message is not understood"
-#define TOO_LONG "a message has 1.5 MiB or more"
+#define NOT_UNDERSTOOD "a message is not understood"
+#define TOO_LONG       "a message has 1.5 MiB or more"
 
 static const struct raft_span none;
 
@@ -40,7 +41,7 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
 {
     struct raft_etcd_message message;
     if (!raft_etcd_read(buffer, &message) || bytes.bytes > RAFT_ETCD_BYTES_MAX) {
-        (void)stop_decoding(flow, bytes.bytes > RAFT_ETCD_BYTES_MAX ? TOO_LONG : UNKNOWN);
+        (void)stop_decoding(flow, bytes.bytes > RAFT_ETCD_BYTES_MAX ? TOO_LONG : NOT_UNDERSTOOD);
     } else {
         flow->last = message;
         flow->emit(flow->context, bytes, message.sender != 0 ? &message : NULL, buffer);
@@ -54,9 +55,9 @@ static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
 {
     struct raft_http_text chunk = {0};
     uint8_t head[32];
-    size_t bytes =
-        (size_t)snprintf((char *)head, sizeof head, "%zx\r\n%s",
-                         buffer.bytes + (flow->has_appends ? 9 : 8), flow->has_appends ? "\2" : "");
+    const char *form = flow->has_appends ? "\2" : "";
+    size_t bytes = (size_t)snprintf((char *)head, sizeof head, "%zx\r\n%s",
+                                    strlen(form) + 8 + buffer.bytes, form);
     raft_bytes_put(head + bytes, buffer.bytes, 8);
     raft_http_text_add(&chunk, head, bytes + 8);
     raft_http_text_add(&chunk, buffer.data, buffer.bytes);
@@ -77,8 +78,8 @@ static void add_field(struct raft_http_text *buffer, uint8_t key, uint64_t value
 
 /* A short append has the number of entries, each with its length, and the commit index. It follows
  * the previous append in the same term. Writes its long form. */
-static void expand(const struct raft_etcd_flow *flow, struct raft_reader *reader,
-                   struct raft_http_text *buffer)
+static void expand_short_append(const struct raft_etcd_flow *flow, struct raft_reader *reader,
+                                struct raft_http_text *buffer)
 {
     const struct raft_message *last = &flow->last.common.meaning;
     /* Fields 1 to 6: type, to, from, term, term and index of the previous entry. */
@@ -107,11 +108,11 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
     } else if (form == LONG_APPEND) {
         buffer = raft_reader_span(&reader, raft_reader_number(&reader, 8));
     } else if (form == SHORT_APPEND && flow->last.common.meaning.type == RAFT_MESSAGE_APPEND) {
-        expand(flow, &reader, &expanded);
+        expand_short_append(flow, &reader, &expanded);
         buffer = (struct raft_span){expanded.data, expanded.bytes};
     }
     if (form != ALIVE && !reader.bad) {
-        emit_chunk(flow, buffer); /* An empty buffer is no message. */
+        emit_chunk(flow, buffer); /* An unknown form leaves it empty, which is no message. */
     }
     free(expanded.data);
     return reader.bad ? 0 : bytes - reader.left;
@@ -140,12 +141,12 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
     size_t line = digits + 2;                         /* with CRLF */
     size_t size = strtoul(data, NULL, 16);
     if (digits > 8 || (bytes >= line && (digits == 0 || memcmp(data + digits, "\r\n", 2) != 0))) {
-        return stop_decoding(flow, UNKNOWN);
+        return stop_decoding(flow, NOT_UNDERSTOOD);
     }
     if (bytes < line + size + 2) {
         return 0;
     }
-    flow->is_chunked = size > 0;
+    flow->is_chunked = size > 0; /* An empty chunk ends the body. */
     if (flow->is_stream && size > 0) {
         raft_http_text_add(&flow->frames, data + line, size);
     } else {
@@ -160,7 +161,7 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Searches the head of the request or response in take_http(). */
+/* Searches the first `head` bytes of `data` in take_http(). FIND(x) == data: it begins with x. */
 #define FIND(text) ((const char *)memmem(data, head, text, strlen(text)))
 
 /* Takes a request with a body of known length, or the head of another request or of a response.
@@ -184,7 +185,7 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
     const char *digits = length != NULL ? length + strlen("\nContent-Length: ") : NULL;
     if (digits != NULL && (*digits < '0' || *digits > '9')) {
         /* strtoul() would skip the line ends and read the body. */
-        return stop_decoding(flow, UNKNOWN);
+        return stop_decoding(flow, NOT_UNDERSTOOD);
     }
     size_t body = digits != NULL ? strtoul(digits, NULL, 10) : 0;
     bool is_post = FIND("POST /raft HTTP/") == data;

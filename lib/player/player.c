@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Steps through a story. To go back, it plays the story again from the beginning.
+ *
+ * A step is one command or one event; the position counts the steps. A first play of the whole
+ * story records its commands in a script. Each branch of the run has its own script. A "mark" says
+ * that a step has elected a leader, committed an entry or hit a breakpoint.
  */
 #include "player/internal.h"
 
@@ -22,7 +26,7 @@ static void end_step(struct raft_player *player, const char *command);
 static const char *next_command(const struct raft_player *player);
 static bool seek_back(struct raft_player *player, enum raft_player_mark mark);
 static bool seek_comment(struct raft_player *player, bool forward);
-static void fork_here(struct raft_player *player);
+static void branch_here(struct raft_player *player);
 
 struct raft_player *raft_player_open(const char *story, char *message, size_t message_bytes)
 {
@@ -265,7 +269,7 @@ struct wanted {
     enum raft_player_mark mark;
 };
 
-static bool is_marked(void *context)
+static bool has_wanted_mark(void *context)
 {
     const struct wanted *wanted = context;
     return (wanted->player->marks & wanted->mark) != 0;
@@ -277,7 +281,7 @@ bool raft_player_seek(struct raft_player *player, enum raft_player_mark mark, bo
     if (mark == RAFT_PLAYER_COMMENT) {
         return seek_comment(player, forward);
     }
-    return forward ? raft_player_find(player, is_marked, &wanted) : seek_back(player, mark);
+    return forward ? raft_player_find(player, has_wanted_mark, &wanted) : seek_back(player, mark);
 }
 
 bool raft_player_find(struct raft_player *player, raft_player_test is_found, void *context)
@@ -304,8 +308,8 @@ bool raft_player_find(struct raft_player *player, raft_player_test is_found, voi
 static bool seek_comment(struct raft_player *player, bool forward)
 {
     const struct raft_player_script *script = raft_player_script(player);
-    uint64_t after = script->end;
-    uint64_t before = 0;
+    uint64_t after = script->end; /* position of the next comment */
+    uint64_t before = 0;          /* position of the previous one */
     for (size_t i = script->count; i > 0; i--) {
         const struct raft_player_command *command = &script->commands[i - 1];
         bool is_comment = command->text[0] == '#';
@@ -356,7 +360,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
         (void)raft_player_go(player, position);
         return false;
     }
-    fork_here(player);
+    branch_here(player);
     raft_player_script_push(raft_player_script(player), position, now, command);
     player->next++;
     end_step(player, command);
@@ -364,7 +368,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
 }
 
 /* If steps follow this position, leaves them in their branch and starts another branch. */
-static void fork_here(struct raft_player *player)
+static void branch_here(struct raft_player *player)
 {
     struct raft_player_script *script = raft_player_script(player);
     if (player->position == script->end && player->next == script->count) {
@@ -438,6 +442,7 @@ bool raft_player_next(struct raft_player *player)
     return true;
 }
 
+/* Lets time pass up to the command's time, and runs it. No event is due before it. */
 static void run_command(struct raft_player *player, struct raft_player_command *command)
 {
     struct raft_story *story = &player->story;
@@ -450,7 +455,7 @@ static void run_command(struct raft_player *player, struct raft_player_command *
     ASSERT(good || raft_player_failure(player) != NULL); /* It has succeeded before. */
 }
 
-/* Counts a step, marks it and shows it. command NULL = it was an event. */
+/* Counts a step, stores its marks and updates the status table. command: NULL for an event. */
 static void end_step(struct raft_player *player, const char *command)
 {
     struct raft_player_script *script = raft_player_script(player);

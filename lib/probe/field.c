@@ -15,11 +15,12 @@
 #include "base/clock.h"
 #include "base/text.h"
 
-enum { SEARCH_NS = 100000000, STEPS_PER_CHECK = 128, HEAP_KIB = 16384 };
+/* A search may use this processor time and memory. It reads the clock after so many steps. */
+enum { SEARCH_NS = 100000000, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
 
 struct raft_probe_field {
-    uint64_t status;  /* 0 = it is no status */
-    pcre2_code *code; /* NULL = it is no regular expression */
+    uint64_t status;  /* the rule is this HTTP status; 0 = it is another kind */
+    pcre2_code *code; /* the rule is this regular expression; NULL = it is another kind */
     char rule[];
 };
 
@@ -41,11 +42,11 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
     PCRE2_SIZE offset = 0;
     PCRE2_UCHAR text[120];
     memcpy(field->rule, rule, length + 1);
-    if (is_path(rule) ||
-        (length == 3 && rule[0] != '0' && raft_text_number(rule, &field->status))) {
+    bool may_be_status = length == 3 && rule[0] != '0';
+    if (is_path(rule) || (may_be_status && raft_text_number(rule, &field->status))) {
         return field;
     }
-    field->status = 0;
+    field->status = 0; /* It may hold a part of a number that was refused. */
     field->code = pcre2_compile((PCRE2_SPTR)rule, length, PCRE2_MULTILINE | PCRE2_AUTO_CALLOUT,
                                 &error, &offset, NULL);
     if (field->code == NULL) {
@@ -65,6 +66,7 @@ void raft_probe_field_free(struct raft_probe_field **field)
     *field = NULL;
 }
 
+/* Returns the value at a path such as ".a.0.b" as allocated text; NULL = there is none. */
 static char *read_path(const char *path, struct raft_probe_text *text)
 {
     struct raft_json_mistake mistake;
@@ -176,7 +178,7 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
 {
     size_t bytes;
     char *value = raft_probe_field_copy(field, text, &bytes);
-    if (value != NULL && strlen(value) < bytes) {
+    if (value != NULL && strlen(value) < bytes) { /* It has a zero byte, so it is no text. */
         free(value);
         return NULL;
     }
@@ -192,11 +194,12 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
         is_found = find_last(field->code, text->bytes, list).data != NULL;
     } else if (field != NULL && field->status == 0) {
         char *value = read_path(field->rule, text);
-        is_found = value != NULL && value[0] == '['; /* A single number may be a count. */
+        is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
         free(value);
     }
-    return is_found && strlen(list->words) + 1 < sizeof list->words;
+    bool may_be_cut = strlen(list->words) + 1 >= sizeof list->words;
+    return is_found && !may_be_cut;
 }
 
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)

@@ -4,6 +4,9 @@
  * from 0, and which fields cannot be trusted. raft_facts_study() at the end of this file runs these
  * checks on each message. Its result is a "lesson": the names that were learnt (names.h), and the
  * types and fields that the user must name.
+ *
+ * A message whose meaning.type is 0 is not understood. message->missing is the mask of its unknown
+ * fields; `unnamed` are those of them for which no key was found.
  */
 #include <string.h>
 
@@ -13,8 +16,8 @@
 
 #define BIT RAFT_PROGRAM_BIT
 
-enum { ROUNDS = 6 };    /* Unknown messages are reported after so many of them for each node. */
-enum { ENDS_MAX = 63 }; /* peer->ends has bits only for lower indexes. */
+enum { UNKNOWN_PER_NODE = 6 }; /* Unknown messages are reported after so many for each node. */
+enum { ENDS_MAX = 63 };        /* peer->ends has bits only for lower indexes. */
 
 /* Reads a message of an unknown type as a reply, if its in_reply_to names a request of Raft and its
  * term fits. The id alone is not enough, because a restarted node uses its ids again. A type with
@@ -39,7 +42,7 @@ static void read_as_reply(struct raft_program_message *message,
     bool is_yes = is_vote ? meaning->vote_reply.granted : meaning->append_reply.ok;
     if (request == NULL || (message->missing & BIT(TERM)) != 0 || meaning->term < request->term ||
         (is_yes && meaning->term > request->term)) {
-        message->meaning = (struct raft_message){.from = 0};
+        message->meaning = (struct raft_message){.from = 0}; /* It is not understood after all. */
     }
 }
 
@@ -82,8 +85,8 @@ static bool has_seen(const struct raft_facts *facts, enum raft_message_type type
 /* Fills the lesson with the types and fields that the user must name. study->told prevents a second
  * report. Programs also have their own messages, so an unknown type is reported only if a type of
  * Raft has not been seen. */
-static void find_unread(struct raft_facts *facts, const struct raft_program_message *message,
-                        struct raft_program_lesson *lesson)
+static void report_unread(struct raft_facts *facts, const struct raft_program_message *message,
+                          struct raft_program_lesson *lesson)
 {
     struct raft_program_study *study = &facts->study;
     enum raft_message_type type = message->meaning.type;
@@ -96,23 +99,24 @@ static void find_unread(struct raft_facts *facts, const struct raft_program_mess
     if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
         study->told |= BIT(REQUEST_VOTE); /* It is understood, so it needs no report. */
     }
-    /* Four cases: a known type lacks fields; a snapshot has an unknown type; the program leads, but
-     * no request for votes was understood; many messages are unknown, and so are its appends. */
     if (message->others[0] != '\0' && (message->unnamed & ~study->told) != 0) {
+        /* Fields were not found, and the message has other keys that may be meant. */
         lesson->unread = message->unnamed & ~study->told;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood: %s; not found:", message->type, message->others);
         list_fields(lesson->unread, "", lesson->text, sizeof lesson->text);
-    } else if (is_snapshot) {
+    } else if (is_snapshot) { /* The name of an unknown type suggests a snapshot. */
         lesson->unread = message->reply_to < 0 ? BIT(INSTALL_SNAPSHOT) & ~study->told : 0;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found: install_snapshot", message->type);
     } else if (type == RAFT_MESSAGE_APPEND && study->type[0] != '\0') {
+        /* The program leads, so an unknown request may have been its request for votes. */
         lesson->unread = BIT(REQUEST_VOTE) & ~study->told;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found: request_vote", study->type);
     } else if (type == 0 && !has_replication &&
-               ++study->unknown == ROUNDS * facts->options.config.count) {
+               ++study->unknown == UNKNOWN_PER_NODE * facts->options.config.count) {
+        /* Many messages are unknown, and no append or no reply to one was understood. */
         bool has_votes = has_seen(facts, RAFT_MESSAGE_VOTE) || facts->promised.vote != 0;
         lesson->hides_leader = true;
         lesson->unread = has_appends ? BIT(APPEND_ENTRIES_REPLY) : BIT(APPEND_ENTRIES);
@@ -169,7 +173,8 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     }
     if (append->prev_term == 0) { /* a "first append": it begins at the start of the log */
         peer->ends |= prev + append->count < ENDS_MAX ? UINT64_C(1) << (prev + append->count) : 0;
-        /* The user may have changed the program, so that it no longer counts from 0. */
+        /* The very first entry follows index 0, shifted to 1. The user may have changed the
+         * program, so that it counts from 1. */
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
                last == 0;
     }
@@ -218,8 +223,8 @@ static bool contradicts_itself(const struct raft_program_message *message,
     return message->rest.says_no || (is_short && raft_facts_has_prev(request->missing));
 }
 
-/* Does a leader go back to entries before all that it has offered in this term, although each
- * answer was read as yes? A late message has a lower id. */
+/* Does a leader send earlier entries than all that it has sent in this term, although each answer
+ * was read as yes? The ids are compared to exclude an old message that comes late. */
 static bool resends_earlier_entries(const struct raft_facts *facts,
                                     const struct raft_program_peer *peer,
                                     const struct raft_program_message *message)
@@ -305,7 +310,7 @@ static void learn_log_format(struct raft_facts *facts, struct raft_program_names
     }
     if (lesson->learnt[0] != '\0' &&
         raft_program_names_add(names, lesson->learnt, why, sizeof why)) {
-        raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT);
+        raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT); /* of any type */
     } else {
         lesson->learnt[0] = '\0';
     }
@@ -342,6 +347,6 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     }
     facts->study.seen |= 1U << message->meaning.type;
     if (is_sent) {
-        find_unread(facts, message, lesson);
+        report_unread(facts, message, lesson);
     }
 }

@@ -4,6 +4,10 @@
  * raft_waits_enter() replaces the timeout argument; at its exit, raft_waits_leave() restores it.
  * Registers on x86-64: orig_rax is the number of the call (-1 = none), rax is its result, and rdi,
  * rsi, rdx, r10, r8 and r9 are its arguments.
+ *
+ * The file also emulates the calls that read a clock, and restarts interrupted calls. `shown` is
+ * the time of the program's clock; `ahead` is the offset of a kernel clock from it. A "light" call
+ * is a wait of Go's runtime that the seccomp filter lets pass (calls.h).
  */
 #include "program/waits.h"
 
@@ -38,6 +42,8 @@ enum {
     RESTART_LAST = 516
 };
 
+enum { NO_CLOCK = -1 }; /* an id for which raft_inside_offset() fails, so the call stays as it is */
+
 #define SECOND UINT64_C(1000000000)
 
 /* Longer timeouts are cut to this, 300 years. */
@@ -52,16 +58,15 @@ struct wait {
 };
 
 /* Converts seconds and their fraction to ns. False: invalid, so the kernel refuses them. */
-static bool convert_to_ns(int64_t seconds, int64_t parts, uint64_t part_ns, uint64_t *ns)
+static bool convert_to_ns(int64_t seconds, int64_t fraction, uint64_t unit_ns, uint64_t *ns)
 {
     *ns = seconds < (int64_t)(LONGEST / SECOND)
-              ? (uint64_t)seconds * SECOND + (uint64_t)parts * part_ns
+              ? (uint64_t)seconds * SECOND + (uint64_t)fraction * unit_ns
               : LONGEST;
-    return seconds >= 0 && parts >= 0 && (uint64_t)parts * part_ns < SECOND;
+    return seconds >= 0 && fraction >= 0 && (uint64_t)fraction * unit_ns < SECOND;
 }
 
-/* Reads the clock of a timer from /proc. Returns -1, which is no controlled clock, if it is not
- * there. */
+/* Reads the clock of a timer from /proc. Returns NO_CLOCK if it is not there. */
 static int read_timer_clock(pid_t pid, int timer, bool is_posix)
 {
     char name[64];
@@ -75,7 +80,7 @@ static int read_timer_clock(pid_t pid, int timer, bool is_posix)
     snprintf(name, sizeof name, "\nID: %d\n", timer);
     const char *part = is_posix ? strstr(info, name) : info;
     const char *clock = part != NULL ? strcasestr(part, "clockid: ") : NULL;
-    return clock == NULL ? -1 : (int)strtol(clock + strlen("clockid: "), NULL, 10);
+    return clock == NULL ? NO_CLOCK : (int)strtol(clock + strlen("clockid: "), NULL, 10);
 }
 
 /* Reads which clock a call uses, and whether its timeout is absolute. */
@@ -97,7 +102,7 @@ static void read_clock_and_mode(const struct raft_tracee *thread, const struct r
         bool is_posix = call->kind == RAFT_CALLS_POSIX_TIMER;
         wait->is_absolute = (registers->rsi & TIMER_ABSTIME) != 0; /* = TFD_TIMER_ABSTIME */
         wait->clock = is_posix && !wait->is_absolute
-                          ? -1
+                          ? NO_CLOCK
                           : read_timer_clock(thread->pid, (int)registers->rdi, is_posix);
     } else if (call->kind == RAFT_CALLS_DEADLINE) {
         wait->is_absolute = true;
@@ -131,9 +136,9 @@ static bool read_wait(const struct raft_tracee *thread, const struct raft_calls 
 static void write_time(const struct raft_tracee *thread, const struct raft_calls *call,
                        uintptr_t to, uint64_t ns)
 {
-    uint64_t part = call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1;
-    ns += part - 1;
-    const int64_t times[2] = {(int64_t)(ns / SECOND), (int64_t)(ns % SECOND / part)};
+    uint64_t unit_ns = call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1;
+    ns += unit_ns - 1;
+    const int64_t times[2] = {(int64_t)(ns / SECOND), (int64_t)(ns % SECOND / unit_ns)};
     raft_tracee_write(thread, to, times, sizeof times);
 }
 
@@ -182,11 +187,12 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
         return;
     }
     uint64_t now = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)) + ahead;
-    uint64_t parts = registers->orig_rax == SYS_gettimeofday ? NS_PER_US : 1;
-    const uint64_t answer[2] = {now / SECOND, now % SECOND / parts};
+    uint64_t unit_ns = registers->orig_rax == SYS_gettimeofday ? NS_PER_US : 1;
+    const uint64_t answer[2] = {now / SECOND, now % SECOND / unit_ns};
     bool is_written = to == 0 || raft_tracee_write(thread, to, answer,
                                                    is_time ? sizeof answer[0] : sizeof answer);
-    registers->rax = !is_written ? (unsigned long long)-EFAULT : is_time ? answer[0] : 0;
+    unsigned long long result = is_time ? answer[0] : 0;
+    registers->rax = is_written ? result : (unsigned long long)-EFAULT;
     registers->orig_rax = (unsigned long long)-1; /* The kernel does not make the call. */
     raft_tracee_set(thread, registers);
 }
@@ -225,7 +231,8 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         emulate_clock_read(thread, clock, &registers);
         return false;
     }
-    /* The filter and `is_watched` may both stop one call. The first stop has set `changed`. */
+    /* One call may stop twice: for the filter, and because the thread is watched. If `changed` is
+     * set, the first stop has replaced the timeout already. */
     if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
         return false;
@@ -237,6 +244,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         thread->wait = registers;
     }
     uint64_t left = raft_timers_left(clock, real, thread->deadline);
+    bool sleeps_in_real_time = clock->rate == 0 && is_short_sleep(call, &wait);
     if (call->kind == RAFT_CALLS_TIMER) {
         const struct raft_timer_fd timer = {thread->pid, (int)registers.rdi, thread->deadline,
                                             wait.interval};
@@ -250,8 +258,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         write_time(thread, call, data + sizeof(struct timespec),
                    raft_timers_read_clock(wait.clock) + left);
         change_argument(thread, TIMER_VALUE, data);
-    } else if (wait.is_absolute ||
-               (left != wait.ns && (clock->rate != 0 || !is_short_sleep(call, &wait)))) {
+    } else if (wait.is_absolute || (left != wait.ns && !sleeps_in_real_time)) {
         change_timeout(thread, call, &wait, left, data);
     }
     return thread->changed >= 0;
@@ -265,7 +272,7 @@ static bool is_interrupted(const raft_tracee_registers *registers)
 }
 
 /* Returns the argument that receives the remaining time of a relative wait; -1 = none. */
-static int find_remainder(const raft_tracee_registers *registers)
+static int find_remainder_argument(const raft_tracee_registers *registers)
 {
     switch (registers->orig_rax) {
     case SYS_select:
@@ -293,7 +300,7 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     thread->changed = -1;
     raft_tracee_set(thread, &registers);
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
-    int rest = find_remainder(&registers);
+    int rest = find_remainder_argument(&registers);
     if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
         uint64_t shown = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME));
         write_time(thread, call, *raft_tracee_argument(&registers, rest),
@@ -303,7 +310,8 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
 
 /* Returns the number of the interrupted call. The kernel may have replaced it by restart_syscall,
  * which would keep the old deadline. */
-static long find_number(const struct raft_tracee *thread, const raft_tracee_registers *now)
+static long find_interrupted_call(const struct raft_tracee *thread,
+                                  const raft_tracee_registers *now)
 {
     const raft_tracee_registers *wait = &thread->wait;
     bool is_continued = now->orig_rax == SYS_restart_syscall && now->rip == wait->rip &&
@@ -320,7 +328,7 @@ void raft_waits_restart(struct raft_tracee *thread)
     if (thread->page == 0 || !is_interrupted(&registers)) {
         return;
     }
-    long number = find_number(thread, &registers);
+    long number = find_interrupted_call(thread, &registers);
     const struct raft_calls *call = raft_calls_find(number);
     if (number == SYS_close) { /* close() must not be repeated: the descriptor is gone. */
         return;

@@ -19,6 +19,9 @@
  * A `commit` of a program or server adds what its state is inferred from: "messages" or "probes".
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown
  * is null. A reader ignores kinds that it does not know.
+ *
+ * A step is a run of changes that ends with its sentence, a change of the kind SAY. The first
+ * recording->told changes belong to complete steps.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,7 +36,7 @@ enum { STEPS_SHOWN = 2000, CHANGE_BYTES = 34 /* estimated size of one change in 
 /* -- a whole recording at once ------------------------------------------------------------------*/
 
 /* Returns the first change to write, so that only the newest steps that fit are written. */
-static size_t find_begin(const struct raft_recording *recording, size_t bytes_max)
+static size_t find_first_change(const struct raft_recording *recording, size_t bytes_max)
 {
     size_t begin = recording->told;
     size_t steps = 0;
@@ -50,13 +53,13 @@ static size_t find_begin(const struct raft_recording *recording, size_t bytes_ma
             2 * (entries < RAFT_RECORDING_ENTRIES_SHOWN ? entries : RAFT_RECORDING_ENTRIES_SHOWN);
         bytes += change->text != NULL ? CHANGE_BYTES + strlen(change->text) : 0;
         bytes += change->why != NULL ? strlen(change->why) : 0;
-        begin = i == 1 ? 0 : begin;
+        begin = i == 1 ? 0 : begin; /* All changes fit. */
     }
     return begin;
 }
 
 /* Writes the heading "Term N" if the step that begins at change `first` begins a term. */
-static void begin_term(struct raft_recording_writer *writer, size_t first)
+static void write_term_heading(struct raft_recording_writer *writer, size_t first)
 {
     const struct raft_recording *recording = writer->recording;
     const struct raft_recording_change *say = &recording->changes[first];
@@ -64,7 +67,7 @@ static void begin_term(struct raft_recording_writer *writer, size_t first)
     while (say->kind != RAFT_RECORDING_SAY) {
         say++;
     }
-    /* The count of a sentence is 1 + the kind of its first fact. */
+    /* In a SAY, the field `count` holds 1 + the kind of the step's first fact. */
     bool is_election = say->count == 1 + RAFT_FACT_ASK || say->count == 1 + RAFT_FACT_WON ||
                        say->count == 1 + RAFT_FACT_ROLE;
     if (is_election && say->term > writer->part) {
@@ -74,8 +77,8 @@ static void begin_term(struct raft_recording_writer *writer, size_t first)
     }
 }
 
-/* Writes what a reader needs before the first change: the state if asked, and the members if
- * not all nodes vote, or if the head has a later quorum. */
+/* Writes what a reader needs before the first change: the state, if has_state is set, and the
+ * members. These are left out if all nodes vote and the quorum is that of write_head(). */
 static void write_start(struct raft_recording_writer *writer, bool has_state)
 {
     if (has_state) {
@@ -93,7 +96,7 @@ static void write_changes(struct raft_recording_writer *writer, size_t first, bo
     const struct raft_recording_change *changes = writer->recording->changes;
     for (size_t i = first; i < writer->recording->told; i++) {
         if (has_headings && (i == 0 || changes[i - 1].kind == RAFT_RECORDING_SAY)) {
-            begin_term(writer, i);
+            write_term_heading(writer, i);
         }
         raft_recording_apply(writer->scene, &changes[i]);
         raft_recording_write_change(writer, &changes[i]);
@@ -131,7 +134,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
-    begins = begins != NULL || is_whole ? begins : lost;
+    begins = begins == NULL && !is_whole ? lost : begins;
     char note[320];
     if (recording->lacks_nodes) {
         (void)snprintf(
@@ -177,7 +180,7 @@ struct raft_json *raft_recording_json(const struct raft_recording *recording, co
                                       const char *from, size_t bytes_max)
 {
     char begins[160];
-    size_t begin = find_begin(recording, bytes_max);
+    size_t begin = find_first_change(recording, bytes_max);
     struct raft_recording_writer writer = {
         .recording = recording, .scene = copy_base(recording), .events = raft_json_array()};
     writer.begin = begin > 0 ? recording->changes[begin - 1].time : recording->begin;

@@ -13,14 +13,17 @@
 #include "shm/event_fields.h"
 #include "shm/timers.h"
 
-/* An answer has no entries, so its field `last` is free. It says whether a step has the answer. */
+/* The values of fact->last in an ANSWER, which does not need that field for an index. They say
+ * whether the answer is recorded yet: see record_answers(). */
 enum { HELD_BACK = 0, RECORDED = 1 };
+
+#define REFUSAL(reason) (1 + RAFT_VOTE_REASON_##reason) /* for fact->refusal, where 0 = yes */
 
 /* -- elections ----------------------------------------------------------------------------------*/
 
 /* Records that a candidate asks for votes or pre-votes. Forgets the answers to its last request. */
-static void take_request(struct raft_recording *recording, const struct raft_shm_event *event,
-                         bool is_pre)
+static void record_request(struct raft_recording *recording, const struct raft_shm_event *event,
+                           bool is_pre)
 {
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
@@ -50,7 +53,7 @@ static void take_request(struct raft_recording *recording, const struct raft_shm
 static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_scene_node *voter,
                                const struct raft_scene_node *candidate)
 {
-    if (fact->refusal == 1 + RAFT_VOTE_REASON_VOTED) {
+    if (fact->refusal == REFUSAL(VOTED)) {
         return voter->term == fact->term && voter->vote != fact->peer ? voter->vote : 0;
     }
     /* After its election a node may have another log than its request described. */
@@ -68,7 +71,8 @@ static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_s
     } else if (own < other) {
         logs = is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
     }
-    bool fits_answer = fact->refusal == (logs >= RAFT_FACT_LONGER ? 1 + RAFT_VOTE_REASON_LOG : 0);
+    bool has_newer_log = logs == RAFT_FACT_LONGER || logs == RAFT_FACT_HIGHER_TERM;
+    bool fits_answer = fact->refusal == (has_newer_log ? REFUSAL(LOG) : 0);
     bool knows_terms =
         (own != 0 || voter->log.last == 0) && (other != 0 || candidate->log.last == 0);
     return fits_answer && knows_terms ? logs : RAFT_FACT_LOGS_UNKNOWN;
@@ -95,10 +99,10 @@ static bool record_answers(struct raft_recording *recording, const struct raft_f
     for (uint32_t i = 0; i < recording->present.count && is_news; i++) {
         struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
         const struct raft_scene_node *voter = &recording->present.nodes[i];
-        bool leads =
-            voter->role == RAFT_SCENE_LEADER && fact->refusal == 1 + RAFT_VOTE_REASON_LEADER;
+        bool leads = voter->role == RAFT_SCENE_LEADER && fact->refusal == REFUSAL(LEADER);
+        bool runs = voter->role != RAFT_SCENE_DOWN && voter->role != RAFT_SCENE_PAUSED;
         if (is_same_answer(fact, answer) && fact->last == HELD_BACK &&
-            (voter->id == answer->node || voter->role >= RAFT_SCENE_FOLLOWER)) {
+            (voter->id == answer->node || runs)) {
             fact->way = explain_answer(fact, voter, candidate);
             fact->first = leads ? voter->id : 0; /* A leader gets a step of its own. */
             raft_facts_record(recording, fact, NULL);
@@ -108,19 +112,18 @@ static bool record_answers(struct raft_recording *recording, const struct raft_f
     return is_news;
 }
 
-static void take_answer(struct raft_recording *recording, const struct raft_shm_event *event)
+static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id id = raft_shm_peer_of(event); /* of the candidate */
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     const struct raft_scene_node *candidate = raft_scene_find(&recording->present, id);
     bool is_yes = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED;
+    const struct raft_scene_node *term_source = candidate != NULL ? candidate : node;
     struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,
                              .is_pre = raft_shm_is_pre_vote(event),
                              .node = event->node,
                              .peer = id,
-                             .term = is_yes              ? raft_shm_term_of(event)
-                                     : candidate != NULL ? candidate->term
-                                                         : node->term,
+                             .term = is_yes ? raft_shm_term_of(event) : term_source->term,
                              .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
                              .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -184,7 +187,7 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
     }
 }
 
-static void take_win(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_win(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_WON,
                                    .node = event->node,
@@ -224,20 +227,20 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
-        take_request(recording, event, raft_shm_trace_of(event) == RAFT_TRACE_PRE_VOTE_STARTED);
+        record_request(recording, event, raft_shm_trace_of(event) == RAFT_TRACE_PRE_VOTE_STARTED);
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
-        take_answer(recording, event);
+        handle_answer(recording, event);
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
         count_vote(recording, event);
         break;
     case RAFT_TRACE_WON:
-        info->unelected = peer; /* With a peer, the event ROLE records the win. */
+        info->unelected = peer; /* If it is set, no election was seen; ROLE records the win. */
         if (peer == 0) {
-            take_win(recording, event);
+            record_win(recording, event);
         }
         break;
     case RAFT_TRACE_TERM_SEEN:

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Builds each node's list of spans from events and samples. A span is a time with one state and
- * term. The comparison `>= RAFT_TIMELINE_STALE` means "has the role leader", stale or not.
- * A leader is stale if a later leader exists, or if no majority follows it. Term 0 = unknown.
+ * term. A leader is stale if a later leader exists, or if no majority follows it. Term 0 = unknown.
  * Begin with raft_timeline_event(). shm/event.h explains the fields a to d of each event.
  */
 #include "recorder/timeline.h"
@@ -47,7 +46,12 @@ enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
 
 /* -- spans --------------------------------------------------------------------------------------*/
 
-/* Returns the place of the first node whose id is not lower. */
+static bool is_leader_state(enum raft_timeline_state state)
+{
+    return state == RAFT_TIMELINE_LEADER || state == RAFT_TIMELINE_STALE;
+}
+
+/* Returns the index of this node in the sorted array, or the index where it belongs. */
 static uint32_t find_place(const struct raft_timeline *timeline, raft_id id)
 {
     uint32_t place = 0;
@@ -87,8 +91,8 @@ static struct raft_timeline_node *ensure_node(struct raft_timeline *timeline, ra
         forget_node(timeline);
     }
     struct raft_timeline_node *node = &timeline->nodes[find_place(timeline, id)];
-    size_t behind = timeline->nodes_count - (size_t)(node - timeline->nodes);
-    memmove(node + 1, node, behind * sizeof *node);
+    size_t later_count = timeline->nodes_count - (size_t)(node - timeline->nodes);
+    memmove(node + 1, node, later_count * sizeof *node);
     timeline->nodes_count++;
     *node = (struct raft_timeline_node){.id = id};
     return node;
@@ -102,10 +106,9 @@ static raft_term last_term(const struct raft_timeline_node *node)
 /* Returns the term for a state that is seen without a term: the last one, or 0 for a new leader. */
 static raft_term infer_term(const struct raft_timeline_node *node, enum raft_timeline_state state)
 {
-    bool was_leader =
-        last_state(node) >= RAFT_TIMELINE_STALE ||
-        (last_state(node) == RAFT_TIMELINE_PAUSED && node->role >= RAFT_TIMELINE_STALE);
-    return state >= RAFT_TIMELINE_STALE && !was_leader ? 0 : last_term(node);
+    bool was_leader = is_leader_state(last_state(node)) ||
+                      (last_state(node) == RAFT_TIMELINE_PAUSED && is_leader_state(node->role));
+    return is_leader_state(state) && !was_leader ? 0 : last_term(node);
 }
 
 static bool is_candidate(const struct raft_timeline_node *node)
@@ -114,7 +117,7 @@ static bool is_candidate(const struct raft_timeline_node *node)
            last_state(node) == RAFT_TIMELINE_CANDIDATE;
 }
 
-/* A state that lasted for no time is replaced, except that of a leader that goes down at once. */
+/* A span of length 0 is replaced by the new one. Only that of a leader that goes down is kept. */
 static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_timeline_state state,
                      raft_term term)
 {
@@ -212,9 +215,9 @@ static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
     }
 }
 
-/* Handles the event PROCESS. A node that starts is a follower, unless events may be missing. */
-static void take_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                         const struct raft_shm_event *event, uint64_t time)
+/* A node that starts is a follower, unless events may be missing. */
+static void handle_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                           const struct raft_shm_event *event, uint64_t time)
 {
     uint64_t process = raft_shm_process_of(event);
     enum raft_timeline_state last = last_state(node);
@@ -260,18 +263,19 @@ void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost)
     timeline->lost = lost;
 }
 
-/* Handles the event LEADER. For a node of unknown role, the named leader shows the role. */
-static void take_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                        const struct raft_shm_event *event, uint64_t time)
+/* If the node's role is unknown, it follows from the leader that the node names (event->a). */
+static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                          const struct raft_shm_event *event, uint64_t time)
 {
     enum raft_timeline_state state = last_state(node);
     bool lacks_term = event->d != 0;
+    bool reports_role = event->b != 0;
     bool loses_role = event->b == RAFT_SHM_ROLE_UNKNOWN;
-    node->lacks_role = event->b != 0 ? loses_role : node->lacks_role;
+    node->lacks_role = reports_role ? loses_role : node->lacks_role;
     if (loses_role) {
         forget_assumed_role(node);
     }
-    if (event->b != 0 && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
+    if (reports_role && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
         state = loses_role ? RAFT_TIMELINE_UNKNOWN
                            : state_of_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
     } else if (state == RAFT_TIMELINE_UNKNOWN && event->a != 0) {
@@ -282,10 +286,10 @@ static void take_leader(struct raft_timeline *timeline, struct raft_timeline_nod
     }
 }
 
-/* Handles the event CLUSTER: other voters, or a leader that has lost its majority (STALE), may have
- * lost it (UNSURE), or has one again (FOLLOWED). */
-static void take_majority(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                          const struct raft_shm_event *event, uint64_t time)
+/* The event reports a change of the voters, or that a leader has lost its majority (STALE), may
+ * have lost it (UNSURE), or has one again (FOLLOWED). */
+static void handle_cluster(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                           const struct raft_shm_event *event, uint64_t time)
 {
     uint32_t change = event->data.change;
     timeline->has_voters |= change == RAFT_SHM_CHANGE_VOTERS;
@@ -294,7 +298,7 @@ static void take_majority(struct raft_timeline *timeline, struct raft_timeline_n
         change != RAFT_SHM_CHANGE_UNSURE) {
         return;
     }
-    bool leads = last_state(node) >= RAFT_TIMELINE_STALE ||
+    bool leads = is_leader_state(last_state(node)) ||
                  (node->is_unsure && last_state(node) == RAFT_TIMELINE_UNKNOWN);
     node->lacks_majority = change == RAFT_SHM_CHANGE_STALE;
     node->is_unsure = change == RAFT_SHM_CHANGE_UNSURE;
@@ -321,8 +325,8 @@ static bool has_node_in(const struct raft_timeline *timeline, enum raft_timeline
 }
 
 /* Follows the elections after a change of role or process. */
-static void note_election(struct raft_timeline *timeline, const struct raft_shm_event *event,
-                          uint64_t time)
+static void update_election(struct raft_timeline *timeline, const struct raft_shm_event *event,
+                            uint64_t time)
 {
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     if (is_role && raft_shm_role_of(event) != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
@@ -346,8 +350,8 @@ struct raft_timeline_election raft_timeline_election(const struct raft_timeline 
 }
 
 /* A new candidate counts as asking for votes, until its first substate shows what it asks for. */
-static void take_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
-                      const struct raft_shm_event *event, uint64_t time)
+static void handle_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
+                        const struct raft_shm_event *event, uint64_t time)
 {
     uint64_t role = raft_shm_role_of(event);
     bool lacks_term = event->d != 0;
@@ -380,23 +384,25 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     if (node == NULL) {
         return;
     }
-    bool is_watcher = event->data.change == RAFT_SHM_CHANGE_WATCHER;
+    bool is_watcher = event->data.change == RAFT_SHM_CHANGE_WATCHER; /* of its probing process */
     node->is_new |= node->count == 0 && !is_watcher && shows_new_node(event);
+    /* A node that may have run before its first event is unknown up to that event. */
     if (node->count == 0 && !node->is_new && time > timeline->begin &&
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
-    node->seen = event->type <= RAFT_SHM_EVENT_TRACE ? time : node->seen; /* ROLE to TRACE */
+    bool is_from_node = event->type <= RAFT_SHM_EVENT_TRACE; /* ROLE, SUBSTATE, LEADER, TRACE */
+    node->seen = is_from_node ? time : node->seen;
     timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
     timeline->term = timeline->is_watched ? 0 : timeline->term;
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
-        take_majority(timeline, node, event, time);
+        handle_cluster(timeline, node, event, time);
         break;
     case RAFT_SHM_EVENT_ROLE:
-        take_role(timeline, node, event, time);
+        handle_role(timeline, node, event, time);
         restore_majority_leader(timeline, time);
-        note_election(timeline, event, time);
+        update_election(timeline, event, time);
         break;
     case RAFT_SHM_EVENT_SUBSTATE:
         if (node->is_undecided && last_state(node) == RAFT_TIMELINE_CANDIDATE) {
@@ -413,16 +419,16 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         break;
     case RAFT_SHM_EVENT_LEADER:
         node->leader = event->b == 0 ? (raft_id)event->a : node->leader;
-        take_leader(timeline, node, event, time);
+        handle_leader(timeline, node, event, time);
         restore_majority_leader(timeline, time);
         break;
     case RAFT_SHM_EVENT_PROCESS:
         if (!is_watcher) {
-            take_process(timeline, node, event, time);
+            handle_process(timeline, node, event, time);
         } else if (raft_shm_process_of(event) != RAFT_SHM_PROCESS_UP) { /* No probes run. */
             add_span(node, time, RAFT_TIMELINE_UNKNOWN, last_term(node));
         }
-        note_election(timeline, event, time);
+        update_election(timeline, event, time);
         break;
     default:
         break;

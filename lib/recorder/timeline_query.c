@@ -28,6 +28,7 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
 
 bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node)
 {
+    /* node->process was checked with the kernel; service.process is what the table says. */
     return !view->supervised && raft_view_can(view, RAFT_CAN_CONTROL) &&
            node->process == RAFT_SHM_PROCESS_DOWN &&
            node->service.process != RAFT_SHM_PROCESS_DOWN &&
@@ -45,11 +46,15 @@ const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *
     return NULL;
 }
 
+/* Returns this time, raised to that of the last event, so that times never go back. */
 uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time)
 {
     return time > timeline->end ? time : timeline->end;
 }
 
+/* Returns the latest of these times: the beginning; the last change of a node that was dropped; the
+ * oldest span of a node whose older spans were dropped; and, if events were lost, the end of the
+ * unknown spans with which a node begins. */
 uint64_t raft_timeline_known(const struct raft_timeline *timeline)
 {
     uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
@@ -74,7 +79,9 @@ raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term ter
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         for (uint32_t s = 0; s < node->count; s++) {
-            if (node->spans[s].state >= RAFT_TIMELINE_STALE && node->spans[s].term == term) {
+            enum raft_timeline_state state = node->spans[s].state;
+            bool leads = state == RAFT_TIMELINE_LEADER || state == RAFT_TIMELINE_STALE;
+            if (leads && node->spans[s].term == term) {
                 return node->id;
             }
         }
@@ -97,6 +104,7 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
         }
     }
     for (uint32_t i = low > 0 ? low - 1 : 0; i < node->count && node->spans[i].begin < to; i++) {
+        /* The enum lists the states by rising importance. */
         best = node->spans[i].state >= best.state ? node->spans[i] : best;
     }
     return best;

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Freezes and thaws the cluster's clock, and shares the breakpoints. */
+/* Freezes and thaws the cluster or single nodes, sets the rate of its clock, and shares the
+ * breakpoints.
+ *
+ * gate.frozen is the time at which the clock stopped, or 0. gate.epoch grows with each freeze and
+ * thaw. A node that has stopped ("parked") publishes the epoch. It counts as parked only if that is
+ * later than the epoch of its last thaw (gate.opened). */
 #include "base/assert.h"
 #include "shm/layout.h"
 
@@ -10,7 +15,7 @@ enum { LATE_NS = 50000, TRIES_MAX = 1000 };
 /* The clock stores its rate with 32 fraction bits; callers use parts per million. */
 enum { PPM = 1000000, RATE_SHIFT = 32 };
 
-static void change_epoch(struct raft_shm *shm)
+static void increment_epoch(struct raft_shm *shm)
 {
     (void)atomic_fetch_add(&shm->table->gate.epoch, 1);
 }
@@ -24,7 +29,7 @@ bool raft_shm_freeze(struct raft_shm *shm)
     (void)atomic_fetch_add(&shm->table->gate.asked, 1);
     bool is_first =
         atomic_compare_exchange_strong(&shm->table->gate.frozen, &none, raft_shm_now(shm));
-    change_epoch(shm);
+    increment_epoch(shm);
     return is_first;
 }
 
@@ -41,10 +46,9 @@ static uint64_t set_clock(struct raft_shm *shm, raft_time now, uint64_t rate)
     return clock.base_real;
 }
 
-/* Notes a thaw of these nodes: they count as parked only after they have parked again. */
-static void note_thaw(struct raft_shm *shm, uint64_t slots)
+static void record_thaw(struct raft_shm *shm, uint64_t slots)
 {
-    change_epoch(shm);
+    increment_epoch(shm);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (((slots >> slot) & 1) != 0) {
             atomic_store(&shm->table->gate.opened[slot], raft_shm_gate_epoch(shm));
@@ -64,8 +68,8 @@ void raft_shm_thaw(struct raft_shm *shm)
     if (frozen == 0) {
         return;
     }
-    note_thaw(shm, ~atomic_load(&gate->slots));
-    for (uint32_t try = 0; frozen != 0; try++) { /* A failed exchange reads `frozen` again. */
+    record_thaw(shm, ~atomic_load(&gate->slots)); /* Nodes that are frozen alone stay frozen. */
+    for (uint32_t try = 0; frozen != 0; try++) {  /* A failed exchange reads `frozen` again. */
         uint64_t real = set_clock(shm, frozen, clock.rate);
         bool is_late = raft_shm_boottime() - real > LATE_NS && try < TRIES_MAX;
         if (!is_late && atomic_compare_exchange_strong(&gate->frozen, &frozen, 0)) {
@@ -83,7 +87,7 @@ void raft_shm_forward(struct raft_shm *shm, raft_time now)
     uint64_t frozen = atomic_load(&shm->table->gate.frozen);
     while (frozen != 0 && now > frozen) {
         if (atomic_compare_exchange_weak(&shm->table->gate.frozen, &frozen, now)) {
-            change_epoch(shm);
+            increment_epoch(shm);
             return;
         }
     }
@@ -119,7 +123,8 @@ void raft_shm_freeze_slots(struct raft_shm *shm, uint64_t slots)
 {
     ASSERT(shm->writable);
     uint64_t former = atomic_exchange(&shm->table->gate.slots, slots);
-    note_thaw(shm, raft_shm_is_frozen(shm) ? 0 : former & ~slots);
+    uint64_t thawed = raft_shm_is_frozen(shm) ? 0 : former & ~slots;
+    record_thaw(shm, thawed);
 }
 
 uint64_t raft_shm_frozen_slots(const struct raft_shm *shm)
@@ -139,7 +144,7 @@ bool raft_shm_is_gated(const struct raft_shm *shm, uint32_t slot)
 
 uint64_t raft_shm_gate_epoch(const struct raft_shm *shm)
 {
-    return atomic_load_explicit(&shm->table->gate.epoch, memory_order_acquire) + 1;
+    return atomic_load_explicit(&shm->table->gate.epoch, memory_order_acquire) + 1; /* never 0 */
 }
 
 bool raft_shm_is_parked(const struct raft_shm *shm, uint32_t slot,

@@ -8,9 +8,9 @@
 #include "sim/inject.h"
 
 enum {
-    MOVE_PERMILLE = 300,        /* faults that also move folders */
-    MOVE_NODE_PERMILLE = 800,   /* the chance of each node but a leader to be moved then */
-    SPARE_LEADER_PERMILLE = 600 /* moves that leave the leader alone */
+    MOVE_PERMILLE = 300,       /* the chance that this fault also moves folders */
+    MOVE_NODE_PERMILLE = 800,  /* the chance that such a move includes a given non-leader */
+    SKIP_LEADER_PERMILLE = 600 /* the chance that it leaves out the leader */
 };
 
 static uint32_t copy_stream(void)
@@ -18,6 +18,7 @@ static uint32_t copy_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_COPY);
 }
 
+/* Copies the node's disk, and what the checkers know of it (`facts`). */
 static void take_copy(const struct raft_sim_process *process, struct raft_sim_copy *copy)
 {
     raft_log_close(&copy->log);
@@ -41,7 +42,7 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
         raft_sim_addresses_reload(raft_sim_process(process->sim, id));
     }
     raft_log_close(&process->disk.log);
-    uint64_t folder_seed = (process->facts->wipes + 1) << 20 ^ random;
+    uint64_t folder_seed = ((process->facts->wipes + 1) << 20) ^ random; /* for a new folder id */
     process->disk.log = raft_log_memory_copy(copy->log, folder_seed);
     raft_log_memory_fail(process->disk.log, process->disk.full ? RAFT_FULL : RAFT_OK);
     process->disk.snapshot = copy->snapshot;
@@ -56,21 +57,23 @@ static void put_copy_back(struct raft_sim_process *process, const struct raft_si
 static void move_folders(struct raft_sim *sim)
 {
     struct raft_sim_copy exact = {.log = NULL};
-    uint64_t emptied = raft_sim_unregistered(sim); /* The loop removes the copies from this set. */
+    /* A disk that is not registered is either emptied or a copy. Bit id - 1 stands for a node. */
+    uint64_t emptied_disks = raft_sim_unregistered(sim);
     for (raft_id id = 1; id <= sim->started_max; id++) {
-        emptied &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
+        emptied_disks &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
     }
     if ((raft_sim_gone(sim) | raft_sim_repairing(sim)) != 0 ||
-        !raft_audit_can_go_on(sim->audit, ~emptied)) {
+        !raft_audit_can_go_on(sim->audit, ~emptied_disks)) {
         return;
     }
     /* A leader that has not noticed an emptied disk yet could take the vote from a copy. */
-    bool spares_leader = emptied == 0 && raft_sim_chance(sim, copy_stream(), SPARE_LEADER_PERMILLE);
+    bool skips_leader =
+        emptied_disks == 0 && raft_sim_chance(sim, copy_stream(), SKIP_LEADER_PERMILLE);
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
         bool leads = process->facts->role == RAFT_ROLE_LEADER;
         bool is_moved =
-            leads ? !spares_leader : raft_sim_chance(sim, copy_stream(), MOVE_NODE_PERMILLE);
+            leads ? !skips_leader : raft_sim_chance(sim, copy_stream(), MOVE_NODE_PERMILLE);
         if (is_moved) {
             raft_sim_inject_crash(sim, id);
             take_copy(process, &exact);

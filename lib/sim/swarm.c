@@ -3,8 +3,9 @@
  * Draws the settings of a random world. A fault's details are drawn even if it is left out, so the
  * minimiser can remove a fault without changing the rest of the world.
  *
- * choose(swarm, n) == k is true in one of n worlds. The numbers in this file set only how often a
- * kind of world occurs. Times are microseconds. The order of the draws must not change (choices.h).
+ * choose(swarm, n) == k is true in one of n worlds. The numbers in this file are chosen for
+ * variety: they set the ranges of sizes and times, and how often a kind of world occurs. Times are
+ * microseconds. The order of the draws must not change (choices.h).
  */
 #include "sim/swarm.h"
 
@@ -15,6 +16,10 @@
 enum { MS = 1000, SECOND = 1000 * 1000, SLOW_CLIENT_PAUSE_US = 300 * 1000, SPARE_NODES = 6 };
 
 #define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
+
+/* Two bounds in the list of faults (RAFT_SIM_FAULTS). The faults before FIRST_PERIODIC get no
+ * period. Those from FIRST_EXTRA on are drawn by draw_extra_fault(). */
+enum { FIRST_PERIODIC = RAFT_SIM_FAULT_TAIL, FIRST_EXTRA = RAFT_SIM_FAULT_DECAY };
 
 static uint64_t choose(struct raft_sim_swarm *swarm, uint64_t n);
 static uint64_t draw_faults(struct raft_sim_swarm *swarm);
@@ -29,7 +34,7 @@ static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault f
                              uint64_t faults);
 static void draw_figure8(struct raft_sim_swarm *swarm);
 static void draw_founding(struct raft_sim_swarm *swarm);
-static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults);
+static void limit_fault_mask(struct raft_sim_swarm *swarm, uint64_t faults);
 static raft_time draw_start(struct raft_sim_swarm *swarm);
 static uint32_t draw_permille(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
                               uint32_t most);
@@ -76,13 +81,13 @@ void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t 
 }
 
 /* Draws each fault with a chance of 1/2. In some worlds the chance is 1/4 or 1/6, which leaves time
- * to recover. draw_extra_fault() draws the faults from DECAY on. */
+ * to recover. */
 static uint64_t draw_faults(struct raft_sim_swarm *swarm)
 {
     uint64_t rarity = choose(swarm, 4);
     uint64_t odds = rarity < 2 ? 2 : 2 * rarity;
     uint64_t faults = 0;
-    for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_DECAY; fault++) {
+    for (uint32_t fault = 0; fault < FIRST_EXTRA; fault++) {
         faults |= (uint64_t)(choose(swarm, odds) == 1) << fault;
     }
     return faults;
@@ -168,7 +173,7 @@ static raft_time draw_start(struct raft_sim_swarm *swarm)
     return choose(swarm, UINT64_C(1) << 44);
 }
 
-/* Without reordering all packets take the same time. */
+/* Without the fault REORDER all packets take the same time. TAIL makes some come very late. */
 static void draw_network(struct raft_sim_swarm *swarm)
 {
     struct raft_sim_options *options = &swarm->options;
@@ -220,7 +225,7 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     if (swarm->limits.batch_max < raft_limits_default().batch_max) {
         slow_down_clients(swarm);
     }
-    for (uint32_t fault = RAFT_SIM_FAULT_TAIL; fault < RAFT_SIM_FAULT_DECAY; fault++) {
+    for (uint32_t fault = FIRST_PERIODIC; fault < FIRST_EXTRA; fault++) {
         raft_time period = draw_spread_down(swarm, UINT64_C(300) * MS, 6);
         if (has_fault(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = period;
@@ -239,13 +244,13 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     workload->aim_permille = 200 + 300 * (uint32_t)choose(swarm, 3);
 }
 
-/* Draws a fault from DECAY on, if the mask `faults` allows it, and its period. Uses another stream,
+/* Draws an extra fault, if the mask `faults` allows it, and its period. Uses another stream,
  * so that a seed gives the same world with and without this fault. */
 static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
                              uint64_t faults)
 {
     struct raft_sim_choices *choices = swarm->options.choices;
-    uint32_t number = (uint32_t)fault - RAFT_SIM_FAULT_DECAY;
+    uint32_t number = (uint32_t)fault - FIRST_EXTRA;
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 2 + number);
     bool is_drawn = raft_sim_choose(choices, stream, 3) == 1;
     uint64_t scale = raft_sim_choose(choices, stream, 6);
@@ -267,14 +272,15 @@ static void slow_down_clients(struct raft_sim_swarm *swarm)
 }
 
 /* Some worlds are as in figure 8 of the Raft paper: leaders crash again and again before they have
- * replicated more than an entry or two, and there are no other faults. */
+ * replicated more than an entry or two. Partitions and the drawn rates, such as that of lost
+ * packets, stay; the other faults are turned off. */
 static void draw_figure8(struct raft_sim_swarm *swarm)
 {
     if (!has_fault(swarm, RAFT_SIM_FAULT_LEADERS) || has_fault(swarm, RAFT_SIM_FAULT_MEMBER) ||
         choose(swarm, 4) != 3) {
         return;
     }
-    keep_faults(swarm, BIT(LEADERS) | BIT(PARTITION));
+    limit_fault_mask(swarm, BIT(LEADERS) | BIT(PARTITION));
     swarm->options.pre_vote = false;
     swarm->options.check_quorum = false;
     swarm->options.lease_reads = false;
@@ -296,8 +302,8 @@ static void draw_founding(struct raft_sim_swarm *swarm)
                             options->founding == RAFT_SIM_FOUNDING_ALL;
     if (choose(swarm, 3) == 2 && founds_by_asking && has_fault(swarm, RAFT_SIM_FAULT_WIPE) &&
         has_fault(swarm, RAFT_SIM_FAULT_MEMBER)) {
-        keep_faults(swarm, BIT(WIPE) | BIT(MEMBER) | BIT(REORDER) | BIT(DUPLICATE) | BIT(TRANSFER) |
-                               BIT(CAMPAIGN) | BIT(SNAPSHOT) | BIT(CLIENT));
+        limit_fault_mask(swarm, BIT(WIPE) | BIT(MEMBER) | BIT(REORDER) | BIT(DUPLICATE) |
+                                    BIT(TRANSFER) | BIT(CAMPAIGN) | BIT(SNAPSHOT) | BIT(CLIENT));
         options->loss_permille = 0;
         options->far_permille = 0;
         options->corrupt_permille = 0;
@@ -312,8 +318,9 @@ static void draw_founding(struct raft_sim_swarm *swarm)
     }
 }
 
-/* Turns off all faults that are not in the mask. */
-static void keep_faults(struct raft_sim_swarm *swarm, uint64_t faults)
+/* Removes all other faults from swarm->faults, and clears their periods. Rates that were drawn for
+ * them, such as loss_permille, stay. */
+static void limit_fault_mask(struct raft_sim_swarm *swarm, uint64_t faults)
 {
     swarm->faults &= faults;
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {

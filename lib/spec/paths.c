@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Computes and creates the data and run directories of a cluster. */
+/* Chooses the current cluster, computes the paths of its files, and creates its directories.
+ * paths->data and paths->run belong to one cluster; `datas` and `runs` are their parents. */
 #include "spec/paths.h"
 
 #include <errno.h>
@@ -16,7 +17,7 @@
 #include "base/text.h"
 
 enum {
-    TAIL_BYTES_MAX = 64, /* room for the file names below a directory */
+    FILE_NAME_ROOM = 64, /* room for the file names below a directory */
     MAKE_TRIES = 16      /* a supervisor that ends may remove empty directories at the same time */
 };
 
@@ -30,7 +31,7 @@ static void use_former_data_if_present(struct raft_paths *paths);
 static bool is_own_directory(const char *path);
 static enum raft_error make_directories(const char *all, const char *one, char *message,
                                         size_t message_bytes);
-static enum raft_error make_parents(const char *path, char *message, size_t bytes);
+static enum raft_error make_with_parents(const char *path, char *message, size_t bytes);
 static enum raft_error secure_directory(const char *path, bool is_shared, char *message,
                                         size_t bytes);
 static enum raft_error read_current(const char *path, char *chosen, size_t bytes, char *message,
@@ -68,7 +69,7 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
         return raft_text_fail(message, message_bytes, RAFT_TOO_LARGE,
                               "the path of cluster %s is longer than %d bytes: set a "
                               "shorter RAFTCTL_HOME",
-                              name, PATH_MAX - TAIL_BYTES_MAX);
+                              name, PATH_MAX - FILE_NAME_ROOM);
     }
     use_former_data_if_present(paths);
     return RAFT_OK;
@@ -155,8 +156,8 @@ void raft_paths_supervisor_log(const struct raft_paths *paths, char *path, size_
 enum raft_error raft_paths_fail(const char *verb, const char *path, char *message,
                                 size_t message_bytes)
 {
-    bool is_in_the_way = errno == ELOOP || errno == ENOTDIR || errno == EISDIR;
-    enum raft_error error = is_in_the_way ? RAFT_PERMISSION : raft_error_of_errno(errno);
+    bool is_wrong_file_type = errno == ELOOP || errno == ENOTDIR || errno == EISDIR;
+    enum raft_error error = is_wrong_file_type ? RAFT_PERMISSION : raft_error_of_errno(errno);
     snprintf(message, message_bytes, "cannot %s %s: %s", verb, path, strerror(errno));
     return error;
 }
@@ -178,6 +179,7 @@ enum raft_error raft_paths_choose(const char *name, char *chosen, size_t bytes, 
     return read_current(paths.current, chosen, bytes, message, message_bytes);
 }
 
+/* Reads the name that `raftctl use` has stored; without one it is "default". */
 static enum raft_error read_current(const char *path, char *chosen, size_t bytes, char *message,
                                     size_t message_bytes)
 {
@@ -215,7 +217,7 @@ static bool join_path(char *path, const char *format, ...)
     va_start(arguments, format);
     int bytes = vsnprintf(path, PATH_MAX, format, arguments);
     va_end(arguments);
-    return bytes > 0 && bytes < PATH_MAX - TAIL_BYTES_MAX;
+    return bytes > 0 && bytes < PATH_MAX - FILE_NAME_ROOM;
 }
 
 /* An empty variable counts as unset. */
@@ -332,7 +334,7 @@ static enum raft_error make_directories(const char *all, const char *one, char *
     for (size_t i = 0; i < sizeof wanted / sizeof wanted[0]; i++) {
         enum raft_error error = RAFT_NOT_FOUND;
         for (int tries = 0; tries < MAKE_TRIES && error == RAFT_NOT_FOUND; tries++) {
-            error = make_parents(wanted[i], message, message_bytes);
+            error = make_with_parents(wanted[i], message, message_bytes);
         }
         if (error == RAFT_NOT_FOUND) { /* The parent exists, but nothing can be created in it. */
             error = RAFT_PERMISSION;
@@ -349,7 +351,7 @@ static enum raft_error make_directories(const char *all, const char *one, char *
 }
 
 /* Gives a new directory to the owner of its parent: with sudo, HOME can be that of another user. */
-static void give_to_owner(const char *folder)
+static void give_to_parent_owner(const char *folder)
 {
     char parent[PATH_MAX];
     struct stat status;
@@ -359,8 +361,8 @@ static void give_to_owner(const char *folder)
     }
 }
 
-/* mkdir -p, 0700. */
-static enum raft_error make_parents(const char *path, char *message, size_t bytes)
+/* Like mkdir -p, with the mode 0700. */
+static enum raft_error make_with_parents(const char *path, char *message, size_t bytes)
 {
     char part[PATH_MAX];
     snprintf(part, sizeof part, "%s", path);
@@ -385,7 +387,7 @@ static enum raft_error make_parents(const char *path, char *message, size_t byte
             return RAFT_OK;
         }
         if (cause == 0) {
-            give_to_owner(part);
+            give_to_parent_owner(part);
         }
         *at = '/';
     }
@@ -402,8 +404,8 @@ static int open_directory(const char *path, bool *is_link)
 }
 
 /* Refuses a directory or link of another user, and removes the permissions of group and others.
- * is_shared: the folder may have other purposes, so only their write permission is removed, and
- * behind a link the mode is not changed. */
+ * is_shared: the folder may have other purposes too. Then only the write permissions are removed,
+ * and none at all if the path is a link. */
 static enum raft_error secure_directory(const char *path, bool is_shared, char *message,
                                         size_t bytes)
 {

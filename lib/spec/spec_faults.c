@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Converts the link faults of a cluster's description to a fault plan. */
+/* Reads, checks and compares the link faults of a cluster's description. */
 #include "spec/spec_faults.h"
 
 #include <stdio.h>
@@ -21,8 +21,8 @@ static bool read_node(const struct raft_spec *spec, const char *word,
 }
 
 /* Reads "n1,n3" into a mask of slots; "all" and "*" are all other nodes. The name of an unknown
- * node is copied to `missing`. False: the text is no list of nodes. */
-static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, char *missing)
+ * node is copied to `unknown_name`. False: the text is no list of nodes. */
+static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, char *unknown_name)
 {
     *mask = RAFT_LINK_OTHERS;
     if (strcmp(text, "*") == 0 || strcmp(text, "all") == 0) {
@@ -38,18 +38,19 @@ static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, 
         if (node != NULL) {
             *mask |= UINT64_C(1) << node->slot;
         } else {
-            snprintf(missing, RAFT_SPEC_LINKS_BYTES, "%s", word);
+            snprintf(unknown_name, RAFT_SPEC_LINKS_BYTES, "%s", word);
         }
     }
     return true;
 }
 
+/* Reads the nodes at both ends of a link, with read_side(). False: the text is malformed. */
 static bool read_ends(const struct raft_spec *spec, const char *text, struct raft_link_ends *ends,
-                      char *missing)
+                      char *unknown_name)
 {
     struct raft_link_sides sides;
-    missing[0] = 0;
-    ends->all = RAFT_FAULT_LATER_BIT;
+    unknown_name[0] = 0;
+    ends->all = RAFT_FAULT_LATER_BIT; /* the nodes that are added later */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         ends->all |= UINT64_C(1) << spec->nodes[i].slot;
     }
@@ -57,16 +58,16 @@ static bool read_ends(const struct raft_spec *spec, const char *text, struct raf
         return false;
     }
     ends->both = sides.both;
-    return read_side(spec, sides.from, &ends->from, missing) &&
-           read_side(spec, sides.to, &ends->to, missing);
+    return read_side(spec, sides.from, &ends->from, unknown_name) &&
+           read_side(spec, sides.to, &ends->to, unknown_name);
 }
 
 bool raft_spec_links_are_fine(const char *text)
 {
-    static const struct raft_spec empty;
+    static const struct raft_spec empty; /* Only the syntax is checked, so no node is needed. */
     struct raft_link_ends ends;
-    char missing[RAFT_SPEC_LINKS_BYTES];
-    return strlen(text) < RAFT_SPEC_LINKS_BYTES && read_ends(&empty, text, &ends, missing);
+    char unknown_name[RAFT_SPEC_LINKS_BYTES];
+    return strlen(text) < RAFT_SPEC_LINKS_BYTES && read_ends(&empty, text, &ends, unknown_name);
 }
 
 bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_fault *fault,
@@ -81,13 +82,13 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
 {
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_fault fault = {.id = 0};
-        char missing[RAFT_SPEC_LINKS_BYTES];
-        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, missing);
-        if (missing[0] != 0) {
+        char unknown_name[RAFT_SPEC_LINKS_BYTES];
+        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, unknown_name);
+        if (unknown_name[0] != 0) {
             return raft_text_fail(
                 message, message_bytes, RAFT_INVALID,
-                "faults[%u].link: there is no node %s in this cluster (it has n1..n%u)", i, missing,
-                spec->nodes_count);
+                "faults[%u].link: there is no node %s in this cluster (it has n1..n%u)", i,
+                unknown_name, spec->nodes_count);
         }
         if (!has_link) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID,
@@ -112,7 +113,8 @@ const char *raft_spec_refuse_link(uint32_t lacks, const struct raft_link *link)
 {
     struct raft_link without_delays = *link;
     without_delays.quality[RAFT_LINK_DELAY] = without_delays.quality[RAFT_LINK_JITTER] = 0;
-    return (lacks & RAFT_CAN_LOSE) != 0 && raft_link_is_shaped(&without_delays)
+    bool has_more_than_delays = raft_link_is_shaped(&without_delays);
+    return (lacks & RAFT_CAN_LOSE) != 0 && has_more_than_delays
                ? "loss, dup, reorder and corrupt are not possible on TCP streams: use delay or a "
                  "partition (if the server uses UDP, write udp: true in its recipe)"
                : NULL;

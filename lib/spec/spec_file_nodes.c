@@ -2,7 +2,8 @@
  *
  * Reads the nodes of a cluster file (nodes:), and those of a config.json (addresses). The table
  * `rows` describes the fields of a node; the take_..() functions read those that need more than a
- * row (tree/fields.h).
+ * row (tree/fields.h). A config.json is the file format of a university course's message queue;
+ * "course" in a name refers to it.
  */
 #include <stdio.h>
 #include <string.h>
@@ -50,8 +51,7 @@ static void take_id(struct raft_fields *fields, const struct raft_tree *value)
     (void)raft_spec_take_id(fields, value, &raft_spec_reading_of(fields)->node->id);
 }
 
-/* Whether the nodes of this file can be on hosts with this name. */
-static bool is_host_name(struct raft_fields *fields, const char *host)
+static bool is_allowed_host_name(struct raft_fields *fields, const char *host)
 {
     return !raft_spec_reading_of(fields)->file->is_course && raft_endpoint_is_name(host);
 }
@@ -60,7 +60,7 @@ static bool is_host_name(struct raft_fields *fields, const char *host)
 static void take_host(struct raft_fields *fields, const struct raft_tree *value)
 {
     static const char scheme[] = "http://";
-    struct raft_endpoint parsed = {.port = 1};
+    struct raft_endpoint parsed = {.port = 1}; /* any valid port: only the host is checked */
     union raft_socket_address address;
     bool is_url = strncmp(value->text, scheme, sizeof scheme - 1) == 0;
     const char *text = value->text + (is_url ? sizeof scheme - 1 : 0);
@@ -75,7 +75,8 @@ static void take_host(struct raft_fields *fields, const struct raft_tree *value)
         snprintf(parsed.host, sizeof parsed.host, "127.0.0.1");
     }
     if (value->kind != RAFT_TREE_TEXT || !has_no_path || bytes >= sizeof parsed.host ||
-        (raft_endpoint_parse(&parsed, &address) != RAFT_OK && !is_host_name(fields, parsed.host))) {
+        (raft_endpoint_parse(&parsed, &address) != RAFT_OK &&
+         !is_allowed_host_name(fields, parsed.host))) {
         raft_fields_expect(fields, value,
                            raft_spec_reading_of(fields)->has_hosts
                                ? "an IPv4 or IPv6 address, or a host name of at most 63 bytes"
@@ -106,7 +107,8 @@ static void take_http(struct raft_fields *fields, const struct raft_tree *value)
     }
 }
 
-static void note_start(struct raft_fields *fields, const struct raft_tree *value)
+/* Stores the node's start state, which is read when all nodes are known. */
+static void defer_start(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     reading->starts[reading->node - reading->file->spec.nodes] = value;
@@ -124,8 +126,10 @@ const char *raft_spec_member_name(enum raft_spec_member member)
     return member < RAFT_SPEC_MEMBER_KINDS ? members[member] : "unknown";
 }
 
-/* A row begins with the key, its kind, the forms that allow it, the forms that need it, and its
- * `given` bit (0 here). After the member come the least and the largest value (tree/fields.h). */
+/* A form is a kind of file: IN_FILE is a cluster file, IN_STORE is cluster.json, IN_BOTH is both,
+ * and IN_COURSE is a config.json. A row begins with the key, its kind, the forms that allow it, the
+ * forms that need it, and its `given` bit (0 here). After the member come the least and the largest
+ * value (tree/fields.h). */
 static const struct raft_fields_row rows[] = {
     {"id", .forms = IN_FILE, .take = take_id},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,
@@ -160,7 +164,7 @@ static const struct raft_fields_row rows[] = {
     {"port5", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(4)},
     {"port6", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(5)},
     {"http", .forms = IN_FILE, .take = take_http},
-    {"start", .forms = IN_FILE, .take = note_start},
+    {"start", .forms = IN_FILE, .take = defer_start},
     /* The fields of a start state; they are read when all nodes are known. */
     {"role", .forms = IN_COURSE},
     {"term", .forms = IN_COURSE},
@@ -245,8 +249,8 @@ void raft_spec_take_addresses(struct raft_fields *fields, const struct raft_tree
     take_list(fields, value);
     for (uint32_t i = 0; i < value->count; i++) {
         struct raft_spec_node *node = &reading->file->spec.nodes[i];
-        reading->starts[i] = reading->nodes[i];
-        if (node->endpoint.port == 0) { /* UDP and TCP can use the same number */
+        reading->starts[i] = reading->nodes[i]; /* An address has the fields of its start state. */
+        if (node->endpoint.port == 0) {         /* UDP and TCP can use the same number */
             node->endpoint.port = node->http.port;
         }
     }

@@ -11,11 +11,11 @@
 
 static const char *const schemas[] = {"raftctl.start/1", NULL};
 
-static void take_nodes(struct raft_fields *fields, const struct raft_tree *value);
+static void read_own_node(struct raft_fields *fields, const struct raft_tree *value);
 
 static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, 0, IN_STORE, .words = schemas, .wanted = "\"raftctl.start/1\""},
-    {"nodes", .take = take_nodes},
+    {"nodes", .take = read_own_node},
 };
 
 static void add_entry(struct raft_json *log, const struct raft_start_entry *entry)
@@ -57,7 +57,8 @@ enum raft_error raft_start_write(const char *path, const struct raft_start_state
     return raft_stored_write(path, &json, message, message_bytes);
 }
 
-/* Appends an entry: a term, or a map of term and command. The command is hexadecimal text. */
+/* Appends an entry: a term, or a map of term and command. The command is hexadecimal text. The term
+ * is at least that of the previous entry, and at most that of the node. */
 static bool read_entry(const struct raft_tree *value, struct raft_start_state *state)
 {
     static const char digits[] = "0123456789abcdef";
@@ -65,9 +66,10 @@ static bool read_entry(const struct raft_tree *value, struct raft_start_state *s
     const struct raft_tree *command = raft_tree_find(value, "command");
     const struct raft_tree *term =
         value->kind == RAFT_TREE_MAP ? raft_tree_find(value, "term") : value;
+    raft_term previous_term = count > 0 ? state->entries[count - 1].term : 0;
     uint64_t number = 0;
     if (term == NULL || !raft_fields_digits(term->text, state->term, &number) || number == 0 ||
-        (count > 0 && number < state->entries[count - 1].term)) {
+        number < previous_term) {
         return false;
     }
     if (command == NULL) {
@@ -88,7 +90,7 @@ static bool read_entry(const struct raft_tree *value, struct raft_start_state *s
     return is_added;
 }
 
-/* Reads the log and checks it together with the peers. */
+/* Reads the log, and checks that the next and match index of each peer fit it. */
 static void read_log(struct raft_fields *fields, const struct raft_tree *node)
 {
     struct raft_start_state *state = fields->into;
@@ -109,7 +111,7 @@ static void read_log(struct raft_fields *fields, const struct raft_tree *node)
 }
 
 /* Reads one item of the list of nodes: the one whose id the caller has set in fields->into. */
-static void take_nodes(struct raft_fields *fields, const struct raft_tree *value)
+static void read_own_node(struct raft_fields *fields, const struct raft_tree *value)
 {
     const struct raft_start_state *state = fields->into;
     for (const struct raft_tree *at = value->first; at != NULL; at = at->next) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Replaces stderr with a stream whose output goes to write_lines(). That function limits the rate
- * of each kind of line, and rotates the file when it is full.
+ * of each kind of line, and rotates the file when it is full. Lines are of one kind if they differ
+ * only in their digits.
  */
 #include "supervisor/process_log.h"
 
@@ -18,23 +19,23 @@
 #include "base/hash.h"
 
 enum {
-    KINDS = 64,         /* of lines that are remembered; a new one may replace another */
+    KINDS_MAX = 64,     /* of lines that are remembered; a new one may replace another */
     BURST = 20,         /* lines of a kind that are written at once */
     INTERVAL_MS = 30000 /* between two lines after that */
 };
 
 struct kind {
-    uint64_t hash;    /* 0 = free */
-    uint64_t next_ms; /* each written line adds INTERVAL_MS; a full burst is allowed from here on */
-    uint32_t omitted; /* since the last line that was written */
+    uint64_t hash;        /* 0 = free */
+    uint64_t refilled_ms; /* when a full burst is allowed again; each line adds INTERVAL_MS */
+    uint32_t omitted;     /* since the last line that was written */
 };
 
 /* Guarded by the lock of the stream. */
 static struct {
     char path[PATH_MAX];
-    char former[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER];
-    uint64_t bytes; /* of the file */
-    struct kind kinds[KINDS];
+    char former[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER]; /* a full file is renamed to this */
+    uint64_t bytes;                                         /* of the file */
+    struct kind kinds[KINDS_MAX];
 } process_log;
 
 static ssize_t write_lines(void *cookie, const char *text, size_t bytes);
@@ -52,7 +53,7 @@ void raft_process_log_start(void)
              process_log.path);
     FILE *stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_lines});
     if (stream != NULL && setvbuf(stream, NULL, _IOLBF, BUFSIZ) == 0) {
-        stderr = stream; /* A variable in glibc, made to be set. */
+        stderr = stream; /* glibc allows this assignment. */
     }
 }
 
@@ -73,17 +74,17 @@ static uint64_t hash_kind(const char *line, size_t bytes)
 static bool must_omit(const char *line, size_t bytes, uint32_t *omitted)
 {
     uint64_t hash = hash_kind(line, bytes);
-    struct kind *kind = &process_log.kinds[hash / 2 % KINDS]; /* Bit 0 is always set. */
+    struct kind *kind = &process_log.kinds[hash / 2 % KINDS_MAX]; /* Bit 0 is always set. */
     uint64_t now = raft_clock_ms();
     if (kind->hash != hash) {
         *kind = (struct kind){.hash = hash};
     }
-    kind->next_ms = kind->next_ms > now ? kind->next_ms : now;
-    if (kind->next_ms - now > (uint64_t)(BURST - 1) * INTERVAL_MS) {
+    kind->refilled_ms = kind->refilled_ms > now ? kind->refilled_ms : now;
+    if (kind->refilled_ms - now > (uint64_t)(BURST - 1) * INTERVAL_MS) {
         kind->omitted++;
         return true;
     }
-    kind->next_ms += INTERVAL_MS;
+    kind->refilled_ms += INTERVAL_MS;
     *omitted = kind->omitted;
     kind->omitted = 0;
     return false;
@@ -130,7 +131,7 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
         if (process_log.bytes >= RAFT_PROCESS_LOG_BYTES) {
             rotate();
         }
-        if (newline == NULL) {
+        if (newline == NULL) { /* An incomplete line is never omitted. */
             write_text(line, length);
         } else if (!must_omit(line, length, &omitted)) {
             char more[64] = "\n";

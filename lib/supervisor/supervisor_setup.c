@@ -29,7 +29,8 @@
 #include "supervisor/ports.h"
 #include "supervisor/requests.h"
 
-enum { LOCK_TRIES = 16, RUNS_MAX = 16 }; /* attempts to lock a run directory; names to try */
+enum { LOCK_TRIES = 16 };    /* attempts to lock a run directory */
+enum { RUN_NAMES_MAX = 16 }; /* names that choose_run() tries */
 
 static int watch_signals(void)
 {
@@ -53,8 +54,9 @@ static int watch_data(const struct raft_paths *paths)
 }
 
 /* Starts the clock of a new table (epoch 0) at one second, because 0 means "never" in records. An
- * existing clock stays, unless its base is in the future: a container with its own boot time may
- * have left the table. Then it goes on from the cluster time of that base. */
+ * existing clock stays, unless it was set at a boot time that is still in the future. That happens
+ * if a container with another boot time has left the table. The clock then continues from the
+ * cluster time at which it was set. */
 static void start_clock(struct raft_supervisor *supervisor)
 {
     struct raft_shm_clock clock;
@@ -75,6 +77,7 @@ static void publish_cluster_record(struct raft_supervisor *supervisor)
     struct raft_shm_cluster *record = &supervisor->record;
     struct raft_shm_cluster former;
     char state;
+    /* A table that has a record already was left by a former supervisor. */
     supervisor->is_successor = raft_shm_cluster_read(supervisor->shm, &former);
     memset(record, 0, sizeof *record);
     snprintf(record->name, sizeof record->name, "%s", supervisor->spec.name);
@@ -119,14 +122,14 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
     }
     raft_shm_breaks_write(shm, &supervisor->breaks);
     if (raft_shm_is_frozen(shm)) {
-        (void)raft_shm_freeze(shm); /* In the new epoch the adopted nodes park again. */
+        (void)raft_shm_freeze(shm); /* Repeats the freeze, so that the nodes confirm it again. */
     }
 }
 
 /* Allows the nodes of a cluster that has never run to create their stores. A node with a process
  * log has run before: then its store is lost, or on a disk that is not mounted. */
-static enum raft_error mark_new(const struct raft_supervisor *supervisor, char *message,
-                                size_t message_bytes)
+static enum raft_error mark_nodes_new(const struct raft_supervisor *supervisor, char *message,
+                                      size_t message_bytes)
 {
     const struct raft_spec *spec = &supervisor->spec;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
@@ -159,12 +162,12 @@ static enum raft_error lock_data(struct raft_supervisor *supervisor, char *messa
     return error;
 }
 
-static bool has_living_nodes(const char *table)
+static bool may_have_running_nodes(const char *table)
 {
     struct raft_shm *shm = NULL;
     char message[256];
     enum raft_error error = raft_shm_open(table, false, &shm, message, sizeof message);
-    /* If it cannot be read, a node may run. */
+    /* A table of another version cannot be read, so its nodes may run. */
     bool is_found = error == RAFT_VERSION || (shm != NULL && raft_running_has_nodes(shm, table));
     raft_shm_close(&shm);
     return is_found;
@@ -186,8 +189,7 @@ static enum raft_error lock_run(struct raft_supervisor *supervisor, char *messag
     return error;
 }
 
-/* Copies `path` to `folder`, and the path of its parent directory to `parent`. */
-static void set_folder(char *folder, char *parent, const char *path)
+static void set_folder_and_parent(char *folder, char *parent, const char *path)
 {
     snprintf(folder, PATH_MAX, "%s", path);
     snprintf(parent, PATH_MAX, "%.*s", (int)(strrchr(path, '/') - path), path);
@@ -205,18 +207,18 @@ static enum raft_error choose_run(struct raft_supervisor *supervisor, char *mess
     enum raft_error error = RAFT_BUSY;
     raft_running_find(paths, running);
     snprintf(table, sizeof table, "%.*s/table", PATH_MAX - 8, running->run);
-    if (strcmp(running->table, table) == 0) {
-        set_folder(paths->run, paths->runs, running->run);
+    if (strcmp(running->table, table) == 0) { /* The former table is still in its directory. */
+        set_folder_and_parent(paths->run, paths->runs, running->run);
         return lock_run(supervisor, message, bytes);
     }
     snprintf(wanted, sizeof wanted, "%s", paths->run);
-    for (int i = 0; i < RUNS_MAX && error == RAFT_BUSY; i++) {
+    for (int i = 0; i < RUN_NAMES_MAX && error == RAFT_BUSY; i++) {
         if (i > 0) {
             snprintf(paths->run, sizeof paths->run, "%.*s+%d", PATH_MAX - 8, wanted, i);
         }
         error = lock_run(supervisor, message, bytes);
         snprintf(table, sizeof table, "%.*s/table", PATH_MAX - 8, paths->run);
-        if (error == RAFT_OK && has_living_nodes(table)) {
+        if (error == RAFT_OK && may_have_running_nodes(table)) {
             raft_file_close(&supervisor->run_lock);
             error = RAFT_BUSY;
         }
@@ -225,7 +227,8 @@ static enum raft_error choose_run(struct raft_supervisor *supervisor, char *mess
 }
 
 /* Opens the table of running nodes, or makes one. A path in /proc means that its file was removed
- * but is still open. RAFT_BUSY: another supervisor uses the table; its lock file was removed. */
+ * but is still open. RAFT_BUSY: another supervisor still uses the table. That is possible if
+ * someone has removed its lock file. */
 static enum raft_error open_table(struct raft_supervisor *supervisor, char *message, size_t bytes)
 {
     struct raft_running *running = &supervisor->running;
@@ -346,8 +349,9 @@ static enum raft_error acquire(struct raft_supervisor *supervisor, char *message
     }
     supervisor->watch = watch_data(&supervisor->paths);
     supervisor->run_folder = open(supervisor->paths.run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* systemd-tmpfiles does not clean a folder that is locked. */
     if (supervisor->run_folder >= 0) {
-        (void)flock(supervisor->run_folder, LOCK_SH | LOCK_NB); /* tmpfiles skips a locked folder */
+        (void)flock(supervisor->run_folder, LOCK_SH | LOCK_NB);
     }
     return RAFT_OK;
 }
@@ -388,15 +392,16 @@ void raft_supervisor_follow_rename(struct raft_supervisor *supervisor)
     if (strcmp(running->sockets, paths->data) == 0) {
         snprintf(running->sockets, sizeof running->sockets, "%s", path);
     }
-    set_folder(paths->data, paths->datas, path);
+    set_folder_and_parent(paths->data, paths->datas, path);
     if (access(paths->run, F_OK) != 0 && read_path(supervisor->run_folder, path)) {
-        set_folder(paths->run, paths->runs, path);
+        set_folder_and_parent(paths->run, paths->runs, path);
         snprintf(running->run, sizeof running->run, "%s", path);
     }
     write_running_file(supervisor);
 }
 
-/* Removes the files through the open directory: its path may name another one by now. */
+/* Removes the run directory. Its files are removed through its descriptor, because its path may
+ * name another directory by now. */
 static void remove_run(struct raft_supervisor *supervisor)
 {
     DIR *files = supervisor->run_folder >= 0 ? fdopendir(supervisor->run_folder) : NULL;
@@ -458,7 +463,7 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
         start_clock(supervisor);
         publish_cluster_record(supervisor);
         restore_faults_and_breaks(supervisor);
-        error = mark_new(supervisor, message, bytes);
+        error = mark_nodes_new(supervisor, message, bytes);
     }
     if (error == RAFT_OK) {
         write_running_file(supervisor);

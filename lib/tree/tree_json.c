@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads JSON. jansson (lib/json) checks the text and decodes its strings, but does not report the
- * line of a value. So the text is split into its tokens here, which is simple once it is known to
- * be valid.
+ * Reads JSON into a tree. jansson (lib/json) checks the text and decodes its strings, but does not
+ * report the line of a value. So the text is split into its tokens here, which is simple once it is
+ * known to be valid.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@
 
 #define BLANKS " \t\r\n"
 
-/* Returns the length of the string, number, word or sign at this place. */
+/* Returns the length of the string, number, word, blank or punctuation mark at this place. */
 static size_t measure_token(const char *at)
 {
     if (at[0] != '"') {
@@ -36,7 +36,7 @@ static const char *decode_string(struct raft_span token, struct raft_json *strin
     return raft_json_string_at(strings, raft_json_count(strings) - 1);
 }
 
-/* Returns the kind of a number or a word. */
+/* Returns the kind of a number, or of the words null, true and false. */
 static enum raft_tree_kind find_plain_kind(const char *at, size_t bytes)
 {
     if (at[0] == 'n' || at[0] == 't' || at[0] == 'f') {
@@ -74,7 +74,8 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
             value.bytes = bytes;
         }
         /* A string before a colon is not a value, but the key of the next one. */
-        key = *at == '"' && next[strspn(next, BLANKS)] == ':' ? value.text : NULL;
+        bool is_key = *at == '"' && next[strspn(next, BLANKS)] == ':';
+        key = is_key ? value.text : NULL;
         if (key == NULL) {
             (void)raft_tree_add(builder, &value); /* An error ends the loop. */
         }

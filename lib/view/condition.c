@@ -15,7 +15,7 @@
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view);
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view);
-static void note_leader(struct raft_condition *condition, const struct raft_view *view);
+static void update_leader_from_view(struct raft_condition *condition, const struct raft_view *view);
 
 static bool has_seen(const struct raft_condition_term *term, raft_id id)
 {
@@ -27,14 +27,15 @@ static bool has_seen(const struct raft_condition_term *term, raft_id id)
 }
 
 /* A hit counts until the next thaw, also if it was before condition->after. */
-static void note_break(struct raft_condition *condition, const struct raft_shm_event *event)
+static void update_break_terms(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     bool is_thaw = event->type == RAFT_SHM_EVENT_FREEZE && event->a == 0;
     bool is_hit = event->type == RAFT_SHM_EVENT_BREAK && event->node != 0;
     for (uint32_t i = 0; (is_thaw || is_hit) && i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         if (term->kind == RAFT_CONDITION_BREAK) {
-            term->seen = is_hit && (term->seen || term->number == 0 || term->number == event->a);
+            bool is_wanted_breakpoint = term->number == 0 || term->number == event->a;
+            term->seen = is_hit && (term->seen || is_wanted_breakpoint);
         }
     }
 }
@@ -42,7 +43,8 @@ static void note_break(struct raft_condition *condition, const struct raft_shm_e
 /* Notes the last leader and since when it leads. The event of its election may be overwritten, or a
  * server may be a leader at its first probe. The first event that shows it as the leader then gives
  * the time, and is_role_older says that it may have led before. */
-static void note_role(struct raft_condition *condition, const struct raft_shm_event *event)
+static void update_leader_from_event(struct raft_condition *condition,
+                                     const struct raft_shm_event *event)
 {
     bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
     bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->b == RAFT_ROLE_LEADER;
@@ -51,18 +53,20 @@ static void note_role(struct raft_condition *condition, const struct raft_shm_ev
         condition->role_leader = follows ? (raft_id)event->a : event->node;
         condition->role_term = event->c;
         condition->role_since = event->time;
-        condition->is_role_older = !is_election || event->a == event->b;
+        bool keeps_role = event->a == event->b; /* ROLE: from a to b */
+        condition->is_role_older = !is_election || keeps_role;
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
         condition->role_since = event->time; /* It did not lead during a pause. */
-        condition->is_role_older &= event->a == RAFT_SHM_PROCESS_UP; /* may follow a first probe */
+        /* The event UP may come after the first probe, so it does not show when the role began. */
+        condition->is_role_older &= event->a == RAFT_SHM_PROCESS_UP;
     }
 }
 
 void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event)
 {
-    note_break(condition, event);
-    note_role(condition, event);
+    update_break_terms(condition, event);
+    update_leader_from_event(condition, event);
     if (event->seq <= condition->after) {
         return;
     }
@@ -146,7 +150,8 @@ static bool join_terms(const struct raft_condition *condition, bool skips_hold, 
     return all && (any || run);
 }
 
-/* The leader is seen for less time than `stable` needs (the hold), but may have led longer. */
+/* Was the leader seen for less time than `stable` needs, although it may have led longer?
+ * is_stable() sets the deadline only if that time is too short. */
 static bool is_stable_unknown(const struct raft_condition *condition)
 {
     return condition->is_older && condition->deadline != UINT64_MAX;
@@ -154,7 +159,7 @@ static bool is_stable_unknown(const struct raft_condition *condition)
 
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view)
 {
-    note_leader(condition, view);
+    update_leader_from_view(condition, view);
     condition->deadline = UINT64_MAX;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
@@ -183,7 +188,7 @@ bool raft_condition_may_hold(const struct raft_condition *condition)
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it
  * was first seen. A leader that comes back in the same term begins again. */
-static void note_leader(struct raft_condition *condition, const struct raft_view *view)
+static void update_leader_from_view(struct raft_condition *condition, const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     raft_term term = leader == NULL ? 0 : leader->node.term;
@@ -221,7 +226,7 @@ static bool is_leader_wanted(const struct raft_condition_term *term, const struc
     }
     bool is_named =
         term->id != 0 ? leader->id == term->id : strcmp(leader->service.name, term->target) == 0;
-    return is_named == (term->test == RAFT_BREAK_EQUAL);
+    return term->test == RAFT_BREAK_EQUAL ? is_named : !is_named;
 }
 
 /* Probes show less than messages. The node must follow the leader, and have its term and commit
@@ -324,6 +329,7 @@ static bool node_meets(const struct raft_condition_term *term, const struct raft
     if (term->kind == RAFT_CONDITION_STATE) {
         return raft_view_has_role(node, (enum raft_role)term->number);
     }
+    /* The remaining kind is SUBSTATE: the node was in it, or is in it now. */
     return has_seen(term, node->id) ||
            (is_up && raft_view_is_current(node) && node->node.substate == term->number);
 }
@@ -344,7 +350,7 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
 }
 
 /* Returns the number of a comparison. A sum that is too large cannot be reached. */
-static uint64_t find_wanted(const struct raft_condition_term *term)
+static uint64_t find_compared_number(const struct raft_condition_term *term)
 {
     return term->number > UINT64_MAX - term->base ? UINT64_MAX : term->base + term->number;
 }
@@ -355,14 +361,15 @@ static bool is_decided(const struct raft_condition_term *term, const struct raft
                        uint32_t field)
 {
     uint64_t highest = field == RAFT_KNOWN_TERM ? view->term : view->commit;
-    uint64_t wanted = find_wanted(term);
+    uint64_t wanted = find_compared_number(term);
     bool may_be_higher = false;
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         may_be_higher |= node->is_silent || (raft_view_is_up(node) && raft_view_is_polled(node) &&
                                              !raft_view_knows(node, field));
     }
-    return !may_be_higher || ((term->seen || !term->is_relative) && highest >= wanted &&
+    bool has_base = term->seen || !term->is_relative; /* of commit+N */
+    return !may_be_higher || (has_base && highest >= wanted &&
                               raft_compare(highest, term->test, wanted) ==
                                   raft_compare(UINT64_MAX, term->test, wanted));
 }
@@ -371,8 +378,8 @@ static bool is_decided(const struct raft_condition_term *term, const struct raft
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
 {
     static const struct {
-        uint32_t cluster;
-        uint32_t nodes; /* of its target, or of all voters; only those that are up */
+        uint32_t cluster; /* the fields that must be known of the cluster */
+        uint32_t nodes;   /* and of each node that is up, in the target or else among the voters */
     } needs[RAFT_CONDITION_KINDS] = {
         [RAFT_CONDITION_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
         [RAFT_CONDITION_NO_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
@@ -396,7 +403,9 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
         fields = RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
     }
     bool names_nodes = term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER;
-    if (is_converged_term ? view->voters > 1 : names_nodes) { /* A single voter always agrees. */
+    /* For `converged`, a single voter always agrees with itself. */
+    bool needs_nodes = is_converged_term ? view->voters > 1 : names_nodes;
+    if (needs_nodes) {
         const char *text = term->target[0] != 0 ? term->target : "voters";
         if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
             return view->health != RAFT_HEALTH_UNKNOWN; /* The target may need unknown roles. */
@@ -412,8 +421,9 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
         }
     }
     bool is_comparison = (cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) != 0;
+    bool is_quorum_known = view->has_quorum == view->has_seen_quorum;
     return (view->unknown & cluster) == 0 &&
-           (term->kind != RAFT_CONDITION_QUORUM || view->has_quorum == view->has_seen_quorum) &&
+           (term->kind != RAFT_CONDITION_QUORUM || is_quorum_known) &&
            (!is_comparison || is_decided(term, view, cluster));
 }
 
@@ -434,7 +444,7 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
             term->seen = true;
             term->base = view->commit;
         }
-        return raft_compare(view->commit, term->test, find_wanted(term));
+        return raft_compare(view->commit, term->test, find_compared_number(term));
     case RAFT_CONDITION_CONVERGED:
         return is_converged(view);
     case RAFT_CONDITION_STABLE:

@@ -22,7 +22,7 @@ static raft_field_function print_transport, print_faults, print_held, print_caus
 #define VALUE(type, member)                                                                        \
     .kind = RAFT_FIELD_##type, .offset = offsetof(struct raft_view_node, member),                  \
     .bytes = sizeof((struct raft_view_node *)0)->member
-#define NEEDS(field) .needs = RAFT_KNOWN_##field
+#define NEEDS(field) .needs = RAFT_KNOWN_##field /* The value is unknown unless this is known. */
 
 /* A row begins with the key in JSON, then the name for `status -o`, if the field has one. */
 static const struct raft_field fields[] = {
@@ -58,7 +58,7 @@ static const struct raft_field fields[] = {
     {"parked", VALUE(BOOL, parked)},
     {"held", "held", COLUMN(21, "HELD", FROZEN), .print = print_held, .add = raft_field_add_held},
     {"cause", "cause", COLUMN(22, "CAUSE", WIDE), .print = print_cause},
-    /* inspect */
+    /* The extra fields, which `inspect` shows. */
     {"slot", .is_extra = true, VALUE(COUNT, slot)},
     {"desired_up", .is_extra = true, VALUE(BOOL, service.desired_up)},
     {"last_term", .is_extra = true, VALUE(COUNT, node.last_term), NEEDS(LOG)},
@@ -120,21 +120,26 @@ bool raft_field_is_number(const struct raft_field *field)
 static uint64_t read_value(const struct raft_field *field, const struct raft_view_node *node)
 {
     const void *at = (const char *)node + field->offset;
-    return field->bytes == sizeof(uint64_t)   ? *(const uint64_t *)at
-           : field->bytes == sizeof(uint32_t) ? *(const uint32_t *)at
-                                              : field->bytes != 0 && *(const bool *)at;
+    if (field->bytes == sizeof(uint64_t)) {
+        return *(const uint64_t *)at;
+    }
+    if (field->bytes == sizeof(uint32_t)) {
+        return *(const uint32_t *)at;
+    }
+    return field->bytes != 0 && *(const bool *)at;
 }
 
-/* A field that the node writes is unknown if it has no record. The offset identifies the field. */
+/* The members of raft_view_node from `node` on come from the record that the node writes; they are
+ * unknown without it. A server that is only polled shows no digest, and may show no promise. */
 static bool is_known(const struct raft_field *field, const struct raft_view_node *node)
 {
     bool is_in_record = field->needs != 0 || field->offset >= offsetof(struct raft_view_node, node);
-    bool is_missing = field->offset == offsetof(struct raft_view_node, lag) && node->lag < 0;
-    is_missing |=
-        field->offset == offsetof(struct raft_view_node, node.digest) && raft_view_is_polled(node);
+    bool is_lag = field->offset == offsetof(struct raft_view_node, lag);
+    bool is_digest = field->offset == offsetof(struct raft_view_node, node.digest);
     bool is_promise = field->offset == offsetof(struct raft_view_node, node.promised_term) ||
                       field->offset == offsetof(struct raft_view_node, node.promised_index);
-    is_missing |= is_promise && raft_view_is_polled(node) && node->node.promised_term == 0;
+    bool is_missing = (is_lag && node->lag < 0) || (is_digest && raft_view_is_polled(node)) ||
+                      (is_promise && raft_view_is_polled(node) && node->node.promised_term == 0);
     return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
 }
 
@@ -272,6 +277,7 @@ static void print_substate(const struct raft_field_cell *cell)
 static void print_log(const struct raft_field_cell *cell)
 {
     const struct raft_shm_node *record = &cell->node->node;
+    /* Only raftctl's own nodes show their inner state. */
     bool is_program = !raft_view_knows(cell->node, RAFT_KNOWN_INVARIANTS);
     if (is_program && raft_view_knows(cell->node, RAFT_KNOWN_LOG) && record->last == 0) {
         write_text(cell, "empty");
@@ -297,8 +303,8 @@ static void print_pid(const struct raft_field_cell *cell)
     write_text(cell, pid != 0 && !raft_view_is_down(cell->node) ? "%u" : "-", pid);
 }
 
-/* The key is "http" or a transport. The one that is not in use shows as "-". So do both for a node
- * that runs elsewhere: the table has only the ports of its watcher. */
+/* The key is "http", "udp" or "tcp". A transport that is not in use shows as "-". A node that runs
+ * elsewhere shows "-" for each key: the table has only the ports of its watcher. */
 static void print_endpoint(const struct raft_field_cell *cell)
 {
     const struct raft_shm_service *service = &cell->node->service;

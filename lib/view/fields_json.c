@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Makes the JSON values of the fields that need their own code. fields.c has the table.
+ * cell->node->node is the record that the node writes; `service` is the supervisor's record of its
+ * process. The node's times are microseconds.
  */
 #include <math.h>
 
@@ -107,6 +109,7 @@ void raft_field_add_dropped(const struct raft_field_cell *cell)
     }
 }
 
+/* Adds how many packets link faults have delayed, duplicated, reordered and corrupted. */
 void raft_field_add_shaped(const struct raft_field_cell *cell)
 {
     struct raft_json *shaped = raft_json_add_object(cell->json, cell->key);
@@ -134,7 +137,7 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
         raft_json_add_known(peer, "heard_age_ms", heard != 0,
                             (int64_t)(cell->view->now - heard) / 1000);
         double rtt = (double)record->peers[i].rtt_us / 1000;
-        raft_json_add_number(peer, "rtt_ms", rtt != 0 ? rtt : NAN);
+        raft_json_add_number(peer, "rtt_ms", rtt != 0 ? rtt : NAN); /* NAN is written as null. */
     }
 }
 
