@@ -59,7 +59,8 @@ void table_init(struct table *table, uint32_t columns)
 
 void table_begin(struct table *table, const char *const *headings)
 {
-    for (table_init(table, 0); headings[table->columns] != NULL; table->columns++) {
+    table_init(table, 0);
+    for (; headings[table->columns] != NULL; table->columns++) {
         table_add(table, BOLD, "%s", headings[table->columns]);
     }
 }
@@ -84,22 +85,22 @@ static void print_cell(const struct table *table, uint32_t i, int width, FILE *f
     if ((table->hidden >> column & 1) != 0) {
         return;
     }
-    bool last = column + 1 == table->columns || i + 1 == table->count;
+    bool is_row_end = column + 1 == table->columns || i + 1 == table->count;
     bool paint = colour && cell->colour != PLAIN;
     int padding = width - (int)strlen(cell->text);
-    bool right = (table->right >> column & 1) != 0;
-    if (right) {
+    bool is_right_aligned = (table->right >> column & 1) != 0;
+    if (is_right_aligned) {
         fprintf(file, "%*s", padding, "");
     }
     fprintf(file, "%s%s%s", print_colour(paint, cell->colour), cell->text,
             print_colour(paint, PLAIN));
-    if (!right && !last) {
+    if (!is_right_aligned && !is_row_end) {
         fprintf(file, "%*s", padding, "");
     }
-    fputs(last ? "\n" : "  ", file);
+    fputs(is_row_end ? "\n" : "  ", file);
 }
 
-/* Hides optional columns until the table fits the terminal. */
+/* Hides the optional ("spare") columns, from the right, until the table fits the terminal. */
 static void hide_spare_columns(struct table *table, const int *widths, FILE *file)
 {
     struct winsize size = {.ws_col = 0};
@@ -111,9 +112,11 @@ static void hide_spare_columns(struct table *table, const int *widths, FILE *fil
         total += (table->hidden >> c & 1) != 0 ? 0 : widths[c] + GAP;
     }
     for (uint32_t c = table->columns; c-- > 0 && total > size.ws_col;) {
-        uint64_t bit = table->spare & ~table->hidden & UINT64_C(1) << c;
-        table->hidden |= bit;
-        total -= bit != 0 ? widths[c] + GAP : 0;
+        uint64_t bit = UINT64_C(1) << c;
+        if ((table->spare & ~table->hidden & bit) != 0) {
+            table->hidden |= bit;
+            total -= widths[c] + GAP;
+        }
     }
 }
 
@@ -146,7 +149,7 @@ void print_value(struct raft_span value, bool is_raw)
 {
     const char *at = value.data;
     const char *end = at + value.bytes;
-    if (!isatty(STDOUT_FILENO)) {
+    if (!isatty(STDOUT_FILENO)) { /* Only a terminal needs control characters escaped. */
         fwrite(at, 1, value.bytes, stdout);
         at = end;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sends requests to the control sockets of the supervisor and the nodes.
+ * Sends requests to the control sockets of the supervisor and the nodes, and prints the result of a
+ * change. Starts a new supervisor if the old one is gone.
  */
 #include <poll.h>
 #include <stdarg.h>
@@ -34,9 +35,9 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
 }
 
 /* Returns whether the supervisor died before it acted on the request, so that a retry is safe.
- * This is so if its socket was dead, or if the connection was closed and the command has no event.
- * The supervisor writes this event first, with the sender's pid in `a`. An older supervisor writes
- * no pid, so its events may be of this command. */
+ * That is so if nothing listened (RAFT_NOT_FOUND), or if the connection was closed and the command
+ * has no event. The supervisor writes this event first, with the sender's pid in `a`. An older
+ * supervisor writes 0 there, so any such event may be that of this command. */
 static bool was_not_received(struct call *call, enum raft_error error, uint64_t seq_before)
 {
     struct raft_shm_cursor cursor = {.next = seq_before + 1};
@@ -57,7 +58,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
 static int explain_timeout(const struct call *call, uint32_t timeout_ms)
 {
     uint32_t pid = call->view != NULL ? call->view->cluster.supervisor_pid : 0;
-    bool is_stopped =
+    bool is_stopped = /* 'T' in /proc: stopped by a signal */
         pid != 0 && raft_process_state(pid, call->view->cluster.supervisor_start_ticks) == 'T';
     return is_stopped ? complain(call, EXIT_TIMEOUT,
                                  "the supervisor is stopped and cannot answer (kill -CONT %u lets "
@@ -74,13 +75,13 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
     char message[256] = "";
     raft_paths_control(&call->paths, path, sizeof path);
     enum raft_error error = RAFT_NOT_FOUND;
-    bool alive = call->view == NULL || call->view->supervised;
+    bool seems_alive = call->view == NULL || call->view->supervised;
     uint64_t seq_before = call->shm != NULL ? raft_shm_seq(call->shm) : 0;
-    int code = alive ? EXIT_DONE : restart_supervisor(call);
+    int code = seems_alive ? EXIT_DONE : restart_supervisor(call);
     if (code == EXIT_DONE) {
         error = raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
     }
-    if (code == EXIT_DONE && alive && was_not_received(call, error, seq_before)) {
+    if (code == EXIT_DONE && seems_alive && was_not_received(call, error, seq_before)) {
         code = restart_supervisor(call);
         if (code == EXIT_DONE) {
             error =
@@ -136,7 +137,8 @@ enum { END_MS = 10000, PING_MS = 5000, DAY_MS = 24 * 3600 * 1000 };
 uint32_t request_timeout(const struct call *call, uint32_t fallback_ms)
 {
     uint32_t ms = call_timeout(call, fallback_ms);
-    return ms == 0 ? 1 : ms < DAY_MS ? ms : DAY_MS;
+    uint32_t limited = ms < DAY_MS ? ms : DAY_MS;
+    return limited > 0 ? limited : 1;
 }
 
 void await_supervisor_end(const struct call *call)
@@ -145,7 +147,7 @@ void await_supervisor_end(const struct call *call)
     int fd = raft_process_find(cluster->supervisor_pid, cluster->supervisor_start_ticks);
     if (fd >= 0) {
         struct pollfd end = {.fd = fd, .events = POLLIN};
-        (void)poll(&end, 1, END_MS); /* callers that need to know check the process again */
+        (void)poll(&end, 1, END_MS); /* A caller checks again whether it has ended. */
         close(fd);
     }
 }
@@ -275,7 +277,7 @@ static int restart_supervisor(struct call *call)
         call->paths.name);
     enum raft_error error = raft_supervisor_spawn(
         &call->paths, NULL, &(struct raft_supervisor_start){0}, message, sizeof message);
-    if (error != RAFT_OK && error != RAFT_BUSY) {
+    if (error != RAFT_OK && error != RAFT_BUSY) { /* BUSY: another command has started one. */
         return complain(call, EXIT_SUPERVISOR_LOST,
                         "cannot start a supervisor for cluster %s: %s (its log: %s/supervisor.log)",
                         call->paths.name, message, call->paths.data);
@@ -295,9 +297,9 @@ static int check_answer(struct call *call, const struct raft_json *answer)
     int64_t code = raft_json_integer(answer, "exit", EXIT_FALSE);
     /* complain() prints the command's name, so it is removed from the start of the error. */
     const char *error = raft_json_string(answer, "error", "it failed, no reason given");
-    size_t verb = strlen(call->command->name);
-    if (strncmp(error, call->command->name, verb) == 0 && strncmp(error + verb, ": ", 2) == 0) {
-        error += verb + 2;
+    size_t length = strlen(call->command->name);
+    if (strncmp(error, call->command->name, length) == 0 && strncmp(error + length, ": ", 2) == 0) {
+        error += length + 2;
     }
     return complain(call, code > 0 && code < 256 ? (int)code : EXIT_FALSE, "%s", error);
 }

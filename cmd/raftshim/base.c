@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The assembly that reaches the real kernel, a few C library functions, addresses, random numbers.
+ * The basics of the shim, which has no C library: real system calls, string functions, memory at
+ * repeatable addresses, and random numbers.
  */
 #include "shim.h"
 
-#define ADDRESSES_END (1L << 47)
+#define ADDRESSES_END (1L << 47) /* of user space on x86-64 */
 
-uint64_t data_random;
-uint64_t thread_random;
+uint64_t data_random;   /* state for the random bytes that the program gets */
+uint64_t thread_random; /* state for the choice of the thread that runs next */
 
 /* gate() makes a real system call. signal_return makes rt_sigreturn (15) at the end of a handler.
  * Only these two reach the kernel, because they lie between gate_begin and gate_end. After
@@ -84,7 +85,7 @@ long next_address(long bytes)
 {
     static long next = 0x610000000000;
     long at = next;
-    if (bytes > 0 && bytes < ADDRESSES_END - next) { /* A failed request must not use them up. */
+    if (bytes > 0 && bytes < ADDRESSES_END - next) { /* An impossible size uses no addresses. */
         next += whole_pages(bytes);
     }
     return at;
@@ -94,7 +95,7 @@ void *allocate(long bytes)
 {
     union shim_word at = {REAL(mmap, next_address(bytes), bytes, PROT_READ | PROT_WRITE,
                                MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1)};
-    if (at.n < 0) {
+    if (at.n < 0) { /* The kernel returns -errno. */
         end_life(RAFT_VIRTUAL_SYSTEM, (int)-at.n, "cannot get memory for the program");
     }
     return at.p;

@@ -114,24 +114,24 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
 }
 
 static void add_endpoint_cell(struct table *table, const struct raft_endpoint *endpoint,
-                              const char *none)
+                              const char *if_no_port)
 {
     char text[96];
     raft_endpoint_text(endpoint, text, sizeof text);
-    table_add(table, PLAIN, "%s", endpoint->port != 0 ? text : none);
+    table_add(table, PLAIN, "%s", endpoint->port != 0 ? text : if_no_port);
 }
 
 static void print_nodes(const struct call *call, const struct raft_spec_file *file,
                         const struct raft_spec *spec)
 {
     struct table table;
-    bool named = false;
+    bool has_names = false;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        named |= spec->nodes[i].name[0] != 0;
+        has_names |= spec->nodes[i].name[0] != 0;
     }
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
     table_begin(&table, (const char *[]){"ID", "NAME", transport, "HTTP", "START", NULL});
-    table.hidden = named ? 0 : UINT64_C(1) << 1; /* the column NAME */
+    table.hidden = has_names ? 0 : UINT64_C(1) << 1; /* the column NAME */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool lacks_http = (file->without_http >> i & 1) != 0;
         char start[256] = "-";
@@ -207,6 +207,7 @@ static void print_text(const struct call *call, const char *path, const struct r
         raft_link_text(&spec->faults[i].link, text, sizeof text);
         printf("from the start: link %s %s\n", spec->faults[i].links, text);
     }
+    /* "watched": the servers already run elsewhere, and raftctl only probes them. */
     if (!export_is_local(spec) && !raft_spec_is_watched(spec)) {
         printf("for other hosts: use raftctl export, not up (raftctl-hosts(7))\n");
     }
@@ -214,8 +215,9 @@ static void print_text(const struct call *call, const char *path, const struct r
 
 static int run_config(struct call *call)
 {
+    /* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
     const char *path = call->argc > 0 ? call->argv[0] : cluster_file_like(call);
-    struct export_plan plan = {.call = call, .source = path};
+    struct export_plan plan = {.call = call, .source = path}; /* `export` has the checks we need. */
     const char *option = options_given(&call->options, "like") ? "like" : "file";
     if (call->argc > 0 && options_given(&call->options, option)) {
         return complain(call, EXIT_USAGE, "two files are given: %s and --%s %s", path, option,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * export: writes a folder with cluster.json, the key, and files that start the nodes without a
- * supervisor, on one or several hosts. The source is a cluster file (-f; "is_new" below) or an
- * existing cluster. Each format has its own file (export.h).
+ * supervisor, on one or several hosts. The source is a cluster file (-f) or an existing cluster.
+ * Each format has its own file (export.h).
  */
 #include <ctype.h>
 #include <errno.h>
@@ -56,8 +56,8 @@ static const struct export_format *find_format(const char *name)
     return NULL;
 }
 
-/* Moves a file to former/NAME. A file that is there gets the first free name of NAME.1, NAME.2, ..
- * If a move fails, the caller finds the file at its place. */
+/* Moves a file to former/NAME. An older former/NAME is first renamed to NAME.1, NAME.2, ..
+ * If a move fails, the file stays at `path`, and export_create() fails. */
 static void move_to_former(const struct export_plan *plan, const char *name, const char *path)
 {
     char former[PATH_MAX];
@@ -70,7 +70,8 @@ static void move_to_former(const struct export_plan *plan, const char *name, con
     do {
         snprintf(older, sizeof older, "%s.%u", former, ++number);
     } while (lstat(older, &about) == 0);
-    if (lstat(path, &about) == 0 && (rename(former, older) == 0 || errno == ENOENT)) {
+    bool exists = lstat(path, &about) == 0;
+    if (exists && (rename(former, older) == 0 || errno == ENOENT)) { /* `former` is free. */
         (void)rename(path, former);
     }
 }
@@ -98,6 +99,7 @@ void export_finish(const struct export_plan *plan, FILE *file, const char *name)
     }
 }
 
+/* Fills the plan from the existing cluster. */
 static void read_cluster(struct export_plan *plan)
 {
     must(call_spec(plan->call, &plan->spec));
@@ -107,13 +109,13 @@ static void read_cluster(struct export_plan *plan)
     }
 }
 
-/* Copies the key of a cluster, or makes one for a new cluster. */
-static void write_key(const struct export_plan *plan, bool is_new)
+/* Makes a new key for a cluster file, or copies the key of the existing cluster. */
+static void write_key(const struct export_plan *plan, bool is_from_file)
 {
     char path[PATH_MAX];
     char message[PATH_MAX + 256] = "";
     struct raft_keys keys;
-    if (is_new) {
+    if (is_from_file) {
         snprintf(path, sizeof path, "%s/key", plan->folder);
         if (access(path, F_OK) == 0) {
             fatal(plan->call, EXIT_REFUSED,
@@ -132,7 +134,7 @@ static void write_key(const struct export_plan *plan, bool is_new)
 }
 
 static void write_all(const struct export_plan *plan, const struct export_format *format,
-                      bool is_new)
+                      bool is_from_file)
 {
     char path[PATH_MAX];
     char message[PATH_MAX + 256] = "";
@@ -150,7 +152,7 @@ static void write_all(const struct export_plan *plan, const struct export_format
               path);
     }
     if (!plan->is_update) {
-        write_key(plan, is_new);
+        write_key(plan, is_from_file);
     }
     format->write(plan);
     must_succeed(call, raft_spec_write(path, &plan->spec, message, sizeof message), message);
@@ -174,8 +176,8 @@ static void print_done(const struct export_plan *plan, const struct export_forma
     }
 }
 
-/* Is it the name of an image? These characters need no escaping in a quoted YAML string. */
-static bool is_image(const char *name)
+/* Allows only characters that need no escaping in a quoted YAML string. */
+static bool is_image_name(const char *name)
 {
     size_t bytes = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                 "._-/:@");
@@ -200,27 +202,28 @@ static void check_options(const struct export_plan *plan, const struct export_fo
     const struct {
         const char *option;
         const char *purpose;
-        bool is_used;
+        bool fits_format;
     } rows[] = {{"image", "containers", format != &export_systemd},
                 {"namespace", "kubernetes", format == &export_kubernetes},
                 {"domain", "kubernetes", format == &export_kubernetes},
                 {"raftnode", "systemd", format == &export_systemd}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (!rows[i].is_used && options_given(&call->options, rows[i].option)) {
+        if (!rows[i].fits_format && options_given(&call->options, rows[i].option)) {
             fatal(call, EXIT_USAGE, "--%s is for %s, not for %s", rows[i].option, rows[i].purpose,
                   format->name);
         }
     }
-    if (!is_image(plan->image)) {
+    if (!is_image_name(plan->image)) {
         fatal(call, EXIT_USAGE,
               "--image: \"%s\" is no name of an image, such as example.org/raftctl:1", plan->image);
     }
 }
 
 /* Fills the plan, and checks that the format can run this cluster. */
-static void make_plan(struct export_plan *plan, const struct export_format *format, bool is_new)
+static void make_plan(struct export_plan *plan, const struct export_format *format,
+                      bool is_from_file)
 {
-    if (is_new) {
+    if (is_from_file) {
         export_take_file(plan, cluster_file_read(plan->call, plan->source, true));
     } else {
         read_cluster(plan);
@@ -229,7 +232,7 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
         fatal(plan->call, EXIT_USAGE, "cluster %s runs a %s, not raftnode", plan->spec.name,
               plan->spec.recipe[0] != 0 ? "server" : "program of your own");
     }
-    if (is_new && format == &export_systemd) {
+    if (is_from_file && format == &export_systemd) {
         export_check_hosts(plan);
     }
     format->place(plan);
@@ -246,10 +249,10 @@ static int run_export(struct call *call)
                                .source = options_text(&call->options, "file", NULL),
                                .is_update = options_given(&call->options, "update"),
                                .image = options_text(&call->options, "image", "raftctl")};
-    bool is_new = plan.source != NULL;
+    bool is_from_file = plan.source != NULL;
     check_options(&plan, format);
-    make_plan(&plan, format, is_new);
-    write_all(&plan, format, is_new);
+    make_plan(&plan, format, is_from_file);
+    write_all(&plan, format, is_from_file);
     print_done(&plan, format);
     return EXIT_DONE;
 }

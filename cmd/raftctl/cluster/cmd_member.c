@@ -5,7 +5,8 @@
  * A change has up to three steps, and the cluster works after each of them: the supervisor starts a
  * node or records the command, the leader changes the configuration, and the supervisor waits for
  * the commit and updates cluster.json, the process and the status table.
- * control/control.h describes the steps of the supervisor: add, touch, settle and expel.
+ * The requests to the supervisor are "add" (start a node), "touch" (record the command), "settle"
+ * (wait for a state) and "expel" (remove a node that is in no configuration): see control.h.
  */
 #include <errno.h>
 #include <ftw.h>
@@ -90,7 +91,8 @@ static int remove_unconfigured(struct member_run *run, raft_id id)
     return code == EXIT_DONE ? await_state(run, id, "gone") : code;
 }
 
-/* Starts a node and adds it as "joining" or "learner". Removes it if no leader accepts that. */
+/* Starts a node and adds it as "learner", or as "joining": a learner that votes once it has caught
+ * up. Removes it if no leader accepts that. Returns its id, or ends the program. */
 static raft_id start_and_add(struct member_run *run, const char *as)
 {
     struct call *call = run->call;
@@ -106,7 +108,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
     if (code == EXIT_DONE) {
         return id;
     }
-    if (change.is_taken) {
+    if (change.is_taken) { /* A leader may have accepted it. */
         say(call, "n%u was started for it and runs (raftctl member remove n%u removes it)", id, id);
     } else {
         struct member_run undo = {.call = call, .deadline = member_deadline(GRACE_MS)};
@@ -250,7 +252,7 @@ static const struct {
     {"promote", .takes_node = true, .options = "force", .run = run_promote},
     {"demote", .takes_node = true, .options = "force", .run = run_demote},
     {"replace", .takes_node = true, .options = "wipe yes force", .run = run_replace},
-    {"move", .takes_node = true, .options = "force", .run = NULL}, /* only in watched.c */
+    {"move", .takes_node = true, .options = "force", .run = NULL}, /* on other hosts only */
 };
 
 static int run_member(struct call *call)
@@ -291,7 +293,7 @@ static int run_member(struct call *call)
         return complain(call, EXIT_USAGE, "%s takes no node%s", verbs[i].name,
                         verbs[i].run == run_add ? " (the next id is given to it)" : "");
     }
-    if (!view_runs(call->view)) {
+    if (!view_runs(call->view)) { /* Ends with an error, except for ls without a status table. */
         must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
     }
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Checks a history of client requests (history.h): keys as registers, topics as queues, and the
- * account of a bank. Line numbers are the times.
+ * account of a bank. The history is a file, the "record", and its line numbers serve as times.
  *
  * A record may begin when the cluster has data. So a value that was read but that no recorded
  * client wrote may have been there at the beginning. If this does not explain the answers, another
@@ -25,14 +25,13 @@ struct history_part {
     uint64_t start;   /* the value that a key is assumed to have at the beginning; 0 = none */
 };
 
-/* What was judged, by verdict. */
 struct totals {
     uint32_t observed; /* operations whose answer depends on the data */
     uint32_t operations;
-    uint32_t unknown;
-    uint32_t objects[RAFT_HISTORY_UNDECIDED + 1];
+    uint32_t unknown;                             /* operations with an unknown outcome */
+    uint32_t objects[RAFT_HISTORY_UNDECIDED + 1]; /* keys, topics and accounts, by verdict */
     uint32_t foreign;           /* undecided objects with data that no recorded client wrote */
-    uint32_t ambiguous;         /* undecided objects whose key a call without a cluster uses */
+    uint32_t ambiguous;         /* undecided objects whose calls may belong to several clusters */
     const char *cause;          /* why the last search that gave up did so */
     uint32_t accounts;          /* how many of the objects are bank accounts */
     struct raft_json *conflict; /* texts of operations */
@@ -82,8 +81,9 @@ static void add_foreign(struct raft_history *history, struct history_part *part)
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = found_value(facts);
         bool is_queue = facts->action == RAFT_HISTORY_POP;
-        if (value == 0 || (value == last && !is_queue) ||
-            is_written(part, value, is_queue ? facts->done : RAFT_HISTORY_NEVER)) {
+        bool is_read_again = value == last && !is_queue; /* Each pop needs its own message. */
+        uint64_t written_before = is_queue ? facts->done : RAFT_HISTORY_NEVER;
+        if (value == 0 || is_read_again || is_written(part, value, written_before)) {
             continue;
         }
         const struct raft_history_operation written = {.order = ++part->foreign,
@@ -96,7 +96,7 @@ static void add_foreign(struct raft_history *history, struct history_part *part)
     }
 }
 
-/* Was a key deleted that no recorded client had written? */
+/* Is the first write a del that found the key? No recorded client can have written that value. */
 static bool removes_foreign(const struct history_part *part)
 {
     for (uint32_t i = 0; i < part->count; i++) {
@@ -201,12 +201,13 @@ static bool may_have_had_value(const struct history_part *part)
     if (find_model(part) != &raft_history_register) {
         return false;
     }
-    bool is_possible = may_start_with(*part, UINT64_MAX);
+    const uint64_t unnamed_value = UINT64_MAX;
+    bool is_possible = may_start_with(*part, unnamed_value);
     uint64_t replaced = RAFT_HISTORY_NEVER; /* when the first write has its answer */
     for (uint32_t i = 0; i < part->count && !is_possible; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = facts->call < replaced ? named_value(facts) : 0;
-        for (uint32_t earlier = 0; earlier < i && value != 0; earlier++) { /* Once is enough. */
+        for (uint32_t earlier = 0; earlier < i && value != 0; earlier++) { /* Skips a repeat. */
             value = named_value(&part->operations[earlier]->facts) == value ? 0 : value;
         }
         is_possible = value != 0 && may_start_with(*part, value);
@@ -271,7 +272,7 @@ static bool may_have_had_messages(const struct history_part *part)
 {
     int64_t old_max = find_model(part) == &raft_history_queue ? count_old_max(part) : 0;
     if (old_max <= 0 || old_max == INT64_MAX) {
-        return old_max > 0;
+        return old_max > 0; /* With no answer "empty", old messages can explain any pop. */
     }
     struct raft_history_model model = raft_history_queue;
     model.bytes += sizeof(uint64_t);
@@ -282,8 +283,10 @@ static bool may_have_had_messages(const struct history_part *part)
     const struct raft_history_operation old[] = {
         {.object = object, .action = RAFT_HISTORY_PUT, .argument = (uint64_t)old_max},
         {.object = object, .action = RAFT_HISTORY_DEL, .call = 1, .done = RAFT_HISTORY_NEVER}};
-    for (uint32_t i = 0; i < part->count + 2; i++) {
-        (void)raft_history_add(history, i < 2 ? &old[i] : &part->operations[i - 2]->facts);
+    (void)raft_history_add(history, &old[0]);
+    (void)raft_history_add(history, &old[1]);
+    for (uint32_t i = 0; i < part->count; i++) {
+        (void)raft_history_add(history, &part->operations[i]->facts);
     }
     struct raft_history_report report;
     raft_history_check(history, 0, &report);

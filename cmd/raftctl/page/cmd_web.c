@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * web: shows a running cluster in a browser.
+ * web: shows a running cluster in a browser. Opens the listeners and runs the loop; see web.h.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -72,6 +72,7 @@ static void make_key(char key[WEB_KEY_BYTES])
     key[WEB_KEY_BYTES - 1] = '\0';
 }
 
+/* Listens on the address with the key and, for --share, on one for viewers. Prints both. */
 static void open_web(struct web *web)
 {
     const struct options *options = &web->call->options;
@@ -108,7 +109,7 @@ static void open_web(struct web *web)
         web->shared >= 0 ? "the first address" : "this address");
 }
 
-/* Waits for requests, at most until the next poll of the cluster. False: a signal came. */
+/* Waits up to POLL_MS, then serves the clients. Returns false if a signal has come. */
 static bool serve(struct web *web, int signals)
 {
     struct pollfd fds[WEB_CONNECTIONS_MAX + OWN_FDS] = {{.fd = signals, .events = POLLIN},
@@ -137,11 +138,11 @@ static bool serve(struct web *web, int signals)
     return fds[0].revents == 0;
 }
 
-/* Closes the connections in this phase or a later one. */
-static void close_clients(struct web *web, enum web_phase first)
+static void close_clients(struct web *web, bool only_streaming)
 {
     for (uint32_t i = 0; i < WEB_CONNECTIONS_MAX; i++) {
-        if (web->connections[i].phase >= first) {
+        enum web_phase phase = web->connections[i].phase;
+        if (only_streaming ? phase == WEB_STREAMING : phase != WEB_FREE) {
             web_close(web, &web->connections[i]);
         }
     }
@@ -158,13 +159,14 @@ static int run_web(struct call *call)
     int signals = catch_signals();
     web->stream.file.paths = &call->paths;
     do {
-        if (web_stream_read(&web->stream, call)) {
-            close_clients(web, WEB_STREAMING);
+        bool is_new_recording = web_stream_read(&web->stream, call);
+        if (is_new_recording) {
+            close_clients(web, true); /* Their positions are those of the former recording. */
         }
     } while (serve(web, signals));
     web_act_end(web);
     web_stream_close(&web->stream);
-    close_clients(web, WEB_READING);
+    close_clients(web, false);
     raft_json_free(&web->nodes);
     free(web);
     return EXIT_DONE;

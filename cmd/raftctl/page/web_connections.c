@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * web: accepts HTTP connections, and checks and routes their requests.
+ * web: accepts HTTP connections, checks and routes their requests, and sends the answers.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ void web_close(struct web *web, struct web_connection *connection)
 }
 
 /* Returns a free connection. If all are in use, closes the one that has been idle longest. */
-static struct web_connection *find_place(struct web *web)
+static struct web_connection *make_free_connection(struct web *web)
 {
     struct web_connection *oldest = NULL;
     for (uint32_t i = 0; i < WEB_CONNECTIONS_MAX; i++) {
@@ -32,8 +32,10 @@ static struct web_connection *find_place(struct web *web)
         if (one->phase == WEB_FREE) {
             return one;
         }
-        bool can_end = one->phase != WEB_ACTING;
-        oldest = can_end && (oldest == NULL || one->active < oldest->active) ? one : oldest;
+        bool can_end = one->phase != WEB_ACTING; /* At most WEB_ACTS_MAX wait for a command. */
+        if (can_end && (oldest == NULL || one->active < oldest->active)) {
+            oldest = one;
+        }
     }
     web_close(web, oldest);
     return oldest;
@@ -43,10 +45,10 @@ void web_accept(struct web *web, int listener)
 {
     int fd;
     while ((fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
-        *find_place(web) = (struct web_connection){.phase = WEB_READING,
-                                                   .fd = fd,
-                                                   .is_shared = listener == web->shared,
-                                                   .active = raft_clock_ms()};
+        *make_free_connection(web) = (struct web_connection){.phase = WEB_READING,
+                                                             .fd = fd,
+                                                             .is_shared = listener == web->shared,
+                                                             .active = raft_clock_ms()};
     }
 }
 
@@ -98,7 +100,8 @@ static uint64_t find_number(const struct web_connection *connection, const char 
     return found != NULL ? strtoull(found + strlen(name), NULL, 10) : 0;
 }
 
-/* Answers /now or /recording. Only /now begins with a line for the present state. */
+/* Answers /now (is_finite) or /recording. Only /now begins with a line for the present state. The
+ * lines that the client has already ("from=") are left out, unless they are of another run. */
 static void begin_stream(struct web *web, struct web_connection *connection, bool has_key)
 {
     char *present = connection->is_finite ? web_present(web, has_key) : NULL;
@@ -125,8 +128,9 @@ static void route(struct web *web, struct web_connection *connection)
 {
     const struct raft_http_reader *reader = &connection->reader;
     bool has_key = !connection->is_shared && raft_http_has_token(reader, web->key);
-    /* A viewer needs no key. The check of the host name protects against DNS rebinding. */
-    bool is_viewer = web->shared >= 0 && !raft_http_is_from_page(reader) &&
+    /* With --share, a viewer needs no key. The host name is checked against DNS rebinding. */
+    bool is_sharing = web->shared >= 0;
+    bool is_viewer = is_sharing && !raft_http_is_from_page(reader) &&
                      (connection->is_shared || raft_http_is_local_name(reader->host));
     connection->is_finite = is_request(reader, "GET", "/now");
     if (is_request(reader, "GET", "/")) {
@@ -163,7 +167,7 @@ static bool receive(struct web *web, struct web_connection *connection)
     }
     connection->active = raft_clock_ms();
     if (got < 0 || connection->phase != WEB_READING) {
-        return true; /* What follows a request is not read. */
+        return true; /* Bytes after the request are dropped. */
     }
     (void)raft_http_reader_take(&connection->reader, input, (size_t)got);
     if (connection->reader.part == RAFT_HTTP_REFUSED) {
@@ -176,7 +180,7 @@ static bool receive(struct web *web, struct web_connection *connection)
 
 /* -- sending ------------------------------------------------------------------------------------*/
 
-/* Returns what is to be sent next. */
+/* Returns the next bytes to send: the rest of connection->out, and then of the recording. */
 static const char *find_unsent(const struct web *web, const struct web_connection *connection,
                                size_t *bytes)
 {
@@ -192,7 +196,8 @@ static void transmit(struct web *web, struct web_connection *connection)
 {
     size_t bytes;
     const char *rest = find_unsent(web, connection, &bytes);
-    bool is_head = connection->out_sent < connection->out_bytes;
+    bool sends_out = connection->out_sent < connection->out_bytes;
+    size_t *position = sends_out ? &connection->out_sent : &connection->next;
     ssize_t sent = bytes > 0 ? send(connection->fd, rest, bytes, MSG_NOSIGNAL) : 0;
     if (sent < 0 && errno != EAGAIN && errno != EINTR) {
         web_close(web, connection);
@@ -200,7 +205,7 @@ static void transmit(struct web *web, struct web_connection *connection)
     }
     if (sent > 0) {
         connection->active = raft_clock_ms();
-        *(is_head ? &connection->out_sent : &connection->next) += (size_t)sent;
+        *position += (size_t)sent;
     }
     (void)find_unsent(web, connection, &bytes);
     if (bytes == 0 && (connection->phase == WEB_ANSWERING || connection->is_finite)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Collects the items and arrows of a diagram (diagram_internal.h); diagram_write.c draws them.
+ * Collects and saves a sequence diagram; diagram_write.c draws it. Each node has a "lane". An
+ * "item" is a role, a commit, a comment, or one end of a message. An arrow joins these two ends.
  */
 #include "record/diagram_internal.h"
 
@@ -45,7 +46,7 @@ void diagram_set_begin(struct diagram *diagram, uint64_t time)
     diagram->begin = time;
 }
 
-/* Adds a lane for a new node. Returns RAFT_NODES_MAX if there is no room. */
+/* Returns the lane of a node, or RAFT_NODES_MAX if it is new and there is no room. */
 static uint32_t find_or_add_lane(struct diagram *diagram, raft_id id)
 {
     uint32_t lane = 0;
@@ -70,9 +71,9 @@ static struct drawn_item *add_item(struct diagram *diagram, uint64_t time, enum 
     return item;
 }
 
-/* Adds an item before an append that carries a higher commit index than the last one. */
-static void note_commit(struct diagram *diagram, const struct raft_message_flow *flow,
-                        uint32_t lane)
+/* Adds an item before an append that has a higher commit index than the last one. */
+static void add_commit_of_append(struct diagram *diagram, const struct raft_message_flow *flow,
+                                 uint32_t lane)
 {
     raft_index commit = flow->message.append.commit;
     if (commit <= diagram->commits[lane] || commit == RAFT_UNREAD) {
@@ -114,7 +115,7 @@ bool diagram_add_message(struct diagram *diagram, const struct raft_message_flow
         return true;
     }
     if (flow->message.type == RAFT_MESSAGE_APPEND && !diagram->has_commits) {
-        note_commit(diagram, flow, from);
+        add_commit_of_append(diagram, flow, from);
     }
     diagram->arrows = raft_array_reserve(diagram->arrows, &diagram->arrows_room,
                                          diagram->arrows_count + 1, sizeof *diagram->arrows);
@@ -146,7 +147,7 @@ void diagram_add_commit(struct diagram *diagram, uint64_t time, raft_id id, raft
 /* A long comment needs several rows. */
 void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *text)
 {
-    size_t room = diagram->lanes * LANE / LETTER;
+    size_t room = diagram->lanes * LANE / LETTER; /* characters in a row */
     room = room < TEXT ? room : TEXT - 1;
     while (*text != '\0') {
         size_t bytes = raft_text_wrap(text, room);
@@ -158,23 +159,24 @@ void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *tex
 }
 
 /* Draws each change of role, and each new term of a candidate. */
-static void add_lane(struct diagram *diagram, uint32_t lane, const struct raft_timeline_node *node,
-                     uint64_t begin, uint64_t end)
+static void add_roles_of_lane(struct diagram *diagram, uint32_t lane,
+                              const struct raft_timeline_node *node, uint64_t begin, uint64_t end)
 {
-    enum { SAME_STEP_NS = 100000 }; /* Without pre-votes a candidate's term rises after its role. */
+    /* Without pre-votes, a candidate's term rises just after its role: both become one item. */
+    enum { SAME_STEP_NS = 100000 };
     struct raft_timeline_span shown = {.state = diagram->states[lane]};
     struct drawn_item *item = NULL;
     for (uint32_t i = 0; i < node->count && node->spans[i].begin < end; i++) {
         struct raft_timeline_span span = node->spans[i];
         const char *name = raft_timeline_role_name(span.state);
-        bool is_same = strcmp(name, raft_timeline_role_name(shown.state)) == 0;
-        if (is_same && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term)) {
+        bool is_same_role = strcmp(name, raft_timeline_role_name(shown.state)) == 0;
+        if (is_same_role && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term)) {
             continue;
         }
         if (span.begin < begin) {
-            diagram->states[lane] = span.state;
+            diagram->states[lane] = span.state; /* the state at the start of the diagram */
         } else {
-            if (!is_same || item == NULL || span.begin > shown.begin + SAME_STEP_NS) {
+            if (!is_same_role || item == NULL || span.begin > shown.begin + SAME_STEP_NS) {
                 item = add_item(diagram, span.begin, ROLE, lane);
             }
             bool has_term =
@@ -195,10 +197,10 @@ void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *time
             diagram->states[lane] = RAFT_TIMELINE_DOWN; /* until it starts */
         } else if (node != NULL && node->count == 1 &&
                    node->spans[0].state == RAFT_TIMELINE_UNKNOWN) {
-            continue; /* The events of its role are overwritten, so the view knows more. */
+            continue; /* The events of its role are lost, so it keeps the state from the view. */
         }
         if (node != NULL) {
-            add_lane(diagram, lane, node, begin, end);
+            add_roles_of_lane(diagram, lane, node, begin, end);
         }
     }
 }

@@ -18,7 +18,7 @@
 #include "shm/event_text.h"
 #include "top/eventlog.h"
 
-enum { NS_PER_MS = 1000000, INTERVAL_NS = NS_PER_MS };
+enum { NS_PER_MS = 1000000, INTERVAL_NS = NS_PER_MS /* between samples, until thin_out() */ };
 
 /* -- collecting ---------------------------------------------------------------------------------*/
 
@@ -50,7 +50,8 @@ void report_free(struct report *report)
 }
 
 /* Ends the fault whose id is event->a. If the event makes a fault (b is 1), adds that one. */
-static void take_fault(struct report *report, const struct raft_shm_event *event, uint64_t time)
+static void end_or_add_fault(struct report *report, const struct raft_shm_event *event,
+                             uint64_t time)
 {
     for (size_t i = 0; i < report->faults_count; i++) {
         struct raft_leaderless_fault *fault = &report->faults[i];
@@ -67,7 +68,7 @@ static void take_fault(struct report *report, const struct raft_shm_event *event
     }
 }
 
-/* A simulated restart has no event for the end of the former process. */
+/* A simulated restart is one event with c != 0; the end of the former process has none. */
 static bool is_restart(const struct report *report, const struct raft_shm_event *event)
 {
     return report->is_simulated && event->type == RAFT_SHM_EVENT_PROCESS && event->c != 0;
@@ -77,14 +78,15 @@ static bool is_restart(const struct report *report, const struct raft_shm_event 
 static bool is_failure(const struct report *report, const struct raft_shm_event *event)
 {
     bool ends = event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_BACKOFF;
+    bool has_code_or_signal = event->c != 0 || event->d != 0;
+    bool crashes = ends && (report->is_simulated || has_code_or_signal);
     return event->type == RAFT_SHM_EVENT_PROCESS &&
-           (event->a == RAFT_SHM_PROCESS_PAUSED || is_restart(report, event) ||
-            (ends && (report->is_simulated || event->c != 0 || event->d != 0)));
+           (event->a == RAFT_SHM_PROCESS_PAUSED || is_restart(report, event) || crashes);
 }
 
 void report_event(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
-    time = raft_timeline_order(&report->timeline, time);
+    time = raft_timeline_order(&report->timeline, time); /* not before the previous event */
     if (is_restart(report, event)) {
         struct raft_shm_event end = *event;
         end.a = RAFT_SHM_PROCESS_DOWN;
@@ -94,14 +96,15 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
     raft_timeline_event(&report->timeline, event, time);
     raft_elections_event(&report->elections, event, time);
     if (event->type == RAFT_SHM_EVENT_FAULT) {
-        take_fault(report, event, time);
+        end_or_add_fault(report, event, time);
     }
-    if (event->data.change == RAFT_SHM_CHANGE_ANEW) {
+    if (event->data.change == RAFT_SHM_CHANGE_ANEW) { /* It may be a new cluster from here on. */
         report->anew = raft_array_reserve(report->anew, &report->anew_room, report->anew_count + 1,
                                           sizeof time);
         report->anew[report->anew_count++] = time;
     }
     if (event->type != RAFT_SHM_EVENT_SUBSTATE) {
+        /* Routine events have their own ring, so that they do not push out the others. */
         struct report_events *ring =
             top_event_is_routine(event) ? &report->routine : &report->notable;
         struct report_event *kept = &ring->list[ring->count++ % REPORT_EVENTS];
@@ -125,7 +128,7 @@ static int compare_numbers(const void *a, const void *b)
 }
 
 /* The median of the round trips to the followers. */
-static uint32_t find_rtt(const struct raft_shm_node *leader)
+static uint32_t find_median_rtt(const struct raft_shm_node *leader)
 {
     uint32_t rtts[RAFT_NODES_MAX];
     uint32_t count = 0;
@@ -168,7 +171,7 @@ void report_sample(struct report *report, const struct raft_view *view, uint64_t
         sample->last_term[i] = node->node.last_term;
         if (raft_view_has_role(node, RAFT_ROLE_LEADER) && node->node.term > sample->term) {
             sample->term = node->node.term;
-            sample->rtt_us = find_rtt(&node->node);
+            sample->rtt_us = find_median_rtt(&node->node);
         }
     }
     sample->count = view->nodes_count;
@@ -193,7 +196,7 @@ static struct raft_json *list_nodes(const struct report *report)
         struct raft_json *spans = raft_json_add_array(json, "spans");
         for (uint32_t s = 0; s < node->count; s++) {
             if (s + 1 < node->count && node->spans[s + 1].begin <= report->timeline.begin) {
-                continue;
+                continue; /* It ends before the report begins. */
             }
             struct raft_json *span = raft_json_add_array(spans, NULL);
             raft_json_add_number(span, NULL, ms_of(report, node->spans[s].begin));
@@ -225,7 +228,7 @@ static const struct report_event *next_event(const struct report *report, size_t
 }
 
 /* The time from which on no event is missing. */
-static uint64_t find_complete(const struct report *report)
+static uint64_t find_all_events_from(const struct report *report)
 {
     size_t first = first_kept(&report->routine);
     return first > 0 ? report->routine.list[first % REPORT_EVENTS].time : report->timeline.begin;
@@ -302,6 +305,7 @@ static struct raft_json *list_faults(const struct report *report)
     return faults;
 }
 
+/* Whether raftctl only watches the nodes, and does not run them. */
 static bool is_watched(const struct report *report, const struct raft_view *view)
 {
     return !report->is_simulated && !raft_view_can(view, RAFT_CAN_CONTROL);
@@ -325,8 +329,10 @@ static struct raft_json *list_leaderless(const struct report *report, const stru
     struct raft_json *json = raft_json_array();
     uint32_t count = raft_leaderless_find(&run, list);
     double least_ms = find_shortest_gap_ms(report, view);
-    for (uint32_t i = 0;
-         i < count && ms_of(report, list[i].end) - ms_of(report, list[i].begin) >= least_ms; i++) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (ms_of(report, list[i].end) - ms_of(report, list[i].begin) < least_ms) {
+            break; /* The list has the longest first. */
+        }
         struct raft_json *one = raft_json_add_object(json, NULL);
         raft_json_add_number(one, "begin_ms", ms_of(report, list[i].begin));
         raft_json_add_number(one, "end_ms", ms_of(report, list[i].end));
@@ -365,7 +371,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add(json, "faults", list_faults(report));
     raft_json_add(json, "events", list_events(report, false));
     raft_json_add(json, "failures", list_events(report, true));
-    raft_json_add_number(json, "all_events_from_ms", ms_of(report, find_complete(report)));
+    raft_json_add_number(json, "all_events_from_ms", ms_of(report, find_all_events_from(report)));
     raft_json_add(json, "checks", checks);
     struct raft_json *anew = raft_json_add_array(json, "anew_ms");
     for (size_t i = 0; i < report->anew_count; i++) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Minimises a run that ends in a failed assertion. This process cannot run anything after that, so
- * a child process replays each candidate. Its exit code shows whether the candidate crashes too.
+ * a child process replays each "candidate", a shortened recording of the run's random choices. Its
+ * exit code shows whether the candidate crashes too.
  */
 
 #include <limits.h>
@@ -23,15 +24,15 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
                       const char *target)
 {
     char candidate[PATH_MAX];
-    char story[PATH_MAX];
+    char trace_path[PATH_MAX];
     int code;
     (void)snprintf(candidate, sizeof candidate, "%s.candidate", target);
-    (void)snprintf(story, sizeof story, "%s.txt", target);
+    (void)snprintf(trace_path, sizeof trace_path, "%s.txt", target);
     struct raft_sim_minimise minimise = {
         .trial = *trial, .runs_max = RUNS_MAX, .fails = crashes, .context = candidate};
     raft_sim_minimise_run(&minimise, recording);
-    (void)unlink(candidate); /* There is none if none could be written. */
-    FILE *out = sim_crash_write(recording, target) ? fopen(story, "w") : NULL;
+    (void)unlink(candidate); /* It may not exist. */
+    FILE *out = sim_crash_write(recording, target) ? fopen(trace_path, "w") : NULL;
     if (out == NULL) {
         return false;
     }
@@ -57,10 +58,10 @@ static bool run_child(const char *path, bool trace, FILE *out, int *code)
     if (raft_spawn_self(&self, &process, message, sizeof message) != RAFT_OK) {
         return false;
     }
-    copy_output(process.ready, out);
-    (void)close(process.ready); /* It was only read. */
+    copy_output(process.ready, out); /* `ready` is the pipe with its output. */
+    (void)close(process.ready);      /* It was only read. */
     struct pollfd end = {.fd = process.pidfd, .events = POLLIN};
-    while (poll(&end, 1, -1) < 0) {
+    while (poll(&end, 1, -1) < 0) { /* Waits for its end, and retries after EINTR. */
     }
     bool ended = raft_spawn_reap(process.pidfd, code, &signal);
     (void)close(process.pidfd); /* The child is gone. */

@@ -23,6 +23,7 @@ enum { NODES_DEFAULT = 3, FOR_DEFAULT_MS = 60 * 1000, MS = 1000 };
 enum { TIMEOUT_US = 100 * MS, HEARTBEAT_US = 20 * MS }; /* of raftctl's own nodes */
 enum { FALLBACK_US = 1000 * MS, SAMPLES = 4 };          /* for measure_timeout() */
 
+/* Whether --lab is given, or a word after `--` that is no story. */
 static bool has_program(const struct call *call)
 {
     for (int i = call->options.plain; i < call->options.argc; i++) {
@@ -49,7 +50,7 @@ static const char *find_conflict(const struct call *call)
     bool is_lab = options_given(options, "lab");
     bool is_story = options_given(options, "story") || (options->argc > 0 && !has_program(call));
     bool is_many = options_given(options, "seeds") || options_given(options, "for");
-    if (options->plain > 0) {
+    if (options->plain > 0) { /* words before `--` */
         return "a PROGRAM stands after --, and a story for it after --story";
     }
     if (is_lab && options->argc > 0) {
@@ -81,11 +82,11 @@ static const char *find_conflict(const struct call *call)
 
 static int check_options(const struct call *call)
 {
-    static const char *const others[] = {"replay", "from", "churn", "choices", "minimise"};
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (options_given(&call->options, others[i])) {
+    static const char *const not_for_search[] = {"replay", "from", "churn", "choices", "minimise"};
+    for (size_t i = 0; i < sizeof not_for_search / sizeof not_for_search[0]; i++) {
+        if (options_given(&call->options, not_for_search[i])) {
             return complain(call, EXIT_USAGE, "--%s does not go with a PROGRAM, --lab or --for",
-                            others[i]);
+                            not_for_search[i]);
         }
     }
     const char *wrong = find_conflict(call);
@@ -109,7 +110,7 @@ static int read_plan(struct sim_search *search)
         return complain(call, EXIT_USAGE, "--faults: %s", wrong);
     }
     bool has_all = strncmp(faults, "all", 3) == 0;
-    char named[1024] = ""; /* the list without its first word `all` */
+    char named[1024] = ""; /* only the faults that are named: "all,x" and "x" become "none,x" */
     append(named, sizeof named, "none%s%s", has_all ? "" : ",", faults + (has_all ? 3 : 0));
     if (raft_sim_faults_parse(named, &search->named_faults, wrong, sizeof wrong) &&
         (search->named_faults & ~(uint64_t)RAFT_HUNT_FAULTS) != 0) {
@@ -139,8 +140,8 @@ static void add_word(struct sim_search *search, const char *before, const char *
     append(search->words, sizeof search->words, "%s %s", before, raft_quote_word(word).text);
 }
 
-/* Sets search->words, and search->name for the files of a finding. The name comes from the last
- * word that is a file: "python3 my_raft.py" gives "my_raft". */
+/* Sets search->words, the arguments that run this program again, and search->name for the files of
+ * a finding. The last word that is a file gives the name: "python3 my_raft.py" gives "my_raft". */
 static void name_program(struct sim_search *search)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
@@ -149,7 +150,7 @@ static void name_program(struct sim_search *search)
                    options_given(options, "lab") ? "lab" : "sim");
     char fields[sizeof search->words] = "";
     append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
-    if (raft_program_from_zero(&search->names, "unknown")) { /* A story may not show it. */
+    if (raft_program_from_zero(&search->names, "unknown")) { /* A replay may not learn it. */
         append(fields, sizeof fields, "%sfrom_zero=unknown", fields[0] != '\0' ? " " : "");
     }
     search->words[0] = '\0';
@@ -201,6 +202,7 @@ static int open_program(struct sim_search *search)
     if (code != EXIT_DONE || search->guest != NULL) {
         return code;
     }
+    /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
     return sim_refuse(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
 }
@@ -227,7 +229,7 @@ static raft_time measure_timeout(struct sim_search *search)
     sim_play(search, story, NULL, &run);
     raft_time half = report->silence_max / 2;
     raft_time timeout = report->silence_min > half ? report->silence_min : half;
-    /* The first election of a node may begin early, so it shows no timeout. */
+    /* The first silence of each node proves nothing, because its first election may begin early. */
     raft_time least = report->silences > search->plan.nodes ? search->plan.heartbeat : FALLBACK_US;
     return timeout > least ? timeout : least;
 }
@@ -313,7 +315,7 @@ static bool run_without_faults(struct sim_search *search, int *code)
     search->lacks_absent = run.verdict == SIM_HELD && !run.has_absent;
     sim_show_progress(search, "");
     print_notices(search);
-    /* Keeps what this run has learnt about the first index: a run with faults may not show it. */
+    /* If the first index of its log has proved unclear, keeps that: other runs may not show it. */
     if (raft_program_from_zero(report->names, "unknown")) {
         bool is_given = raft_program_from_zero(&search->names, "unknown");
         search->names = *report->names;
@@ -351,7 +353,7 @@ static bool run_without_faults(struct sim_search *search, int *code)
 
 /* -- what is played ---------------------------------------------------------------------------- */
 
-/* The order of a program's threads changes with a print, or with the environment. So a story that
+/* A small change, such as an added print, changes the order of a program's threads. So a story that
  * holds is played with the next seeds too. If a step of the story is impossible with another seed,
  * that is no finding. */
 static void try_other_seeds(struct sim_search *search, const char *story, FILE *out)
@@ -378,8 +380,8 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
     }
 }
 
-/* A story may hold only because the program does nothing. But a correct one may have no election in
- * it either, so a run without faults decides. */
+/* Checks that the program can elect a leader, after a story that has held without an election. The
+ * program may do nothing at all, or the story may allow no election. */
 static void demand_election(struct sim_search *search)
 {
     struct sim_run run;
@@ -397,7 +399,7 @@ static void demand_election(struct sim_search *search)
                "no election was seen in the messages, neither in the story nor in "
                "a run without faults; see MESSAGES in man raftctl-own-nodes");
     }
-    if (search->worst.tries > 1) {
+    if (search->worst.tries > 1) { /* The story has tries=K. */
         search->worst.verdict = SIM_UNSEEN;
         append(search->worst.text, sizeof search->worst.text, "%s", text);
     } else { /* A story of the user may test an earlier step. */

@@ -25,7 +25,7 @@ const struct command command_inspect = {
 
 enum { TIMEOUT_MS = 5000 };
 
-/* Asks the node for the fields that are not in the table; NULL if it does not answer. */
+/* Asks the node for the fields that the status table lacks; NULL if it does not answer. */
 static struct raft_json *fetch_self(struct call *call, raft_id id)
 {
     char path[PATH_MAX];
@@ -56,7 +56,8 @@ struct json_level {
 
 enum { LEVELS_MAX = 8, NAME_BYTES = 128 };
 
-/* Returns the next member, or NULL at the end. Appends its name to the parent's: peers.n2.match. */
+/* Returns the next member, or NULL at the end. Appends its name to the parent's: peers.n2.match.
+ * The name of an array's element is its "id", or else its position. */
 static const struct raft_json *next_member(struct json_level *level, char name[NAME_BYTES])
 {
     size_t i = level->next++;
@@ -80,7 +81,7 @@ static void add_line(struct table *table, const char *name, const struct raft_js
     size_t bytes = strlen(text);
     table_add(table, PLAIN, "%s", name);
     if (kind == RAFT_JSON_NULL || kind == RAFT_JSON_OBJECT || kind == RAFT_JSON_ARRAY) {
-        table_add(table, PLAIN, "-");
+        table_add(table, PLAIN, "-"); /* An object or array here is empty, or nested too deeply. */
     } else if (kind == RAFT_JSON_STRING && bytes >= 2) {
         table_add(table, PLAIN, "%.*s", (int)bytes - 2, text + 1); /* without the quotes */
     } else {
@@ -116,10 +117,10 @@ static int run_inspect(struct call *call)
     must(call_open_node(call, &id));
     const struct raft_view_node *node = raft_view_find(call->view, id);
     struct raft_json *json = raft_json_object();
-    raft_fields_add(json, call->view, node, false);
+    raft_fields_add(json, call->view, node, false); /* the fields of `status` */
     raft_json_add_string(json, "schema", "raftctl.inspect/1");
     raft_json_add_string(json, "cluster", call->view->name);
-    raft_fields_add(json, call->view, node, true);
+    raft_fields_add(json, call->view, node, true); /* the extra ones */
     struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
     if (self != NULL) {
         raft_json_add(json, "self", self);

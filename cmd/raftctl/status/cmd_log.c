@@ -32,7 +32,8 @@ const struct command command_log = {
     .run = run_log,
 };
 
-enum { LAST_ENTRIES = 100 };
+enum { LAST_ENTRIES = 100 };                   /* shown if no range is given */
+enum { NO_DIFFERENCE = 0, NOT_COMPARED = -1 }; /* in place of the first index that differs */
 
 static bool parse_index(const char *text, int64_t *index)
 {
@@ -98,7 +99,8 @@ static void read_range(const struct call *call, struct log_range *range)
 {
     const char *text = call->argv[1];
     if (!parse_range(text, range)) {
-        if (text[0] != 0 && text[strspn(text, "0123456789")] == 0 && strcmp(text, "0") != 0) {
+        bool is_number = text[0] != 0 && text[strspn(text, "0123456789")] == 0;
+        if (is_number && strcmp(text, "0") != 0) {
             fatal(call, EXIT_USAGE, "%s is larger than any index", text);
         }
         fatal(call, EXIT_USAGE, "\"%s\" is not a range (1..20, 5.., ..9, -10.., 7)", text);
@@ -164,14 +166,14 @@ static bool have_hashes(const struct raft_json *a, const struct raft_json *b)
     return raft_json_string(a, "hash", NULL) != NULL && raft_json_string(b, "hash", NULL) != NULL;
 }
 
-/* Compares what print_side() shows. */
+/* Compares the term and the shown part of the payload. A missing term equals no other. */
 static bool look_the_same(const struct raft_json *a, const struct raft_json *b)
 {
     return raft_json_integer(a, "term", -1) == raft_json_integer(b, "term", -2) &&
            strcmp(raft_json_string(a, "payload", ""), raft_json_string(b, "payload", "")) == 0;
 }
 
-/* Raft's Log Matching (paper 5.3): equal terms at an index mean equal entries up to there. */
+/* The shown payload may be cut, so the sizes and the hashes are compared too. */
 static bool same_entry(const struct raft_json *a, const struct raft_json *b)
 {
     return look_the_same(a, b) &&
@@ -191,18 +193,18 @@ static void print_side(raft_id id, const struct raft_json *entries, int64_t inde
     }
 }
 
-/* Prints the JSON of --diff. A negative differ_at means that nothing was compared. */
+/* Prints the JSON of --diff. has_conflict: both logs have an entry at differ_at. */
 static void print_json(struct raft_json *logs[2], bool has_conflict, int64_t differ_at)
 {
     struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
-    if (differ_at < 0) {
+    if (differ_at == NOT_COMPARED) {
         raft_json_add_null(json, "conflict");
         raft_json_add_null(json, "equal");
     } else {
         raft_json_add_bool(json, "conflict", has_conflict);
-        raft_json_add_bool(json, "equal", differ_at == 0);
+        raft_json_add_bool(json, "equal", differ_at == NO_DIFFERENCE);
     }
-    raft_json_add_known(json, "differ_at", differ_at >= 0, differ_at);
+    raft_json_add_known(json, "differ_at", differ_at != NOT_COMPARED, differ_at);
     raft_json_add_integer(json, "last", last_index(logs[0]));
     raft_json_add_integer(json, "other_last", last_index(logs[1]));
     print_object(json);
@@ -214,19 +216,21 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     int64_t lasts[2] = {last_index(logs[0]), last_index(logs[1])};
     int64_t first_a = first_index(logs[0]);
     int64_t first_b = first_index(logs[1]);
-    int64_t common = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
-    int64_t index = common == 0 ? 1 : first_a > first_b ? first_a : first_b;
+    int64_t common_last = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
+    int64_t common_first = first_a > first_b ? first_a : first_b;
+    int64_t index = common_last == 0 ? 1 : common_first;
     bool lacks_hash = false;
-    while (index <= common && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
+    while (index <= common_last && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
         lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
         index++;
     }
-    bool has_conflict = index <= common;
+    bool has_conflict = index <= common_last;
     bool equal = !has_conflict && lasts[0] == lasts[1];
     if (call->json) {
-        print_json(logs, has_conflict, equal ? 0 : index);
+        print_json(logs, has_conflict, equal ? NO_DIFFERENCE : index);
     } else if (equal) {
-        printf("n%u and n%u have the same log, up to index %" PRId64 "\n", ids[0], ids[1], common);
+        printf("n%u and n%u have the same log, up to index %" PRId64 "\n", ids[0], ids[1],
+               common_last);
     } else {
         printf("n%u and n%u agree up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
                index - 1, index);
@@ -252,8 +256,9 @@ static bool is_inferred(const struct call *call)
 static bool is_empty(const struct call *call, raft_id id, const struct raft_json *entries)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return first_index(entries) == 0 && node != NULL && !is_inferred(call) &&
-           raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.written != 0 && node->node.last == 0;
+    bool has_published = node != NULL && node->node.written != 0;
+    return first_index(entries) == 0 && has_published && !is_inferred(call) &&
+           raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.last == 0;
 }
 
 static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
@@ -263,7 +268,7 @@ static bool can_compare(const struct call *call, const raft_id ids[2], struct ra
                    first_index(logs[1]) <= last_index(logs[0]);
     bool is_empty_a = is_empty(call, ids[0], logs[0]);
     bool is_empty_b = is_empty(call, ids[1], logs[1]);
-    /* If no entry of the other log was read, it is not known where that log ends. */
+    /* An empty log can be compared with any log whose end is known. */
     return overlap || (is_empty_a && (is_empty_b || last_index(logs[1]) > 0)) ||
            (is_empty_b && last_index(logs[0]) > 0);
 }
@@ -272,7 +277,7 @@ static int report_not_compared(const struct call *call, const raft_id ids[2],
                                struct raft_json *logs[2])
 {
     if (call->json) {
-        print_json(logs, false, -1);
+        print_json(logs, false, NOT_COMPARED);
         return EXIT_INCONCLUSIVE;
     }
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);

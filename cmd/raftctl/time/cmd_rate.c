@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * rate: the speed of the cluster's clock.
+ * rate: prints or changes the speed of the cluster's clock.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -27,10 +27,13 @@ enum { TIMEOUT_MS = 30000 };
 static int64_t read_ppm(const struct call *call)
 {
     const char *text = call->argv[0];
+    const double rate_max = 1e6; /* against overflow; the supervisor checks the real limits */
     char *end = NULL;
     double rate = strtod(text, &end);
-    end += end != text && *end == 'x' ? 1 : 0;
-    if (end == text || *end != 0 || !isfinite(rate) || rate < 0 || rate > REAL_RATE_PPM) {
+    if (end != text && *end == 'x') {
+        end++;
+    }
+    if (end == text || *end != 0 || !isfinite(rate) || rate < 0 || rate > rate_max) {
         fatal(call, EXIT_USAGE, "\"%s\" is no rate: 0.1 is slow motion, 1 is real time", text);
     }
     if (rate == 0) {
@@ -60,7 +63,7 @@ static int run_rate(struct call *call)
     if (call->argc == 0) {
         return print_rate(call);
     }
-    call_stoppable(call);
+    call_stoppable(call); /* Ends the program if the nodes' clock cannot be controlled. */
     struct raft_json *request = request_new(call, "rate");
     raft_json_add_integer(request, "ppm", ppm);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);

@@ -15,7 +15,8 @@
 #include "base/process.h"
 #include "scripts/script_child.h"
 
-enum { WORDS_MAX = 64, FIXED_WORDS = 4, OUTPUT_BYTES = TOP_TEXT_BYTES, COULD_NOT_RUN = 126 };
+enum { WORDS_MAX = 64, OUTPUT_BYTES = TOP_TEXT_BYTES, COULD_NOT_RUN = 126 /* an exit code */ };
+enum { FIXED_WORDS = 4 }; /* "raftctl -c CLUSTER", and the NULL at the end */
 
 struct top_actions {
     char cluster[RAFT_CLUSTER_NAME_MAX + 1];
@@ -25,10 +26,10 @@ struct top_actions {
     bool running;
     char line[TOP_COMMAND_BYTES];
     char words_text[TOP_COMMAND_BYTES * 2];
-    char *words[WORDS_MAX];
-    size_t next_step;          /* index in `words`; a step is one command of a line "a; b" */
-    struct raft_process child; /* the step that runs; its pidfd is -1 while no step runs */
-    int result_fd;
+    char *words[WORDS_MAX];    /* a NULL ends each step, and a second NULL the line */
+    size_t next_step;          /* index in `words` */
+    struct raft_process child; /* the step that runs; pidfd -1 = none. `ready` has its output */
+    int result_fd;             /* a step writes its struct raft_spawn_result there */
     bool cancelled;
     int exit_code;
     size_t output_length;
@@ -65,17 +66,24 @@ void top_actions_destroy(struct top_actions **actions)
 
 /* -- words ------------------------------------------------------------------------------------- */
 
+static bool is_step_end(const char *at)
+{
+    return at[0] == ';' && (at[1] == ' ' || at[1] == '\0');
+}
+
 /* Copies one word without its quotes; false if a quote is not closed. */
 static bool copy_word(const char **line, char **to)
 {
-    char quote = 0;
+    char quote = 0; /* the quote that is open; 0 = none */
     const char *at = *line;
     for (; *at && (quote || (*at != ' ' && *at != '\t')); at++) {
-        if (!quote && *at == ';' && (at[1] == ' ' || at[1] == '\0')) {
+        if (!quote && is_step_end(at)) {
             break;
         }
-        if (quote ? *at == quote : (*at == '\'' || *at == '"')) {
-            quote = quote ? 0 : *at;
+        if (!quote && (*at == '\'' || *at == '"')) {
+            quote = *at;
+        } else if (*at == quote) {
+            quote = 0;
         } else {
             *(*to)++ = *at;
         }
@@ -99,7 +107,7 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
         if (line[0] == '\0' || count + 3 > words_max) { /* room for a word and two NULLs */
             break;
         }
-        if (line[0] == ';' && (line[1] == ' ' || line[1] == '\0')) {
+        if (is_step_end(line)) {
             line++;
             if (in_step) {
                 words[count++] = NULL;
@@ -219,14 +227,15 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
                        &actions->output_length, &actions->exit_code)) {
         return false;
     }
-    bool more = actions->exit_code == 0 && actions->words[actions->next_step];
-    if (more && !actions->cancelled) {
+    bool can_go_on = actions->exit_code == 0 && actions->words[actions->next_step];
+    if (can_go_on && !actions->cancelled) {
         start_step(actions);
     }
     if (actions->child.pidfd >= 0) {
         return false;
     }
     actions->running = false;
+    /* After a failure, only the output of the failed step is shown. */
     size_t first = actions->exit_code != 0 ? actions->step_at : 0;
     *outcome = (struct top_outcome){
         .command = actions->line,

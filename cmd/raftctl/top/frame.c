@@ -82,9 +82,13 @@ void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count
     }
 }
 
+/* Whether the rune is printable, and fills exactly one cell. */
 static bool can_show(const struct top_frame *frame, uint32_t rune)
 {
-    return rune < 0x80 ? rune >= 0x20 && rune != 0x7f : frame->utf8 && wcwidth((wchar_t)rune) == 1;
+    if (rune < 0x80) {
+        return rune >= ' ' && rune <= '~';
+    }
+    return frame->utf8 && wcwidth((wchar_t)rune) == 1;
 }
 
 /* Replaces the last characters before the pen's end with an ellipsis. */
@@ -132,7 +136,7 @@ void top_pen_field(struct top_pen *pen, uint8_t style, const char *text, int wid
     int blanks = columns - (int)strlen(text);
     struct top_pen field = *pen;
     field.end = pen->x + columns < pen->end ? pen->x + columns : pen->end;
-    if (width < 0 && blanks > 0) {
+    if (width < 0 && blanks > 0) { /* A negative width aligns to the right. */
         top_pen_repeat(&field, style, ' ', blanks);
     }
     top_pen_text(&field, style, text);
@@ -150,7 +154,7 @@ void top_frame_blank(struct top_frame *frame, int y)
 
 struct top_flow top_flow_at(struct top_pen pen, int rows)
 {
-    pen.marks = true;
+    pen.marks = true; /* Text that is cut ends with an ellipsis. */
     return (struct top_flow){.pen = pen, .left = pen.x, .end = pen.y + rows};
 }
 
@@ -160,7 +164,8 @@ void top_flow_text(struct top_flow *flow, uint8_t style, const char *text)
     for (text += strspn(text, " "); *text != '\0' && pen->y < flow->end;
          text += strspn(text, " ")) {
         int bytes = (int)strcspn(text, " ");
-        if (pen->x + bytes > pen->end && pen->x > flow->left && pen->y + 1 < flow->end) {
+        bool has_next_row = pen->y + 1 < flow->end;
+        if (pen->x + bytes > pen->end && pen->x > flow->left && has_next_row) {
             top_flow_break(flow);
         }
         top_pen_format(pen, style, "%.*s", bytes, text);

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
+ * Turns the bytes from the terminal into keys, mouse reports and pasted text.
+ *
  * A state machine: parse_byte() gives each byte to the function of the present state. Such a
  * function returns true if the byte completes a key, which is then in *key. A special key is a
  * "control sequence": ESC [ (CSI) or ESC O (SS3), parameters, and a final byte. ESC [ A is Up.
+ * A sequence is "bare" while it has no parameter. A "burst" is a paste that the terminal has not
+ * enclosed in the brackets ESC [ 200 ~ and ESC [ 201 ~.
  */
 #include "top/keyboard.h"
 
@@ -168,7 +172,7 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
     }
     keyboard->character[keyboard->character_bytes++] = byte;
     if (raft_text_decode(keyboard->character, keyboard->character_bytes, &code) == 0) {
-        keyboard->character_bytes %= sizeof keyboard->character; /* At most 4 bytes. */
+        keyboard->character_bytes %= sizeof keyboard->character; /* Drops 4 invalid bytes. */
         return false;
     }
     keyboard->character_bytes = 0;
@@ -207,10 +211,11 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     keyboard->character[0] = byte;
     keyboard->character_bytes = keyboard->with_alt ? 1 : 0;
     *key = TOP_KEY_ALT + byte;
-    return !keyboard->in_string && byte != '\\' && byte > ' ' && byte < DEL;
+    bool ends_string = keyboard->in_string || byte == '\\';
+    return !ends_string && byte > ' ' && byte < DEL;
 }
 
-/* Ctrl-C, CAN, SUB and ESC end every sequence, so that an incomplete one cannot block the keys. */
+/* These bytes end every sequence, so that an incomplete one cannot block the keys. */
 static bool is_cancel(uint8_t byte)
 {
     return byte == CTRL_C || byte == CAN || byte == SUB;
@@ -256,7 +261,8 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         const uint32_t *report = keyboard->report;
         keyboard->mouse = (struct top_mouse){report[0], (int)report[1] - 1, (int)report[2] - 1};
         *key = TOP_KEY_MOUSE;
-        return byte == 'M' && keyboard->place == 2; /* 'm': the button was released. */
+        bool has_all_numbers = keyboard->place == 2;
+        return byte == 'M' && has_all_numbers; /* 'M' = pressed, 'm' = released */
     }
     if (keyboard->is_unknown) {
         return false;
@@ -365,7 +371,7 @@ static size_t measure_text(const uint8_t *text, size_t left)
     return length;
 }
 
-/* True if more text has arrived at once than a person can have typed. */
+/* True if more text has arrived at once than a person can type. is_line: an input line is open. */
 static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line)
 {
     const uint8_t *text = keyboard->next;
@@ -419,7 +425,7 @@ static void add_pasted(struct top_paste *paste, uint8_t byte)
 }
 
 /* True if another closing bracket follows: then this one is part of the pasted text. */
-static bool is_closed_again(const struct top_keyboard *keyboard)
+static bool has_later_paste_end(const struct top_keyboard *keyboard)
 {
     const char *text = (const char *)keyboard->next;
     const char *end = memmem(text, keyboard->left, paste_end, sizeof paste_end - 1);
@@ -434,7 +440,7 @@ static bool parse_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_
             return false;
         }
         keyboard->matched = 0;
-        if (is_closed_again(keyboard)) {
+        if (has_later_paste_end(keyboard)) {
             return false;
         }
         keyboard->state = TOP_KEYBOARD_TYPED;

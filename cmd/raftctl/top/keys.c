@@ -5,6 +5,7 @@
  */
 #include "top/keys.h"
 
+/* For a "held" message: one that waits at a frozen node. */
 static const struct top_key held_keys[] = {
     {TOP_KEY_ENTER, "deliver it", "held deliver %m", .changes = true,
      .section = "The selected message (after Tab)"},
@@ -106,11 +107,11 @@ static uint32_t normalise_key(uint32_t key)
     case 3: /* Ctrl-C */
         return 'q';
     default:
-        return key >= '1' && key <= '9' ? '0' : key;
+        return key >= '1' && key <= '9' ? '0' : key; /* The row of '0' stands for all digits. */
     }
 }
 
-static const struct top_key *find(const struct top_key *table, size_t count, uint32_t key)
+static const struct top_key *find_row(const struct top_key *table, size_t count, uint32_t key)
 {
     uint32_t wanted = normalise_key(key);
     for (size_t i = 0; i < count; i++) {
@@ -123,10 +124,10 @@ static const struct top_key *find(const struct top_key *table, size_t count, uin
 
 const struct top_key *top_key_find(uint32_t key)
 {
-    return find(keys, sizeof keys / sizeof keys[0], key);
+    return find_row(keys, sizeof keys / sizeof keys[0], key);
 }
 
 const struct top_key *top_held_key_find(uint32_t key)
 {
-    return find(held_keys, sizeof held_keys / sizeof held_keys[0], key);
+    return find_row(held_keys, sizeof held_keys / sizeof held_keys[0], key);
 }

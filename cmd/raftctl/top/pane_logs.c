@@ -20,9 +20,10 @@ static int measure_entry(const struct raft_view *view)
 uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box)
 {
     int fits = (box->width - LABEL_WIDTH - 2 * TOP_PANE_MARGIN) / measure_entry(&model->view);
-    return box->rows == 0 || fits < 1 ? 0
-           : fits < TOP_LOG_ENTRIES   ? (uint32_t)fits
-                                      : TOP_LOG_ENTRIES;
+    if (box->rows == 0 || fits < 1) {
+        return 0;
+    }
+    return fits < TOP_LOG_ENTRIES ? (uint32_t)fits : TOP_LOG_ENTRIES;
 }
 
 /* Draws the log of one node. Returns true if an entry differs from the log of the leader. */
@@ -40,7 +41,7 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
         bool differs = top_why_differs(model, index, term);
         char text[24];
         snprintf(text, sizeof text, "t%" PRIu64, term);
-        if (term != 0) {
+        if (term != 0) { /* 0 = not known */
             top_pen_field(pen, colours[term % sizeof colours] | (is_committed ? TOP_REVERSE : 0),
                           text, width);
         } else {
@@ -64,9 +65,10 @@ static void draw_indexes(const struct top_model *model, uint32_t entries, struct
     top_pen_text(pen, TOP_DIM, last > 0 ? " index " : "");
     for (uint32_t i = 0; i < entries && i <= last - first && last > 0; i++) {
         int x = left + (int)i * width;
+        bool has_room = x >= pen->x && x + digits + 2 <= pen->end; /* 2: an arrow and a blank */
         if (digits < width) {
             top_pen_format(pen, TOP_DIM, "%-*" PRIu64, width, first + i);
-        } else if (i % 5 == 0 && x >= pen->x && x + digits + 2 <= pen->end) { /* arrow and blank */
+        } else if (i % 5 == 0 && has_room) {
             pen->x = x;
             top_pen_rune(pen, TOP_DIM, pen->frame->utf8 ? UP_ARROW : '^');
             top_pen_format(pen, TOP_DIM, "%" PRIu64 " ", first + i);
@@ -81,6 +83,7 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     bool has_different = false;
     int row = 0;
     bool is_inferred = false;
+    /* A user's program does not report its invariants. Its log is inferred from its messages. */
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         is_inferred |= (model->view.nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
     }
@@ -100,9 +103,10 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
             has_different |= draw_entries(model, node, &pen);
         }
     }
+    /* Each note is written only if it still fits into the upper border. */
     top_pane_note(frame, box, false, has_different ? "* = differs from the leader" : "");
     top_pane_note(frame, box, false, "t = term, filled = committed");
-    top_pane_note(frame, box, false, "t = term"); /* if there was no room for more */
+    top_pane_note(frame, box, false, "t = term"); /* for a narrow pane */
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
     draw_indexes(model, entries, &pen);
 }
