@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Encodes and describes commands and results of the bank.
+ * Encodes and describes commands and results of the bank. A command is its op (1 byte) and, except
+ * for a query, an amount (8 bytes). A result is a status (1 byte) and the balance (8 bytes).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,7 +30,8 @@ bool raft_bank_decode(struct raft_span bytes, struct raft_bank_command *command)
     *command = (struct raft_bank_command){
         .op = (enum raft_bank_op)raft_reader_number(&reader, 1),
     };
-    raft_reader_require(&reader, command->op >= RAFT_BANK_QUERY && command->op <= RAFT_BANK_DEBIT);
+    bool is_change = command->op == RAFT_BANK_CREDIT || command->op == RAFT_BANK_DEBIT;
+    raft_reader_require(&reader, command->op == RAFT_BANK_QUERY || is_change);
     if (command->op != RAFT_BANK_QUERY) {
         command->amount = (int64_t)raft_reader_number(&reader, 8);
     }
@@ -42,7 +44,8 @@ bool raft_bank_result(struct raft_span bytes, struct raft_bank_result *result)
     raft_reader_init(&reader, bytes);
     result->status = (enum raft_bank_status)raft_reader_number(&reader, 1);
     result->balance = (int64_t)raft_reader_number(&reader, 8);
-    raft_reader_require(&reader, result->status <= RAFT_BANK_BAD && result->balance >= 0);
+    bool is_known_status = result->status <= RAFT_BANK_BAD; /* the last one */
+    raft_reader_require(&reader, is_known_status && result->balance >= 0);
     return raft_reader_finish(&reader);
 }
 
@@ -77,8 +80,9 @@ bool raft_bank_describe(struct raft_span command, struct raft_app_words *words)
     if (!raft_bank_decode(command, &decoded)) {
         return false;
     }
-    static const char *const verbs[] = {"query", "credit", "debit"};
-    *words = (struct raft_app_words){.verb = verbs[decoded.op - RAFT_BANK_QUERY]};
+    static const char *const verbs[] = {
+        [RAFT_BANK_QUERY] = "query", [RAFT_BANK_CREDIT] = "credit", [RAFT_BANK_DEBIT] = "debit"};
+    *words = (struct raft_app_words){.verb = verbs[decoded.op]};
     if (decoded.op != RAFT_BANK_QUERY) {
         int bytes = snprintf(words->number, sizeof words->number, "%" PRId64, decoded.amount);
         words->arguments[words->count++] = (struct raft_span){words->number, (size_t)bytes};

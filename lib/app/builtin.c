@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Implements the app port for the built-in apps: counts commands, writes and loads snapshots. */
+/* What the built-in apps share: counts commands, writes and loads snapshots. A "kind" has the
+ * functions of one app. A snapshot is a header of three numbers, then the records of the kind. */
 #include "app/builtin.h"
 
 #include <stdlib.h>
@@ -7,7 +8,8 @@
 #include "base/assert.h"
 #include "base/hash.h"
 
-enum { FREED_BYTES = 2048 }; /* each command frees so much of the discarded states */
+/* A replaced state is freed in parts, to avoid a long pause. Each command frees so many bytes. */
+enum { FREED_BYTES = 2048 };
 
 /* Part of the digest, so that nodes with equal digests have applied the same commands and not only
  * reached the same content. */
@@ -20,7 +22,7 @@ struct app_state {
     struct progress progress;
     bool is_frozen;         /* for a snapshot whose first piece is not written yet */
     struct progress frozen; /* progress at the time of the freeze */
-    uint64_t number;        /* in the header of the snapshot that is written or read */
+    uint64_t number;        /* the kind's own number in the snapshot header, from its freeze() */
     struct app_state *next; /* in the list of discarded states */
     max_align_t content[];  /* the state of the kind */
 };
@@ -110,8 +112,8 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
         start_loading(self, image);
     }
     free_discarded(self, bytes_max);
-    size_t end = reader->left > bytes_max ? reader->left - bytes_max : 0;
-    while (!reader->bad && reader->left > end) {
+    size_t left_after = reader->left > bytes_max ? reader->left - bytes_max : 0;
+    while (!reader->bad && reader->left > left_after) {
         self->kind->read(self->loading->content, reader);
     }
     *cursor = image.bytes - reader->left;
@@ -123,8 +125,9 @@ static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct builtin *self = (struct builtin *)app;
     uint64_t cursor = 0;
-    if (self->loading == NULL || self->image.data != image.data ||
-        self->image.bytes != image.bytes || self->reader.left > 0) {
+    bool is_same_image = self->image.data == image.data && self->image.bytes == image.bytes;
+    bool is_loaded = self->loading != NULL && is_same_image && self->reader.left == 0;
+    if (!is_loaded) {
         (void)load(app, image, &cursor, SIZE_MAX); /* It reads all. */
     }
     struct app_state *loaded = self->loading;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Each function calls the inner app, most of them between begin() and end() of the watch. */
+/* An app that wraps another one. Each function calls this inner app. A call that may take long runs
+ * between the callbacks begin() and end() of the "watch", which can time it. */
 #include "app/watched.h"
 
 static uint64_t begin_call(const struct raft_watched_app *self)
@@ -14,6 +15,7 @@ static void end_call(const struct raft_watched_app *self, uint64_t begin, const 
     }
 }
 
+/* Reports a result that is too large to the watch. Returns bytes. */
 static size_t check_result(const struct raft_watched_app *self, const char *name, size_t bytes)
 {
     if (bytes > RAFT_APP_RESULT_BYTES_MAX && self->watch != NULL) {
@@ -109,6 +111,7 @@ static bool load_state(struct raft_app *app, struct raft_span image, uint64_t *c
     return more;
 }
 
+/* Returns whether the inner app keeps its state on disk. *index is then its last applied entry. */
 static bool find_applied(struct raft_app *app, raft_index *index)
 {
     struct raft_watched_app *self = (struct raft_watched_app *)app;
@@ -123,7 +126,7 @@ static size_t recall_result(const struct raft_app *app, raft_index index, void *
     return check_result(self, "app.recall", self->inner->ops->recall(self->inner, index, result));
 }
 
-static void note_stored(struct raft_app *app, raft_index index)
+static void report_stored(struct raft_app *app, raft_index index)
 {
     const struct raft_watched_app *self = (const struct raft_watched_app *)app;
     uint64_t begin = begin_call(self);
@@ -133,7 +136,7 @@ static void note_stored(struct raft_app *app, raft_index index)
 
 static void destroy_app(struct raft_app *app)
 {
-    (void)app;
+    (void)app; /* The inner app is only borrowed. */
 }
 
 static const struct raft_app_ops watched_ops = {
@@ -150,7 +153,7 @@ static const struct raft_app_ops watched_ops = {
     .load = load_state,
     .applied = find_applied,
     .recall = recall_result,
-    .stored = note_stored,
+    .stored = report_stored,
 };
 
 struct raft_watched_app raft_watched_app(struct raft_app *inner, const struct raft_app_watch *watch,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Splits a line into words, with the quotes and variables of a shell. */
+/* Splits a line into words, with the quotes and variables of a shell. The add_*() functions consume
+ * a part of the line and add it to the present word. They return false after writing a message. */
 #include "base/words.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 #include "base/lookalike.h"
 
 struct splitting {
-    const char *at;
+    const char *at; /* the rest of the line */
     const struct raft_words_rules *rules;
     char *word; /* the present one */
     size_t used;
@@ -46,9 +47,10 @@ bool raft_words_split(const char *line, const struct raft_words_rules *rules,
             snprintf(message, message_bytes, "more than %d words", RAFT_WORDS_MAX);
             return false;
         }
-        const char *special = rules->value != NULL ? "'\"\\$" : "'\"\\";
+        const char *special = rules->value != NULL ? "'\"\\$" : "'\"\\"; /* $ if it has variables */
         words->is_quoted[words->count] = strchr(special, *splitting.at) != NULL;
-        bool is_good = add_word(&splitting, words->count + 1 == rules->words_max);
+        bool is_rest = words->count + 1 == rules->words_max;
+        bool is_good = add_word(&splitting, is_rest);
         words->words[words->count++] = splitting.word;
         if (!is_good) {
             return false;
@@ -64,7 +66,7 @@ void raft_words_finish(struct raft_words *words)
     words->count = 0;
 }
 
-/* Reads one word into splitting->word. is_rest: blanks do not end it. */
+/* Reads one word into splitting->word. is_rest: it is the last one, so blanks do not end it. */
 static bool add_word(struct splitting *splitting, bool is_rest)
 {
     bool is_good = true;
@@ -92,6 +94,7 @@ static bool add_piece(struct splitting *splitting)
     }
 }
 
+/* Adds one byte. Refuses a character that only looks like an ASCII one, such as a curly quote. */
 static bool add_plain(struct splitting *splitting)
 {
     const char *lookalike = raft_text_lookalike(splitting->at);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the state of large transfers, one link for each node or client. Reassembles large packets
- * from their fragments, and acknowledges them.
+ * Keeps the state of large transfers, one "link" for each node or client; a client has id 0.
+ * Reassembles large packets from their fragments, and acknowledges these by "reports".
+ * bulk_send.c is the sending half.
  */
 #include "comms/bulk.h"
 
@@ -21,7 +22,7 @@ struct raft_bulk *raft_bulk_create(const struct raft_bulk_options *options)
     bulk->options = *options;
     bulk->transfer = options->seed;
     bulk->generation = options->seed;
-    bulk->now = 1; /* 0 would mean that a fragment was not sent */
+    bulk->now = 1; /* A send time of 0 would mean that a fragment was not sent. */
     return bulk;
 }
 
@@ -158,7 +159,8 @@ raft_time raft_bulk_due(const struct raft_bulk *bulk)
 
 /* -- receiving ----------------------------------------------------------------------------------*/
 
-/* Whether this fragment belongs to a packet that came before the current one. */
+/* Whether this fragment belongs to a packet that came before the current one. The numbers of
+ * transfers wrap around. in.count is 0 if there is no current packet. */
 static bool is_old(const struct raft_bulk_link *link, const struct raft_datagram_header *header,
                    const struct raft_fragment *fragment)
 {
@@ -191,6 +193,7 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
     }
     if (!is_current(link, header, &fragment)) {
         link->incarnation = header->incarnation;
+        /* Each reassembly gets a new number, never 0. The sender then forgets older reports. */
         bulk->generation = bulk->generation == UINT32_MAX ? 1 : bulk->generation + 1;
         if (!raft_fragment_in_begin(&link->in, &fragment, bulk->generation)) {
             return RAFT_BULK_FULL;

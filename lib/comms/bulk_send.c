@@ -3,7 +3,7 @@
  * The sending half of bulk.h. Sends the first packet of each queue as fragments within a window,
  * and retransmits the fragments that no report (acknowledgement) covers. After several timeouts the
  * path counts as "narrow": it may drop large datagrams, so the packets are split into smaller
- * parts.
+ * parts. A "part" is the payload of one fragment. `append.term` is 0 if a packet has no entries.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@ enum {
     WINDOW_MIN = 2,        /* fragments */
     WINDOW_MAX = 128,
     TIMEOUTS_SLOW = 2,   /* in a row; then one fragment at a time is tried */
-    SILENCES_MIDWAY = 8, /* timeouts; then even a partly received packet is split again */
+    SILENCES_MIDWAY = 8, /* timeouts without a report; then a partly received packet is split too */
     TIMEOUTS_MAX = 12    /* in a row; then the receiver's queue is dropped */
 };
 
@@ -51,13 +51,13 @@ static bool already_covers(const struct raft_bulk_queued *packet,
            memcmp(packet->out.body, other->body.data, other->body.bytes) == 0;
 }
 
-/* A packet of one part is never acknowledged, so its loss would go unnoticed. Such a packet gets
- * the part size that passes every path. */
+/* Chooses small parts if the path is narrow, or if the packet would fit into one large part. A
+ * single part is never acknowledged, so its loss would go unnoticed. */
 static uint32_t choose_part_bytes(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
                                   const struct raft_bulk_packet *packet)
 {
-    bool is_narrow = bulk->now < link->narrow_until || packet->body.bytes <= packet->part_bytes;
-    return packet->may_drop_large && is_narrow ? RAFT_BULK_NARROW_BYTES : packet->part_bytes;
+    bool wants_small = bulk->now < link->narrow_until || packet->body.bytes <= packet->part_bytes;
+    return packet->may_drop_large && wants_small ? RAFT_BULK_NARROW_BYTES : packet->part_bytes;
 }
 
 static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
@@ -185,7 +185,7 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     for (;;) {
         uint8_t head[RAFT_FRAGMENT_HEAD_BYTES];
         uint32_t index = raft_fragment_out_next(out, window, bulk->now);
-        if (index == out->count) {
+        if (index == out->count) { /* No fragment may be sent at present. */
             return;
         }
         struct raft_span part = raft_fragment_out_part(out, index, head);
@@ -214,7 +214,7 @@ static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
 }
 
 /* Marks a fragment as lost if its report is overdue. */
-static void expire(const struct raft_bulk *bulk, struct raft_bulk_link *link)
+static void expire_overdue(const struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     if (bulk->now > link->rto.wait_us) {
         raft_fragment_out_expire(&link->queue->out, bulk->now - link->rto.wait_us);
@@ -225,13 +225,13 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
                       struct raft_span report)
 {
     struct raft_bulk_link *link = raft_bulk_find(bulk, from);
-    raft_time sent = 0;
+    raft_time sent_at = 0; /* of an acknowledged fragment; 0 = no round trip was measured */
     if (link == NULL || link->queue == NULL ||
-        !raft_fragment_out_report(&link->queue->out, report, &sent)) {
+        !raft_fragment_out_report(&link->queue->out, report, &sent_at)) {
         return;
     }
-    if (sent != 0) {
-        raft_rto_add_sample(&link->rto, bulk->now - sent);
+    if (sent_at != 0) {
+        raft_rto_add_sample(&link->rto, bulk->now - sent_at);
     }
     link->peer = *from;
     link->timeouts = 0;
@@ -241,7 +241,7 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
     if (link->queue->out.missing == 0) {
         drop_first(bulk, link);
     } else {
-        expire(bulk, link);
+        expire_overdue(bulk, link);
     }
     fill_window(bulk, link);
 }
@@ -274,6 +274,7 @@ static bool split_queue_smaller(struct raft_bulk *bulk, struct raft_bulk_link *l
     return true;
 }
 
+/* Handles a timeout. Both counters rise, but only a report resets `silences`. */
 void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     link->silences++;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* A comms adapter without sockets: a callback carries its packets. */
+/* A comms adapter without sockets. It gives each outgoing packet to a callback, the "sink". Its
+ * owner passes incoming packets to raft_comms_memory_deliver(). */
 #include <stdlib.h>
 
 #include "comms/comms.h"
 
 struct memory_comms {
     struct raft_comms base;
-    raft_id self;
+    raft_id own_id;
     raft_comms_memory_sink sink;
     void *sink_context;
     raft_comms_receiver receiver; /* NULL = not started */
@@ -46,7 +47,8 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
 static enum raft_error introduce_node(struct raft_comms *comms,
                                       const struct raft_endpoint *endpoint)
 {
-    return endpoint->id == 0 || endpoint->id == cast_comms(comms)->self ? RAFT_INVALID : RAFT_OK;
+    bool is_peer = endpoint->id != 0 && endpoint->id != cast_comms(comms)->own_id;
+    return is_peer ? RAFT_OK : RAFT_INVALID;
 }
 
 /* This adapter keeps no list of nodes. */
@@ -106,7 +108,7 @@ struct raft_comms *raft_comms_memory_create(raft_id self, raft_comms_memory_sink
         return NULL;
     }
     comms->base.ops = &memory_ops;
-    comms->self = self;
+    comms->own_id = self;
     comms->sink = sink;
     comms->sink_context = context;
     return &comms->base;
@@ -118,7 +120,7 @@ void raft_comms_memory_deliver(struct raft_comms *comms, const struct raft_packe
     struct memory_comms *self = cast_comms(comms);
     if (self->receiver == NULL) {
         self->counters.dropped[RAFT_DROP_NOT_STARTED]++;
-    } else if (packet->to != self->self) {
+    } else if (packet->to != self->own_id) {
         self->counters.dropped[RAFT_DROP_RECEIVER]++;
     } else {
         self->counters.received++;

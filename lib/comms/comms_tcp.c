@@ -63,9 +63,9 @@ static struct tcp_comms *cast_comms(struct raft_comms *comms)
 
 /* -- sending ------------------------------------------------------------------------------------*/
 
-/* Sends self->outgoing on the link to the receiver. If no link is connected, it is also sent on an
- * inbound connection: `address`, or for NULL the one that the node used last. bytes = 0 counts as
- * lost. */
+/* Sends self->outgoing on the link to the receiver. If no link is connected, also sends it on an
+ * inbound connection: `address`, or if that is NULL, the one that the receiver has used last.
+ * bytes = 0 means that the encoding has failed, and counts as a lost packet. */
 static void send_outgoing(struct tcp_comms *self, const struct raft_packet *packet,
                           const struct raft_address *address, size_t bytes)
 {
@@ -88,7 +88,8 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
     self->counts.lost += !is_sent && !has_link;
 }
 
-/* Sends self->outgoing on the lane that vote requests use. */
+/* A link has two connections ("lanes"), one for bulk data and one for urgent packets. The type of a
+ * packet chooses the lane, so this sends self->outgoing as if it were a vote request. */
 static void send_urgent(struct tcp_comms *self, raft_id to, const struct raft_address *address,
                         size_t bytes)
 {
@@ -103,7 +104,7 @@ static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *
 {
     struct raft_node_address to = {.id = packet->to};
     size_t bytes = 0;
-    if (packet->to == 0 && address != NULL) {
+    if (packet->to == 0 && address != NULL) { /* Id 0 is a client. */
         raft_peers_find_pairing(address, &to);
     }
     if (self->net.receiver != NULL) {
@@ -138,6 +139,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
                   encode_outgoing(self, packet, address));
 }
 
+/* Sends the packet with some flipped bits, for a link that corrupts. */
 static void spoil_packet(struct raft_comms *comms, const struct raft_packet *packet,
                          uint64_t random_bits)
 {
@@ -168,7 +170,8 @@ static void copy_counters(const struct raft_comms *comms, struct raft_comms_coun
     counters->bytes_sent = self->counts.bytes_sent;
     counters->dropped[RAFT_DROP_SEND] = self->counts.lost;
     raft_peers_note_refusal(counters, self->counts.refusal);
-    counters->refused = counters->refused != 0 ? self->counts.refused : 0;
+    bool does_errno_count = counters->refused != 0; /* Only some errors count as refusals. */
+    counters->refused = does_errno_count ? self->counts.refused : 0;
 }
 
 /* -- receiving ----------------------------------------------------------------------------------*/
@@ -187,7 +190,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
 {
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, header);
     if (inbound != NULL && drop == RAFT_DROP_NONE) {
-        /* An evicted sender needs no cleanup here. */
+        /* Remembers the sender's address. An evicted sender needs no cleanup here. */
         (void)raft_peers_follow(&self->net.peers, header, &inbound->source);
     }
     size_t bytes = raft_sealed_answer(self->net.peers.seal, header, self->net.peers.incarnation,
@@ -250,12 +253,12 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_NONE) {
         bool is_misaddressed = drop == RAFT_DROP_RECEIVER || drop == RAFT_DROP_CLUSTER;
-        return !is_misaddressed || raft_datagram_verify(datagram) != RAFT_DROP_NONE;
+        return !(is_misaddressed && raft_datagram_verify(datagram) == RAFT_DROP_NONE);
     }
-    bool is_first = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
+    bool is_newly_proven = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
         from = make_reply_address(self, inbound);
-    } else if (is_first) {
+    } else if (is_newly_proven) {
         raft_tcp_links_reset_backoff(&self->links, packet.from);
     }
     if (packet.from != 0 && !self->has_greeted) {
@@ -331,7 +334,7 @@ static void read_link(struct tcp_comms *self, uint32_t tag, uint32_t *budget)
         if (self->net.receiver != NULL) {
             (void)receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
         }
-        *budget -= *budget > 0;
+        *budget -= *budget > 0 ? 1 : 0;
     }
 }
 

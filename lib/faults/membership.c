@@ -2,6 +2,7 @@
  *
  * Updates network faults (faults.h) when nodes are added or removed. Bit d of fault->row[s] is the
  * link from slot s to slot d. The extra slot RAFT_FAULT_LATER stands for nodes added later.
+ * fault->target is the text that tells users which nodes or links the fault affects.
  */
 #include <string.h>
 
@@ -20,7 +21,7 @@ uint64_t raft_fault_slots(const struct raft_fault *fault)
     return slots;
 }
 
-/* Do a node's links depend on its position among the others? */
+/* Whether it is a ring or a chain, where a node's links depend on its position. Sets *kind. */
 static bool depends_on_order(const struct raft_fault *fault, enum raft_partition *kind)
 {
     return raft_partition_parse(fault->kind, kind) &&
@@ -35,7 +36,7 @@ bool raft_fault_is_over(const struct raft_fault *fault)
     for (uint32_t slot = 0; slot <= RAFT_FAULT_LATER; slot++) {
         any |= fault->row[slot];
     }
-    return any == 0 && !depends_on_order(fault, &kind);
+    return any == 0 && !depends_on_order(fault, &kind); /* A ring may cut again with more nodes. */
 }
 
 /* Makes the matrix of a ring or a chain for these nodes. It is empty while there are too few. */
@@ -66,8 +67,8 @@ static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, co
 static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 {
     for (uint32_t other = 0; other <= RAFT_FAULT_LATER; other++) {
-        bool is_later = is_taken && (fault->row[other] & RAFT_FAULT_LATER_BIT) != 0;
-        fault->row[other] = (fault->row[other] & ~BIT(slot)) | (is_later ? BIT(slot) : 0);
+        bool inherits = is_taken && (fault->row[other] & RAFT_FAULT_LATER_BIT) != 0;
+        fault->row[other] = (fault->row[other] & ~BIT(slot)) | (inherits ? BIT(slot) : 0);
     }
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
@@ -83,6 +84,7 @@ static void renew_target(struct raft_fault *fault, bool target_lists_sides, cons
     }
 }
 
+/* `seen` has the former node of each slot, and `ids` the present one; 0 = the slot is free. */
 void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_MAX],
                        const raft_id ids[RAFT_NODES_MAX])
 {

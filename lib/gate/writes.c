@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Wraps the log's writer, so that the gate can hold writes back. A read waits for the writes before
- * it, because its result contains them.
+ * Wraps the log's writer, so that the gate can hold writes back. A "call" is one operation of the
+ * writer. A read waits for the writes before it, because its result must contain them.
  */
 #include "gate/internal.h"
 
@@ -13,12 +13,12 @@ static void drop(struct raft_gate_input *input)
 const struct raft_gate_input_ops raft_gate_call_ops = {.drop = drop,
                                                        .describe = raft_gate_call_text};
 
-/* is_checked: it has hit its breakpoint, and must not hit it again when it passes. */
-static void hold(struct raft_gate *gate, struct raft_operation *call, bool is_checked)
+/* Queues a call at the gate. has_hit: a breakpoint has stopped it, and must not stop it again. */
+static void hold(struct raft_gate *gate, struct raft_operation *call, bool has_hit)
 {
     call->input.ops = &raft_gate_call_ops;
     call->input.kind = RAFT_GATE_OUTGOING;
-    call->input.is_checked = is_checked;
+    call->input.is_checked = has_hit;
     raft_gate_put(gate, &call->input);
 }
 
@@ -31,8 +31,9 @@ static bool stops_before_write(struct raft_gate *gate, uint64_t seq, bool is_ste
 
 void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call)
 {
-    if (call->kind == RAFT_OPERATION_PERSIST && !call->input.is_checked &&
-        stops_before_write(gate, call->number, gate->is_closed)) {
+    bool may_stop = call->kind == RAFT_OPERATION_PERSIST && !call->input.is_checked;
+    bool is_step = gate->is_closed; /* A write passes a closed gate only by a user's step. */
+    if (may_stop && stops_before_write(gate, call->number, is_step)) {
         hold(gate, call, true);
         return;
     }
@@ -52,9 +53,9 @@ static void submit_write(struct raft_writer *writer, uint64_t seq,
                          const struct raft_log_write *write)
 {
     struct raft_gate *gate = find_gate(writer);
-    bool stops = gate->held_calls == 0 && stops_before_write(gate, seq, false);
-    if (gate->held_calls > 0 || stops) {
-        hold(gate, raft_operation_persist(seq, write), stops);
+    bool has_hit = gate->held_calls == 0 && stops_before_write(gate, seq, false);
+    if (gate->held_calls > 0 || has_hit) {
+        hold(gate, raft_operation_persist(seq, write), has_hit);
     } else {
         gate->inner_writer->ops->submit(gate->inner_writer, seq, write);
     }

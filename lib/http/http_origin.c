@@ -21,7 +21,7 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
     if (strlen(sent) != bytes) {
         return false;
     }
-    unsigned different = 0;
+    unsigned different = 0; /* Compares all bytes, so that the time does not show which differs. */
     for (size_t i = 0; i < bytes; i++) {
         different |= (unsigned)(sent[i] ^ token[i]);
     }
@@ -37,8 +37,10 @@ bool raft_http_is_from_page(const struct raft_http_reader *reader)
     }
     const char *origin = raft_http_find_header(reader, "Origin", NULL);
     const char *host = reader->host;
-    return origin != NULL && (host == NULL || strncasecmp(origin, scheme, sizeof scheme - 1) != 0 ||
-                              strcasecmp(origin + sizeof scheme - 1, host) != 0);
+    bool is_own_origin = origin != NULL && host != NULL &&
+                         strncasecmp(origin, scheme, sizeof scheme - 1) == 0 &&
+                         strcasecmp(origin + sizeof scheme - 1, host) == 0;
+    return origin != NULL && !is_own_origin;
 }
 
 bool raft_http_is_local_name(const char *host)
@@ -55,8 +57,8 @@ bool raft_http_is_local_name(const char *host)
     if (bytes < sizeof endpoint.host) {
         memcpy(endpoint.host, name, bytes);
         if (raft_endpoint_parse(&endpoint, &address) == RAFT_OK) {
-            /* Refuses 0.0.0.0, :: and ::ffff:a.b.c.d: they can reach the loopback, but browsers do
-             * not treat them as local. */
+            /* DNS cannot redirect a numeric address. But 0.0.0.0, :: and ::ffff:a.b.c.d can reach
+             * the loopback, although browsers do not treat them as local. */
             return address.any.sa_family == AF_INET
                        ? address.v4.sin_addr.s_addr != htonl(INADDR_ANY)
                        : !IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr) &&
@@ -66,7 +68,7 @@ bool raft_http_is_local_name(const char *host)
     if (bytes > 0 && name[bytes - 1] == '.') {
         bytes--; /* the dot of the root domain */
     }
-    bool is_local = memchr(name, '.', bytes) == NULL;
+    bool is_local = memchr(name, '.', bytes) == NULL; /* No web site has a name without a dot. */
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         size_t ending = strlen(endings[i]);
         is_local |= bytes > ending && strncasecmp(name + bytes - ending, endings[i], ending) == 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds, parses and prints JSON with jansson. */
+/* Builds, parses and prints JSON with jansson. A struct raft_json is its json_t. */
 #include "json/json.h"
 
 #include <inttypes.h>
@@ -25,6 +25,7 @@ static json_t *unwrap_value(const struct raft_json *value)
     return (json_t *)value;
 }
 
+/* Sets a key of an object, or with key NULL appends to an array. `to` owns the value then. */
 static void add_value(struct raft_json *to, const char *key, json_t *value)
 {
     ASSERT(value != NULL); /* out of memory */
@@ -43,9 +44,11 @@ static char *repair_utf8(const char *text, size_t count, size_t *repaired_bytes)
     for (size_t i = 0; i < count;) {
         uint32_t code;
         size_t bytes = raft_text_decode((const uint8_t *)text + i, count - i, &code);
-        memcpy(repaired + end, bytes == 0 ? replacement : text + i, bytes == 0 ? 3 : bytes);
-        end += bytes == 0 ? 3 : bytes;
-        i += bytes == 0 ? 1 : bytes;
+        bool is_valid = bytes > 0;
+        size_t written = is_valid ? bytes : sizeof replacement - 1;
+        memcpy(repaired + end, is_valid ? text + i : replacement, written);
+        end += written;
+        i += is_valid ? bytes : 1;
     }
     repaired[end] = 0;
     *repaired_bytes = end;
@@ -235,7 +238,7 @@ static bool is_too_deep(const char *text, size_t bytes)
     for (size_t i = 0; i < bytes; i++) {
         if (is_quoted) {
             is_quoted = text[i] != '"';
-            i += text[i] == '\\' ? 1 : 0;
+            i += text[i] == '\\' ? 1 : 0; /* Skips the escaped character. */
         } else if (text[i] == '"') {
             is_quoted = true;
         } else if (text[i] == '{' || text[i] == '[') {

@@ -20,7 +20,7 @@
 static const char file_name[] = "last_write";
 
 /* Returns a hash of the kernel's boot id. It is odd, because 0 means that the id is not known. */
-static uint64_t read_boot(void)
+static uint64_t hash_boot_id(void)
 {
     char id[64];
     raft_process_read_boot(id, sizeof id);
@@ -45,8 +45,8 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
         raft_record_open((struct raft_span){&raw, sizeof raw}, &record, sizeof record) == RAFT_OK) {
         uint64_t modified = to_nanoseconds(status.st_mtim);
         found->record = record;
-        found->is_same_boot = record.boot != 0 && record.boot == read_boot();
-        /* After a power failure the times can be those of a later write than the content. */
+        found->is_same_boot = record.boot != 0 && record.boot == hash_boot_id();
+        /* Only within one boot: after a power failure, mtime may be that of a lost later write. */
         found->is_overwritten =
             found->is_same_boot && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
         found->is_touched = modified != to_nanoseconds(status.st_ctim);
@@ -72,11 +72,11 @@ static void open_file(struct raft_last_write *file)
 
 void raft_last_write_open(struct raft_last_write *file, int directory_fd)
 {
-    *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = read_boot()};
+    *file = (struct raft_last_write){.directory_fd = directory_fd, .record.boot = hash_boot_id()};
     open_file(file);
 }
 
-/* Returns whether it has made the file. */
+/* Writes the record. Returns whether it had to create the file again, after remove_file(). */
 static bool write_with_time(struct raft_last_write *file, uint64_t time)
 {
     struct raft_last_write_record *record = &file->record;
@@ -97,13 +97,13 @@ static bool write_with_time(struct raft_last_write *file, uint64_t time)
 static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);
-    bool is_new = write_with_time(file, begin);
+    bool is_created = write_with_time(file, begin);
     uint64_t end = raft_clock_read(CLOCK_REALTIME);
     if (end > begin + RAFT_LAST_WRITE_NS_MAX / 2) {
-        is_new |= write_with_time(file, end + (end - begin));
+        is_created |= write_with_time(file, end + (end - begin));
     }
-    /* A second sync of the same file would prove nothing, so the next write makes a new one. */
-    if (is_new && raft_last_write_sync(file) != RAFT_OK) {
+    /* After a failed sync, a second one would prove nothing. So the next write makes a new file. */
+    if (is_created && raft_last_write_sync(file) != RAFT_OK) {
         remove_file(file);
     }
 }
@@ -123,7 +123,8 @@ enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_
     file->record.seq = seq;
     raft_frame_put_end(&file->record.end, sizeof file->record.end, summary);
     write_record(file);
-    bool must_sync = seq <= 1 && file->fd >= 0;
+    bool is_first_frame = seq <= 1; /* Nothing else would show that the journal had a frame. */
+    bool must_sync = is_first_frame && file->fd >= 0;
     return must_sync && fdatasync(file->fd) != 0 ? RAFT_IO : RAFT_OK;
 }
 
@@ -135,7 +136,7 @@ enum raft_error raft_last_write_sync(const struct raft_last_write *file)
 
 void raft_last_write_close(struct raft_last_write *file)
 {
-    if (file->record.transaction != 0) { /* Else the file still describes the former run. */
+    if (file->record.transaction != 0) { /* 0: the file still describes the former process. */
         file->record.is_closed = true;
         write_record(file);
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Checks each write against the rules of a Raft log, before it is stored. The "summary" is the part
- * of the state of a log that these rules need; a valid write updates it.
+ * of the state of a log that these rules need; a valid write updates it. Its `base` is the index
+ * before the first stored entry. The file also has small helpers that all log adapters share.
  */
 #include "log/rules.h"
 
@@ -11,7 +12,7 @@
 static bool is_term_and_vote_valid(const struct raft_log_summary *summary,
                                    const struct raft_log_write *write)
 {
-    if (write->edited) {
+    if (write->edited) { /* `raftctl poke` may break this rule on purpose. */
         return true;
     }
     if (write->term != summary->term) {
@@ -31,7 +32,8 @@ void raft_log_summary_to_state(const struct raft_log_summary *summary, struct ra
     state->lost = summary->lost;
 }
 
-/* Nothing is missing once the log is as up-to-date as it was (raft/repair.c). */
+/* `lost` is the end that the log had before it lost entries. Clears it once the log is as
+ * up-to-date again (raft/repair.c). */
 static void clear_lost_if_repaired(struct raft_log_summary *summary)
 {
     const struct raft_last last = {summary->last, summary->last_term};
@@ -85,7 +87,7 @@ static bool is_well_formed(const struct raft_snapshot *snapshot)
 }
 
 /* Also raises the commit index, because a snapshot contains only committed entries. */
-static void note_snapshot(struct raft_log_summary *summary, const struct raft_snapshot *snapshot)
+static void set_snapshot(struct raft_log_summary *summary, const struct raft_snapshot *snapshot)
 {
     summary->snapshot = *snapshot;
     if (summary->commit < snapshot->index) {
@@ -116,13 +118,15 @@ raft_index raft_log_summary_needed_index(const struct raft_log_summary *summary,
 {
     if (write->install != NULL) {
         raft_index index = write->install->index;
-        return write->keep_suffix && index >= summary->base && index <= summary->last ? index : 0;
+        bool is_in_log = index >= summary->base && index <= summary->last;
+        return write->keep_suffix && is_in_log ? index : 0;
     }
     bool is_valid_truncation =
         raft_log_truncates(summary->last, write) && write->truncate > summary->commit;
     return is_valid_truncation ? write->truncate - 1 : 0;
 }
 
+/* needed_term is the term of the entry that becomes the last one. */
 static enum raft_error truncate_summary(struct raft_log_summary *summary,
                                         const struct raft_log_write *write, raft_term needed_term)
 {
@@ -138,7 +142,7 @@ static enum raft_error truncate_summary(struct raft_log_summary *summary,
 }
 
 /* Raft paper figure 13, InstallSnapshot: later entries stay only if the log has the snapshot's last
- * entry. */
+ * entry. needed_term is the term that the log has at this index. */
 static enum raft_error install_summary(struct raft_log_summary *summary,
                                        const struct raft_log_write *write, raft_term needed_term)
 {
@@ -153,7 +157,7 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
         summary->last = snapshot->index;
         summary->last_term = snapshot->term;
     }
-    note_snapshot(summary, snapshot);
+    set_snapshot(summary, snapshot);
     return RAFT_OK;
 }
 
@@ -193,13 +197,14 @@ enum raft_error raft_log_summary_compact(struct raft_log_summary *summary,
                                          const struct raft_snapshot *snapshot, raft_index first,
                                          raft_term stored)
 {
-    if (!is_well_formed(snapshot) || snapshot->index <= summary->snapshot.index ||
-        snapshot->index > summary->last || snapshot->term != stored || first <= summary->base ||
-        first > snapshot->index + 1) {
+    bool is_newer = snapshot->index > summary->snapshot.index;
+    bool matches_log = snapshot->index <= summary->last && snapshot->term == stored;
+    bool is_first_valid = first > summary->base && first <= snapshot->index + 1;
+    if (!is_well_formed(snapshot) || !is_newer || !matches_log || !is_first_valid) {
         return RAFT_INVALID;
     }
     summary->base = first - 1;
-    note_snapshot(summary, snapshot);
+    set_snapshot(summary, snapshot);
     return RAFT_OK;
 }
 

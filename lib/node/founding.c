@@ -10,6 +10,7 @@
  * Restore: one node has a backup. All other members are empty, and name it as their only founder
  * (options.founder). This node then founds the cluster again. For an upgrade see upgrade.c.
  *
+ * A node's "folder" is the id of its data directory; 0 = it has none, or it is not known.
  * raft_native_wait() reports what a node waits for (wait.h), also in the cases of copies.c.
  */
 #include "base/hash.h"
@@ -56,6 +57,7 @@ static raft_time silence_time(const struct raft_native *node)
     return time < SILENCE_US_MAX ? time : SILENCE_US_MAX;
 }
 
+/* During a restore, the empty members count as founders too. */
 static bool is_empty_founder(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -108,6 +110,7 @@ static struct founder_answers count_answers(struct raft_native *node)
     return answers;
 }
 
+/* Whether the extra wait of extend_listening() goes on, because a node has not reported. */
 static bool awaits_missing(struct raft_native *node)
 {
     return node->now < node->founding.awaits_until && count_answers(node).missing != 0;
@@ -115,6 +118,7 @@ static bool awaits_missing(struct raft_native *node)
 
 void raft_node_founding_begin(struct raft_native *node)
 {
+    /* With options.fresh, the caller knows that the cluster is new. */
     node->founding.listens_until = node->now + (node->options.fresh ? 0 : listen_time(node));
     node->founding.due = node->now + (is_empty_founder(node) ? 0 : silence_time(node));
 }
@@ -138,7 +142,7 @@ bool raft_node_founding_listens(const struct raft_native *node)
 }
 
 /* A node with entries notes whether a peer has entries too (the "witness"), and which peers wait
- * for a restore. is_answer: a stamped state packet from a peer that has heard this process. */
+ * for a restore. is_answer: a state packet of a peer that has a folder and has heard us. */
 void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
                                     const struct raft_packet *packet)
 {
@@ -179,8 +183,8 @@ static void note_packet_when_empty(struct raft_native *node, struct raft_peer_in
         bool is_vote =
             packet->kind != RAFT_PACKET_STATE && packet->message.type == RAFT_MESSAGE_VOTE;
         bool was_empty = peer_info->is_empty;
-        peer_info->is_empty |=
-            is_answer || (is_vote && node->options.founding != RAFT_FOUNDING_ALL);
+        bool counts_vote = is_vote && node->options.founding != RAFT_FOUNDING_ALL;
+        peer_info->is_empty |= is_answer || counts_vote;
         if (peer_info->is_empty && !was_empty) {
             extend_listening(node);
         }
@@ -209,9 +213,10 @@ raft_id raft_node_founding_awaits(const struct raft_native *node)
 bool raft_node_founding_is_allowed(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    if (node->folders.label.folder == 0 || node->folders.label.founding != 0 ||
-        node->folders.has_entries || options->founding == RAFT_FOUNDING_NEVER ||
-        raft_node_founding_listens(node) || awaits_missing(node)) {
+    bool is_in_cluster = node->folders.label.founding != 0 || node->folders.has_entries;
+    if (node->folders.label.folder == 0 || is_in_cluster ||
+        options->founding == RAFT_FOUNDING_NEVER || raft_node_founding_listens(node) ||
+        awaits_missing(node)) {
         return false;
     }
     const struct founder_answers answers = count_answers(node);
@@ -228,10 +233,11 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
     return count_answers(node).has_older ? RAFT_STANDING_NORMAL : RAFT_STANDING_FOUNDS;
 }
 
+/* Returns when to query the other nodes next; UINT64_MAX = never. */
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    /* A registered voter that never founds and knows no copy needs only its election timer. */
+    /* A registered voter (folders.h) needs no queries if it never founds and knows no copy. */
     bool is_plain_voter = options->founding == RAFT_FOUNDING_NEVER &&
                           !node->folders.is_unregistered && node->copies.copied_voter == 0;
     bool others_may_found = options->others.count != 0 && !options->has_launcher;
@@ -253,8 +259,9 @@ void raft_node_founding_run(struct raft_native *node)
     }
     struct raft_status status;
     raft_status(node->core, &status);
-    if (status.leader != 0 && status.election_deadline == UINT64_MAX) {
-        raft_node_campaign(&node->base); /* A non-voter only forgets its silent leader. */
+    bool has_election_timer = status.election_deadline != UINT64_MAX;
+    if (status.leader != 0 && !has_election_timer) {
+        raft_node_campaign(&node->base); /* A non-voter does not campaign: it forgets its leader. */
     }
 }
 
@@ -436,8 +443,8 @@ static struct raft_node_wait find_founder_wait(struct raft_native *node)
         return wait;
     }
     raft_time until = node->founding.listens_until;
-    bool has_seen_entries =
-        until == UINT64_MAX || (node->founding.witness != 0 && node->now < until);
+    bool has_seen_commit = until == UINT64_MAX;
+    bool has_seen_entries = has_seen_commit || (node->founding.witness != 0 && node->now < until);
     if (options->founding == RAFT_FOUNDING_NEVER || has_seen_entries) {
         wait.kind = RAFT_WAIT_LEADER;
     } else if (raft_node_founding_listens(node) || awaits_missing(node)) {

@@ -17,8 +17,7 @@
 #include "serializer/body.h"
 #include "serializer/cursor.h"
 
-/* DEPTH_MAX: nested arrays. */
-enum { DEPTH_MAX = 4, SCRATCH_BYTES = 4 << 20, DIGITS_MAX = 20 };
+enum { DEPTH_MAX = 4 /* nested arrays */, SCRATCH_BYTES = 4 << 20, DIGITS_MAX = 20 };
 
 struct json_serializer {
     struct raft_serializer base;
@@ -53,7 +52,7 @@ static void put_text(struct output *output, const char *text)
     }
 }
 
-/* Writes a msgpack type byte, then a big-endian number of `bytes` bytes. */
+/* Writes a "lead", the type byte of msgpack, then a big-endian number of `bytes` bytes. */
 static void put_lead(struct output *output, enum lead lead, uint64_t number, unsigned bytes)
 {
     uint8_t *at = reserve(output, 1 + (size_t)bytes);
@@ -81,8 +80,8 @@ static void write_bytes(struct output *output, struct raft_span bytes)
     }
 }
 
-/* Writes the next value, unless it is an array: then it returns false, and its size in *count. */
-static bool write_value(struct output *output, struct raft_reader *reader, uint64_t *count)
+/* Writes the next value if it is a scalar. For an array, returns false and sets *count instead. */
+static bool write_scalar(struct output *output, struct raft_reader *reader, uint64_t *count)
 {
     uint8_t lead = peek(reader);
     char digits[DIGITS_MAX + 1];
@@ -112,25 +111,25 @@ static size_t msgpack_to_json(struct raft_span body, void *buffer, size_t bytes)
     int depth = 0;
     raft_reader_init(&reader, body);
     do {
-        bool is_scalar = write_value(&output, &reader, &count);
+        bool is_scalar = write_scalar(&output, &reader, &count);
         if (!is_scalar && depth < DEPTH_MAX) {
             put_text(&output, "[");
             left[depth++] = count + 1; /* The loop below subtracts 1 at once. */
         }
-        bool is_first = !is_scalar;
+        bool needs_comma = is_scalar; /* None follows a "[". */
         while (depth > 0 && --left[depth - 1] == 0) {
             put_text(&output, "]");
             depth--;
-            is_first = false;
+            needs_comma = true;
         }
-        put_text(&output, depth > 0 && !is_first ? "," : "");
+        put_text(&output, depth > 0 && needs_comma ? "," : "");
     } while (depth > 0 && !reader.bad);
     return output.full || !raft_reader_finish(&reader) ? 0 : output.used;
 }
 
 /* -- text to msgpack ---------------------------------------------------------------------------*/
 
-static bool take_character(struct raft_reader *reader, char character)
+static bool skip_if_next(struct raft_reader *reader, char character)
 {
     bool is_there = peek(reader) == (uint8_t)character;
     if (is_there) {
@@ -143,14 +142,14 @@ static void read_number(struct raft_reader *reader, struct output *output)
 {
     uint64_t number = 0;
     int digits = 0;
-    bool is_zero = peek(reader) == '0';
+    bool begins_with_zero = peek(reader) == '0';
     while (peek(reader) >= '0' && peek(reader) <= '9' && !reader->bad) {
         uint64_t digit = raft_reader_number(reader, 1) - '0';
         raft_reader_require(reader, number <= (UINT64_MAX - digit) / 10);
         number = number * 10 + digit;
         digits++;
     }
-    raft_reader_require(reader, digits > 0 && (!is_zero || digits == 1));
+    raft_reader_require(reader, digits > 0 && (!begins_with_zero || digits == 1));
     put_lead(output, LEAD_UINT64, number, 8);
 }
 
@@ -161,7 +160,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
     size_t characters = end == NULL ? 0 : (size_t)(end - reader->next);
     struct raft_span text = raft_reader_span(reader, characters);
     size_t bytes = 0;
-    raft_reader_require(reader, take_character(reader, '"'));
+    raft_reader_require(reader, skip_if_next(reader, '"'));
     size_t header = output->used;
     put_lead(output, LEAD_BIN32, 0, 4);
     uint8_t *to = reserve(output, characters / 4 * 3);
@@ -182,7 +181,7 @@ static void read_bool(struct raft_reader *reader, struct output *output, const c
 
 static void read_scalar(struct raft_reader *reader, struct output *output)
 {
-    if (take_character(reader, '"')) {
+    if (skip_if_next(reader, '"')) {
         read_bytes(reader, output);
     } else if (peek(reader) == 't') {
         read_bool(reader, output, "true");
@@ -214,7 +213,7 @@ static void open_array(struct raft_reader *reader, struct output *output,
 static void close_arrays(struct raft_reader *reader, struct output *output,
                          struct open_arrays *open_arrays)
 {
-    while (open_arrays->depth > 0 && !output->full && take_character(reader, ']')) {
+    while (open_arrays->depth > 0 && !output->full && skip_if_next(reader, ']')) {
         open_arrays->depth--;
         (void)raft_bytes_put(output->data + open_arrays->at[open_arrays->depth],
                              open_arrays->count[open_arrays->depth], 4);
@@ -232,16 +231,16 @@ static bool json_to_msgpack(struct raft_span text, uint8_t *scratch, struct raft
         if (open_arrays.depth > 0) {
             open_arrays.count[open_arrays.depth - 1]++;
         }
-        if (take_character(&reader, '[')) {
+        if (skip_if_next(&reader, '[')) {
             open_array(&reader, &output, &open_arrays);
             if (peek(&reader) != ']') {
-                continue;
+                continue; /* The first element follows without a comma. */
             }
         } else {
             read_scalar(&reader, &output);
         }
         close_arrays(&reader, &output, &open_arrays);
-        raft_reader_require(&reader, open_arrays.depth == 0 || take_character(&reader, ','));
+        raft_reader_require(&reader, open_arrays.depth == 0 || skip_if_next(&reader, ','));
     } while (open_arrays.depth > 0 && !reader.bad && !output.full);
     *body = (struct raft_span){scratch, output.used};
     return !output.full && raft_reader_finish(&reader);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  * The blocking calls for other threads: raft_server_call and raft_server_ask send a command to the
  * event loop and wait for its answer. Also counts the threads that use a server (acquire, release),
- * so that raft_server_free can wait for them.
+ * so that raft_server_free can wait for them, and reads the node's status for them.
  */
 #include <pthread.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ struct caller {
     bool is_abandoned; /* the wait has timed out; the loop frees the caller */
     enum raft_error error;
     struct raft_server_reply reply;
-    void *buffer;
+    void *buffer; /* of the waiting thread, for the result */
     size_t buffer_bytes;
 };
 
@@ -44,6 +44,7 @@ static void copy_reply(struct caller *caller, const struct raft_server_reply *re
     }
 }
 
+/* Runs on the loop's thread when the command has its reply. */
 static void wake_caller(void *context, const struct raft_server_reply *reply)
 {
     struct caller *caller = context;
@@ -60,12 +61,12 @@ static void wake_caller(void *context, const struct raft_server_reply *reply)
     }
 }
 
-static enum raft_error wait_answer(struct caller *caller, uint32_t timeout_ms,
-                                   struct raft_server_reply *reply)
+static enum raft_error wait_for_answer(struct caller *caller, uint32_t timeout_ms,
+                                       struct raft_server_reply *reply)
 {
     const struct timespec until = raft_clock_after(timeout_ms);
     int failed = pthread_mutex_lock(&caller->lock);
-    while (failed == 0 && !caller->is_answered) {
+    while (failed == 0 && !caller->is_answered) { /* A timeout sets `failed` too. */
         failed = pthread_cond_timedwait(&caller->answered, &caller->lock, &until);
     }
     bool is_answered = caller->is_answered;
@@ -89,7 +90,7 @@ static enum raft_error send_and_wait(struct raft_server *server, send_function s
     if (wait == NULL || reply == NULL) {
         return RAFT_INVALID;
     }
-    *reply = (struct raft_server_reply){.status = RAFT_REPLY_BUSY};
+    *reply = (struct raft_server_reply){.status = RAFT_REPLY_BUSY}; /* = it was not executed */
     if (server == NULL) {
         return RAFT_CLOSED;
     }
@@ -107,7 +108,7 @@ static enum raft_error send_and_wait(struct raft_server *server, send_function s
         free_caller(caller);
         return error;
     }
-    return wait_answer(caller, wait->timeout_ms, reply);
+    return wait_for_answer(caller, wait->timeout_ms, reply);
 }
 
 enum raft_error raft_server_call(struct raft_server *server, struct raft_span command,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Opens and closes the HTTP listener of a node, and finds the HTTP addresses of its peers. */
+/* Opens and closes the HTTP listener of a node, and finds the HTTP address of the leader. */
 #include "server/http.h"
 
 #include <errno.h>
@@ -27,10 +27,10 @@ enum {
     CONNECTIONS_MIN = 8,
     DESCRIPTORS_RESERVED = 64, /* for everything but HTTP */
     BACKLOG = 4096,            /* many clients may connect at once */
-    ANSWER_MS = 800,
-    REQUEST_MS = 10000,
-    IDLE_MS = 60000,
-    TAKE_MS = 60000
+    ANSWER_MS = 800,           /* default time limits: for the outcome of a command, */
+    REQUEST_MS = 10000,        /* for receiving a request, */
+    IDLE_MS = 60000,           /* between two requests, */
+    TAKE_MS = 60000            /* and for sending an answer */
 };
 
 /* Leaves out trailing white space, which a token from a file may have and no client can send.
@@ -44,14 +44,13 @@ static char *copy_token(const char *token)
     return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : NULL;
 }
 
-/* Copies the texts of the options: an embedding program lends them only until the server is open.
- */
+/* Copies the texts of the options: an embedding program may free them once the server is open. */
 struct raft_http *raft_http_create(struct raft_server *server)
 {
     struct raft_http *http = raft_calloc(1, sizeof *http);
     ASSERT(server->options.http.peers_count <= RAFT_NODES_MAX);
     http->server = server;
-    http->diag = -1;
+    http->diag = -1; /* the socket that asks the kernel for the user of a client */
     TAILQ_INIT(&http->waiting);
     http->options = server->options.http;
     struct raft_http_options *options = &http->options;
@@ -171,8 +170,8 @@ void raft_http_pause_listening(struct raft_http *http)
     http->is_paused = true;
 }
 
-/* A node that listens on all addresses of the machine is reachable at the address to which this
- * client has connected, because all nodes are on one machine. */
+/* Writes the URL of a node. If it listens on all addresses (0.0.0.0 or ::), it is taken to be on
+ * this machine, and the URL has the address to which this client has connected. */
 static void print_url(const struct raft_http_call *call, const char *host, uint16_t port,
                       char *text, size_t bytes)
 {
@@ -189,14 +188,15 @@ static void print_url(const struct raft_http_call *call, const char *host, uint1
     (void)snprintf(text, bytes, is_v6 ? "http://[%s]:%u" : "http://%s:%u", host, port);
 }
 
-/* Looks in the log, then in the options, then in the status table. The options lack the nodes that
- * were added after this one started. */
+/* Writes the leader's URL. Looks for its address in the log, then in the options, then in the
+ * status table. The options lack the nodes that were added after this one started. */
 bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t bytes)
 {
     const struct raft_http *http = call->http;
     struct raft_node_status status;
     raft_node_status(http->server->node, &status);
-    raft_id id = (status.unknown & RAFT_KNOWN_LEADER) == 0 ? status.core.leader : 0;
+    bool is_leader_known = (status.unknown & RAFT_KNOWN_LEADER) == 0;
+    raft_id id = is_leader_known ? status.core.leader : 0;
     const struct raft_member_place endpoints =
         raft_discovery_endpoints(http->server->discovery, id);
     if (endpoints.http.port != 0) {

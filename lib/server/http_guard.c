@@ -23,6 +23,7 @@
 #include "server/account.h"
 #include "server/http.h"
 
+/* Asks the kernel which user has opened the connection, if that matters. */
 void raft_http_guard_identify(struct raft_http_connection *connection)
 {
     const struct raft_http *http = connection->http;
@@ -31,6 +32,7 @@ void raft_http_guard_identify(struct raft_http_connection *connection)
     }
 }
 
+/* Refuses a request that names another cluster, and returns false. */
 static bool check_cluster(struct raft_http_call *call)
 {
     const char *wanted = raft_http_find_header(&call->connection->reader, "X-Raft-Cluster", NULL);
@@ -43,13 +45,14 @@ static bool check_cluster(struct raft_http_call *call)
     return false;
 }
 
+/* Whether the client is root or our user. has_shared_user: our id may stand for other users too. */
 static bool is_own_user(const struct raft_http_connection *connection)
 {
     bool is_same = connection->user == geteuid() && !connection->http->has_shared_user;
     return connection->has_user && (connection->user == 0 || is_same);
 }
 
-/* The body has the reason in both error styles, for people who do not know the node's headers. */
+/* The reason is in a header, and also in the body, where people see it. */
 static void refuse_user(struct raft_http_call *call)
 {
     enum raft_http_error_style style =
@@ -69,7 +72,7 @@ static void refuse_user(struct raft_http_call *call)
         "with an http_token or with up --http-open (man raftctl-rest)",
         own, client);
     raft_http_header(call, "X-Raft-Reason", reason);
-    call->is_last = true; /* frees the connection for other clients */
+    call->is_last = true; /* Closes the connection, to make room for other clients. */
     struct raft_json *json = raft_json_object();
     if (style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_json_add_bool(json, "success", false);

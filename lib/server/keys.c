@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Rotates the encryption keys of a running node.
+ * Rotates the encryption keys of a running node. Any thread may ask for it: the keys are copied,
+ * and the change is posted to the thread of the event loop.
  */
 #include "comms/key.h"
 
@@ -17,7 +18,7 @@ struct key_change {
     struct raft_keys keys;
 };
 
-static bool lacks_key(const struct raft_server *server)
+static bool cannot_change_keys(const struct raft_server *server)
 {
     return server->lacks_key || server->options.udp->ops->change_keys == NULL;
 }
@@ -35,10 +36,10 @@ static void change_keys(void *context, struct raft_node *node)
     struct raft_server *server = change->server;
     if (node != NULL) { /* else the server is being freed */
         enum raft_error error = raft_comms_change_keys(server->options.udp, &change->keys);
-        const char *done =
+        const char *notice =
             change->keys.count > 1 ? "accepts the new key and the former one" : "accepts one key";
         if (error == RAFT_OK) {
-            raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", done);
+            raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", notice);
         } else {
             raft_errors_say(server->errors, RAFT_LINE_ERROR,
                             "its transport refused the new keys: %s", raft_error_text(error));
@@ -52,7 +53,7 @@ enum raft_error raft_server_change_keys(struct raft_server *server, const struct
     if (server == NULL) {
         return RAFT_CLOSED;
     }
-    if (lacks_key(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
+    if (cannot_change_keys(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
         return RAFT_INVALID;
     }
     struct key_change *change = raft_malloc(sizeof *change);
@@ -69,7 +70,7 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
                                       char *message, size_t message_bytes)
 {
     struct raft_keys keys;
-    if (server != NULL && lacks_key(server)) {
+    if (server != NULL && cannot_change_keys(server)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "the node was started without a key, or its transport cannot change "
                               "keys: restart it with the key");

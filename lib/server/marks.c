@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "server/internal.h"
 
-static void note_appended(void *context, const struct raft_entry *entry)
+static void mark_entry(void *context, const struct raft_entry *entry)
 {
     const struct raft_server *server = context;
     uint64_t hash = raft_hash_word(RAFT_HASH_SEED, (uint64_t)entry->type);
@@ -16,33 +16,33 @@ static void note_appended(void *context, const struct raft_entry *entry)
     raft_shm_mark_write(server->options.shm, server->options.slot, RAFT_SHM_MARK_ENTRY, &mark);
 }
 
-static void note_truncated(void *context, raft_index first)
+static void clear_entry_marks(void *context, raft_index first)
 {
     const struct raft_server *server = context;
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_ENTRY, first);
 }
 
 /* The log was replaced; entries that stay after the snapshot lose their marks too. */
-static void note_installed(void *context, const struct raft_snapshot *snapshot, bool keep_suffix,
-                           uint64_t digest)
+static void on_snapshot_installed(void *context, const struct raft_snapshot *snapshot,
+                                  bool keep_suffix, uint64_t digest)
 {
     (void)snapshot;
     (void)keep_suffix;
     (void)digest;
-    note_truncated(context, 1);
+    clear_entry_marks(context, 1);
 }
 
-/* The mark of an applied entry has the node's present term. The published record may still have
- * the old one: a single append can bring a new term and also commit entries. With the old term,
+/* mark_applied() needs the node's present term. Its record in the status table may still have the
+ * old one: a single append can bring a new term and also commit entries. With the old term,
  * `raftctl check` would expect these entries in the log of the former leader. */
-static void note_term(void *context, raft_term from, raft_term to)
+static void remember_term(void *context, raft_term from, raft_term to)
 {
     struct raft_server *server = context;
     (void)from;
     server->marks_term = to;
 }
 
-static void note_applied(void *context, const struct raft_entry *entry, uint64_t digest)
+static void mark_applied(void *context, const struct raft_entry *entry, uint64_t digest)
 {
     const struct raft_server *server = context;
     raft_term published = server->publisher.record.term;
@@ -52,8 +52,8 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
     raft_shm_mark_write(server->options.shm, server->options.slot, RAFT_SHM_MARK_APPLIED, &mark);
 }
 
-/* Called before the vote leaves the node. */
-static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
+/* Called before the vote leaves the node. The index of a vote mark is its term. */
+static void mark_vote(void *context, raft_term term, raft_id vote, raft_index acked)
 {
     const struct raft_server *server = context;
     const struct raft_shm_mark mark = {.index = term, .value = vote};
@@ -73,11 +73,11 @@ void raft_server_marks_init(struct raft_server *server)
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_ENTRY, 1);
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_APPLIED, 1);
     server->marks = (struct raft_node_observer){.context = server,
-                                                .term = note_term,
-                                                .appended = note_appended,
-                                                .truncated = note_truncated,
-                                                .installed = note_installed,
-                                                .applied = note_applied,
-                                                .promise = note_promise};
+                                                .term = remember_term,
+                                                .appended = mark_entry,
+                                                .truncated = clear_entry_marks,
+                                                .installed = on_snapshot_installed,
+                                                .applied = mark_applied,
+                                                .promise = mark_vote};
     raft_node_observe(server->node, &server->marks);
 }

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
- * Searches for silent nodes; read discovery.h first. In each turn, search() moves a silent node to
- * its next endpoint or address. A host name goes to the resolver, and its answer comes to
- * use_answer() in a later turn. set_address() gives the result to the transport (comms). */
+ * Searches for silent nodes (discovery.h). A node may have two endpoints, one "given" by the
+ * options and one "logged" in a configuration, and a host name may have several addresses. search()
+ * moves a silent node to the next one. A name goes to the resolver, and its answer comes to
+ * use_answer() in a later turn. set_address() gives the result to the transport (comms).
+ *
+ * A node "delays the bootstrap" while it may run at an untried address: it may have data, so no new
+ * cluster is founded. keyless_peers is set if this node must look up its own name too. */
 #include "server/search.h"
 
 #include <stdio.h>
@@ -18,6 +22,7 @@ static const struct raft_endpoint *choose_endpoint(const struct known_node *node
     return is_given ? &node->given : &node->logged.endpoint;
 }
 
+/* Draws how long a node may be silent before its next address is tried. */
 void raft_search_choose_retry(struct raft_discovery *discovery, struct known_node *node)
 {
     uint64_t min_ns =
@@ -120,7 +125,7 @@ static void use_answer(struct raft_discovery *discovery, struct known_node *node
     }
 }
 
-static void take_answers(struct raft_discovery *discovery)
+static void use_all_answers(struct raft_discovery *discovery)
 {
     struct raft_resolved answer;
     while (discovery->resolver != NULL && raft_resolver_take(discovery->resolver, &answer)) {
@@ -151,7 +156,7 @@ static bool can_move(const struct known_node *node)
            (has_two_endpoints(node) || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
 }
 
-/* A follower searches no peer. But it must know its own address, or its answers are dropped. */
+/* A follower searches no peer (search_start is 0). But it needs its own address to reply. */
 static bool needs_search(const struct raft_discovery *discovery, const struct known_node *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
@@ -209,7 +214,7 @@ static uint64_t search(struct raft_discovery *discovery, struct known_node *node
 uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
-    take_answers(discovery);
+    use_all_answers(discovery);
     if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
         discovery->alone_until = 0; /* No timer is set: the node's own queries cause turns. */
         raft_search_delay_bootstrap(discovery, &discovery->nodes[0], false);
@@ -251,7 +256,7 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
 
 /* A message from a peer shows that this node reaches it. A vote request does not show that: a peer
  * that has moved hears no leader, and then sends vote requests. */
-static void note_message(void *context, bool outgoing, const struct raft_message *message)
+static void on_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_discovery *discovery = context;
     bool is_heard = !outgoing && message->type != RAFT_MESSAGE_VOTE;
@@ -261,14 +266,15 @@ static void note_message(void *context, bool outgoing, const struct raft_message
         node->was_heard = true;
         node->is_move_checked = false;
         raft_search_delay_bootstrap(discovery, node, false);
-        node->heard_attempt =
-            message->type != RAFT_MESSAGE_APPEND ? node->attempt : node->heard_attempt;
+        if (message->type != RAFT_MESSAGE_APPEND) { /* An append is no reply to this address. */
+            node->heard_attempt = node->attempt;
+        }
     }
 }
 
 /* Tries all addresses again when this node, which has no data, begins to listen for an existing
  * cluster. The addresses of a name may have changed. */
-static void note_wait(void *context, const struct raft_node_wait *wait)
+static void on_wait(void *context, const struct raft_node_wait *wait)
 {
     struct raft_discovery *discovery = context;
     for (uint32_t i = 0; wait->kind == RAFT_WAIT_LISTENS && i < discovery->nodes_end; i++) {
@@ -284,8 +290,8 @@ static void note_wait(void *context, const struct raft_node_wait *wait)
 
 void raft_search_init(struct raft_discovery *discovery)
 {
-    discovery->observer = (struct raft_node_observer){
-        .context = discovery, .message = note_message, .waits = note_wait};
+    discovery->observer =
+        (struct raft_node_observer){.context = discovery, .message = on_message, .waits = on_wait};
     raft_random_seed(&discovery->random, raft_random_system());
     raft_node_observe(discovery->server->node, &discovery->observer);
 }

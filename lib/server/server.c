@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates a server and runs its turns. A turn is one wake-up of the event loop: up to ROUNDS_MAX
- * rounds, then it publishes the node's state. A round reads the inputs, then sends and writes. */
+/* Creates, starts, runs and frees a server. A "turn" is one wake-up of its event loop: it runs some
+ * rounds, then publishes the node's state. A "round" reads the inputs, then sends and writes. */
 #include "server/server.h"
 
 #include <errno.h>
@@ -34,8 +34,8 @@ static void read_faults(struct raft_server *server)
     (void)raft_shm_faults_read(server->options.shm, &server->faults_epoch, &server->faults);
 }
 
-/* Updates the time and the faults. From gather until release, the node and the log collect new
- * entries and writes, so that they can be sent and synced together. */
+/* Updates the time and the faults. After *_gather(), the node and the log collect new entries and
+ * writes until *_release(), so that they can be sent and synced together. */
 void raft_server_turn_begin(struct raft_server *server)
 {
     raft_time now = raft_shm_now(server->options.shm);
@@ -55,8 +55,8 @@ void raft_server_turn_end(struct raft_server *server)
     raft_server_loop_wake_soon(server->loop);
 }
 
-/* Publishes the new state and sets the next wake-up. Without is_done, the wake-up is at once. */
-static void finish_turn(struct raft_server *server, bool is_done)
+/* Publishes the new state and sets the next wake-up. If work is left, the wake-up is at once. */
+static void finish_turn(struct raft_server *server, bool is_work_left)
 {
     raft_monitor_turn(&server->monitors);
     raft_server_control_turn(server->control);
@@ -67,8 +67,8 @@ static void finish_turn(struct raft_server *server, bool is_done)
     raft_node_release(server->node);
     raft_server_log_release(server->log_thread);
     uint64_t sleep = raft_parking_end(server);
-    uint64_t faults = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
-    sleep = sleep < faults ? sleep : faults;
+    uint64_t delay = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
+    sleep = sleep < delay ? sleep : delay; /* until a bad link sends a delayed packet */
     raft_server_publish(&server->publisher, server->now);
     if (server->publisher.wake_pending && sleep > WAKE_RETRY_NS) {
         sleep = WAKE_RETRY_NS;
@@ -76,20 +76,19 @@ static void finish_turn(struct raft_server *server, bool is_done)
         sleep = LATE_NS;
     }
     sleep = raft_handover_turn(server, raft_discovery_turn(server->discovery, sleep));
-    raft_server_loop_wake_in(server->loop, is_done ? sleep : 0);
+    raft_server_loop_wake_in(server->loop, is_work_left ? 0 : sleep);
 }
 
 /* Gives all waiting inputs to the node, then sends and writes the results together: one datagram to
  * each node and one disk sync. Returns whether there may be new inputs.
  *
- * Datagrams are read before the timers run, because they arrived before the deadline. With
- * is_quiet, the loop has just seen that no datagram waits; the socket is read only for a due timer.
- */
-static bool run_round(struct raft_server *server, bool is_quiet)
+ * Datagrams are read before the timers run, because they arrived before the deadline. If the loop
+ * has just found the socket empty, it is read again only when a timer is due. */
+static bool run_round(struct raft_server *server, bool was_empty)
 {
     raft_server_turn_begin(server);
-    bool has_unread = (!is_quiet || server->now >= raft_node_timer(server->node)) &&
-                      raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
+    bool must_read = !was_empty || server->now >= raft_node_timer(server->node);
+    bool has_unread = must_read && raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
     raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
     bool had_mailbox_requests = raft_mailbox_deliver(server->mailbox);
@@ -110,14 +109,15 @@ static bool run_round(struct raft_server *server, bool is_quiet)
     return true;
 }
 
-static void run_turn(struct raft_server *server, bool is_quiet)
+static void run_turn(struct raft_server *server, bool was_empty)
 {
     uint32_t rounds = 1;
     raft_mailbox_begin_polling(server->mailbox);
-    while (run_round(server, is_quiet && rounds == 1) && !server->stopping && rounds < ROUNDS_MAX) {
+    while (run_round(server, was_empty) && !server->stopping && rounds < ROUNDS_MAX) {
         rounds++;
+        was_empty = false;
     }
-    finish_turn(server, rounds < ROUNDS_MAX);
+    finish_turn(server, rounds >= ROUNDS_MAX);
     raft_mailbox_end_polling(server->mailbox);
 }
 
@@ -126,8 +126,8 @@ static void turn(void *context)
     run_turn(context, false);
 }
 
-/* The node's own descriptor is readable. Its priority is below that of the datagrams, so none
- * waits. No turn is needed if raft_node_pass() has handled all input. */
+/* Runs when raft_node_fd() is readable. Datagrams have a higher priority, so their socket is empty.
+ * No turn is needed if raft_node_pass() has handled all input. */
 static void turn_for_node_fd(void *context)
 {
     struct raft_server *server = context;
@@ -166,7 +166,7 @@ static void fail_on_log_error(void *context, enum raft_error error)
 }
 
 /* Called on the thread that writes. */
-static void note_writing(void *context, bool begins)
+static void on_writing(void *context, bool begins)
 {
     const struct raft_server *server = context;
     if (begins) {
@@ -176,17 +176,17 @@ static void note_writing(void *context, bool begins)
     }
 }
 
-static void note_persisted(void *context, uint64_t seq)
+static void on_persisted(void *context, uint64_t seq)
 {
     struct raft_server *server = context;
     raft_node_persisted(server->node, seq);
 }
 
-static void note_entries(void *context, bool is_for_host, uint64_t token, enum raft_error error,
-                         const struct raft_entry *entries, uint32_t count)
+static void on_entries_read(void *context, bool is_for_host, uint64_t token, enum raft_error error,
+                            const struct raft_entry *entries, uint32_t count)
 {
     struct raft_server *server = context;
-    if (is_for_host) {
+    if (is_for_host) { /* A request on the control socket has asked for them. */
         raft_server_control_entries(server->control, token, error, entries, count);
         return;
     }
@@ -196,7 +196,7 @@ static void note_entries(void *context, bool is_for_host, uint64_t token, enum r
     raft_node_entries(server->node, token, error, entries, count);
 }
 
-static void note_stored(void *context, enum raft_error error)
+static void on_snapshot_stored(void *context, enum raft_error error)
 {
     struct raft_server *server = context;
     if (error == RAFT_FULL) {
@@ -206,7 +206,7 @@ static void note_stored(void *context, enum raft_error error)
     raft_node_stored(server->node, error);
 }
 
-static void note_image(void *context, uint64_t token, enum raft_error error, struct raft_span data)
+static void on_image(void *context, uint64_t token, enum raft_error error, struct raft_span data)
 {
     struct raft_server *server = context;
     if (error == RAFT_IO || error == RAFT_CORRUPT) {
@@ -215,19 +215,19 @@ static void note_image(void *context, uint64_t token, enum raft_error error, str
     raft_node_image(server->node, token, error, data);
 }
 
-static void note_space(void *context, bool gone)
+static void on_space(void *context, bool is_full)
 {
     struct raft_server *server = context;
-    if (gone) {
+    if (is_full) {
         raft_errors_handled(server->errors, RAFT_TROUBLE_DISK_FULL, RAFT_SERVER_NO_SPACE);
     }
-    raft_server_publish_space(&server->publisher, gone);
-    raft_node_space(server->node, gone);
+    raft_server_publish_space(&server->publisher, is_full);
+    raft_node_space(server->node, is_full);
 }
 
 /* -- start and end ------------------------------------------------------------------------------*/
 
-/* Seeds a separate random stream for bad links, which differs in each run of a node. */
+/* Returns comms that apply the network faults. Their seed differs in each run of a node. */
 static struct raft_comms *wrap_comms(struct raft_server *server)
 {
     const struct raft_server_options *options = &server->options;
@@ -259,14 +259,14 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     server->now = raft_shm_now(options->shm);
     server->loop = raft_server_loop_create(turn, server);
     const struct raft_server_log_sink sink = {.outcomes = {.context = server,
-                                                           .persisted = note_persisted,
-                                                           .entries = note_entries,
-                                                           .stored = note_stored,
-                                                           .image = note_image,
-                                                           .space = note_space,
+                                                           .persisted = on_persisted,
+                                                           .entries = on_entries_read,
+                                                           .stored = on_snapshot_stored,
+                                                           .image = on_image,
+                                                           .space = on_space,
                                                            .failed = fail_on_log_error},
                                               .is_quick = raft_log_is_quick,
-                                              .writing = note_writing};
+                                              .writing = on_writing};
     server->log_thread = raft_server_log_create(options->log, &sink);
     server->comms = wrap_comms(server);
     server->errors =
@@ -313,7 +313,7 @@ static void catch_signals(struct raft_server *server)
                            server);
 }
 
-/* Runs a turn whenever fd is readable; -1 = never. Only the node's own has the later priority. */
+/* Runs a turn whenever fd is readable; -1 = no fd. Only raft_node_fd() has RAFT_SERVER_LATER. */
 static void watch(struct raft_server *server, int fd, enum raft_server_priority priority)
 {
     if (fd >= 0) {
