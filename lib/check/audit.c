@@ -2,7 +2,7 @@
  *
  * Passes each event to the checkers, and then applies it to the audit's own record (the "facts") of
  * each node: role, term, log in memory, disk and newest promise. Each update_*() applies one kind
- * of event.
+ * of event. A log is kept as a "chain" of hashes; audit.h explains it and the events.
  */
 #include "check/audit.h"
 
@@ -33,8 +33,8 @@ static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node);
 static uint64_t hash_written(const struct raft_audit_node *node, const struct raft_entry *entry);
 static void update_install(struct raft_audit *audit, struct raft_chain *chain, raft_index index,
                            bool keep);
-static uint32_t note_config(struct raft_audit *audit, const struct raft_entry *entry,
-                            uint64_t hash);
+static uint32_t config_number(struct raft_audit *audit, const struct raft_entry *entry,
+                              uint64_t hash);
 static uint32_t add_config(struct raft_audit *audit, struct raft_check_config config);
 
 struct raft_audit *raft_audit_create(uint64_t voters, const raft_time *now)
@@ -48,7 +48,7 @@ struct raft_audit *raft_audit_create(uint64_t voters, const raft_time *now)
 void raft_audit_destroy(struct raft_audit *audit)
 {
     for (size_t i = 0; raft_check_list[i] != NULL; i++) {
-        struct raft_check_map *maps = audit->states[i];
+        struct raft_check_map *maps = audit->states[i]; /* A state begins with its maps. */
         for (uint32_t k = 0; maps != NULL && k < raft_check_list[i]->maps; k++) {
             raft_check_map_finish(&maps[k]);
         }
@@ -92,10 +92,11 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     if (audit->failure[0] != '\0') {
         return;
     }
-    audit->broken = audit->present != NULL ? audit->present : "world";
+    bool is_in_checker = audit->present != NULL;
+    audit->broken = is_in_checker ? audit->present : "world";
     int used = snprintf(audit->failure, sizeof audit->failure, "[%9.3f] %s%s",
-                        (double)*audit->now / 1000.0, audit->present != NULL ? audit->broken : "",
-                        audit->present != NULL ? ": " : "");
+                        (double)*audit->now / 1000.0, is_in_checker ? audit->broken : "",
+                        is_in_checker ? ": " : "");
     audit->finding = (size_t)used;
     va_list arguments;
     va_start(arguments, format);
@@ -161,12 +162,12 @@ static void run_checks(struct raft_audit *audit, const struct raft_check_event *
 {
     for (uint32_t i = 0; raft_check_list[i] != NULL && audit->failure[0] == '\0'; i++) {
         const struct raft_check *check = raft_check_list[i];
-        if (check->on[event->kind] == NULL || (audit->without >> i & 1) != 0 ||
-            (audit->forged && !check->local)) {
+        bool is_off = (audit->without >> i & 1) != 0 || (audit->forged && !check->local);
+        if (check->on[event->kind] == NULL || is_off) {
             continue;
         }
         if (audit->states[i] == NULL) {
-            audit->states[i] = raft_calloc(1, check->bytes + 1);
+            audit->states[i] = raft_calloc(1, check->bytes + 1); /* bytes may be 0 */
         }
         audit->state = audit->states[i];
         audit->present = check->name;
@@ -255,7 +256,7 @@ static void update_append(struct raft_audit *audit, struct raft_chain *chain,
 {
     uint32_t config = chain->count == 0 ? 0 : chain->entries[chain->count - 1].config;
     if (entry->type == RAFT_ENTRY_CONFIG) {
-        config = note_config(audit, entry, hash);
+        config = config_number(audit, entry, hash);
     }
     raft_chain_push(chain, (struct raft_chain_entry){entry->term, hash, config, entry->data});
 }
@@ -310,11 +311,12 @@ static void update_durable(struct raft_audit *audit, struct raft_audit_node *nod
         node->disk.commit = write->commit;
     }
     if (!raft_last_is_older(raft_chain_last(chain), raft_chain_last(&node->lost.chain))) {
-        node->lost.chain.count = 0;
+        node->lost.chain.count = 0; /* The disk has caught up with what it had lost. */
     }
 }
 
-/* Keeps the log from before the loss in lost.chain, unless that holds a newer log already. */
+/* The disk loses its entries from `first` on. lost.chain keeps the log from before, unless it has a
+ * newer one already. lost.term becomes the highest term of any node. */
 static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, raft_index first)
 {
     struct raft_chain *chain = &node->disk.chain;
@@ -330,7 +332,7 @@ static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, 
     }
 }
 
-/* The new disk has promised nothing. */
+/* The node gets an empty disk, which has promised nothing. `wiped` keeps its newest former log. */
 static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node)
 {
     update_loss(audit, node, 1);
@@ -360,7 +362,7 @@ static uint64_t hash_written(const struct raft_audit_node *node, const struct ra
     return raft_chain_hash(disk, before, entry);
 }
 
-/* Replaces the chain by the committed log up to index, unless `keep` is set and they agree. */
+/* A snapshot stands for the committed log up to index. With `keep`, a chain that agrees stays. */
 static void update_install(struct raft_audit *audit, struct raft_chain *chain, raft_index index,
                            bool keep)
 {
@@ -370,8 +372,9 @@ static void update_install(struct raft_audit *audit, struct raft_chain *chain, r
     }
 }
 
-/* Returns the number of a configuration; a new entry gets a new one. */
-static uint32_t note_config(struct raft_audit *audit, const struct raft_entry *entry, uint64_t hash)
+/* Returns the index of an entry's configuration in audit->configs, and adds it if it is new. */
+static uint32_t config_number(struct raft_audit *audit, const struct raft_entry *entry,
+                              uint64_t hash)
 {
     struct raft_check_config config = {.index = entry->index, .hash = hash};
     for (uint32_t i = audit->configs_count; i-- > 1;) {

@@ -2,6 +2,7 @@
  *
  * Configurations as sets: what makes a quorum, and which quorums intersect. Computed from the bytes
  * of CONFIG entries and the definition of a majority, independently of the core's functions.
+ * A set has bit id - 1 of each node. The new and the old voters are the two "halves".
  */
 #include "check/audit.h"
 #include <stdio.h>
@@ -40,7 +41,7 @@ bool raft_check_config_intersect(const struct raft_check_config *a,
 bool raft_check_config_can_go_on(const struct raft_check_config *config, uint64_t set)
 {
     struct raft_check_config worst = *config;
-    worst.voters |= config->joining & ~set;
+    worst.voters |= config->joining & ~set; /* Joining nodes outside the set may become voters. */
     return raft_check_config_is_quorum(&worst, set);
 }
 
@@ -52,7 +53,8 @@ bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set)
     bool good = raft_check_config_can_go_on(config, set);
     for (uint32_t i = 0; good && i < audit->configs_count; i++) {
         config = &audit->configs[i];
-        good = config->index <= audit->committed.count || raft_check_config_can_go_on(config, set);
+        bool is_decided = config->index <= audit->committed.count; /* committed or overwritten */
+        good = is_decided || raft_check_config_can_go_on(config, set);
     }
     return good;
 }
@@ -61,8 +63,9 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
 {
     for (uint32_t c = 0; c < audit->nodes_count; c++) {
         const struct raft_audit_node *candidate = audit->nodes[c];
-        uint64_t granted = UINT64_C(1) << c;
-        if (candidate == NULL || (candidates & granted) == 0 || candidate->lost.chain.count > 0) {
+        uint64_t granted = UINT64_C(1) << c; /* its own vote */
+        bool has_lost_entries = candidate != NULL && candidate->lost.chain.count > 0;
+        if (candidate == NULL || (candidates >> c & 1) == 0 || has_lost_entries) {
             continue;
         }
         const struct raft_chain *log = &candidate->disk.chain;
@@ -72,15 +75,16 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
             granted |= (uint64_t)votes << v;
         }
         const struct raft_check_config *config = raft_audit_config(audit, log, UINT64_MAX);
-        if (((config->voters | config->old) >> c & 1) != 0 &&
-            raft_check_config_is_quorum(config, granted)) {
+        bool is_voter = ((config->voters | config->old) >> c & 1) != 0;
+        if (is_voter && raft_check_config_is_quorum(config, granted)) {
             return true;
         }
     }
     return false;
 }
 
-/* Raft paper 5.4.1, for a candidate whose log ends with `last`. */
+/* Raft paper 5.4.1: the candidate's log, which ends with `last`, must not be older than the voter's
+ * log on disk, before a loss, or in memory. */
 static bool would_vote(const struct raft_audit_node *node, struct raft_last last)
 {
     return !raft_last_is_older(last, raft_chain_last(&node->disk.chain)) &&

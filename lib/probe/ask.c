@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
+ * Sends requests to a server without blocking: over HTTP, over plain TCP, or by running a command.
  * libcurl runs HTTP requests. For TCP it only connects; serve_stream() then sends and reads, as it
  * reads the output of a command. All descriptors and one timer are in one epoll set. set_outcome()
  * marks a request as over, and raft_probe_poll() then calls its callback and frees it.
@@ -34,14 +35,14 @@ struct ask { /* a request that is under way */
     struct raft_probe_answer answer;
     bool is_over;
     bool has_head; /* the HTTP header is whole */
-    uint64_t end_ms;
+    uint64_t deadline_ms;
     CURL *easy; /* for TCP it only connects */
     struct curl_slist *headers;
-    struct raft_program *program;
-    int stream;   /* the TCP connection, or the output of the command; -1 = none */
-    char *output; /* the body; NULL = it is a command */
-    size_t sent;  /* bytes of it, over TCP */
-    char *input;  /* the answer so far */
+    struct raft_program *program; /* the command; NULL = HTTP or TCP */
+    int stream;                   /* the TCP connection, or the output of the command; -1 = none */
+    char *body;                   /* a copy of that of the request; NULL = it is a command */
+    size_t sent;                  /* bytes of it, over TCP */
+    char *received;               /* the answer so far */
     char why[256];
 };
 
@@ -55,7 +56,7 @@ struct raft_probe {
 };
 
 /* Sets the events that epoll reports for a descriptor; 0 removes it. */
-static void watch(const struct raft_probe *probe, int fd, uint32_t events, uint64_t mark)
+static void set_events(const struct raft_probe *probe, int fd, uint32_t events, uint64_t mark)
 {
     struct epoll_event event = {.events = events, .data.u64 = mark | (uint32_t)fd};
     if (events == 0) {
@@ -71,7 +72,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *probe, voi
     (void)unused;
     uint32_t in = what == CURL_POLL_IN || what == CURL_POLL_INOUT ? EPOLLIN : 0;
     uint32_t out = what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? EPOLLOUT : 0;
-    watch(probe, fd, in | out, OF_CURL);
+    set_events(probe, fd, in | out, OF_CURL);
     return 0;
 }
 
@@ -86,7 +87,7 @@ struct raft_probe *raft_probe_open(void)
         raft_probe_close(&probe);
         return NULL;
     }
-    watch(probe, probe->timer, EPOLLIN, 0);
+    set_events(probe, probe->timer, EPOLLIN, 0);
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETDATA, probe);
     return probe;
@@ -99,6 +100,7 @@ int raft_probe_fd(const struct raft_probe *probe)
 
 void raft_probe_wake(struct raft_probe *probe, uint32_t ms)
 {
+    /* Adds 1 ns, because a time of 0 would stop the timer. */
     const struct itimerspec time = {.it_value = {ms / 1000, ms % 1000 * 1000000L + 1}};
     if (raft_clock_ms() + ms < probe->wake_ms) {
         probe->wake_ms = raft_clock_ms() + ms;
@@ -117,13 +119,13 @@ static void set_outcome(struct ask *ask, const char *failure, bool is_success)
 }
 
 /* libcurl's write callback: its items have one byte. Returns 0 to end the transfer. */
-static size_t keep_input(char *data, size_t item_bytes, size_t bytes, void *context)
+static size_t append_received(char *data, size_t item_bytes, size_t bytes, void *context)
 {
     struct ask *ask = context;
     struct raft_span *kept = &ask->answer.text.bytes;
     (void)item_bytes;
     char *input = bytes <= RAFT_PROBE_ANSWER_MAX - kept->bytes
-                      ? realloc(ask->input, kept->bytes + bytes + 1)
+                      ? realloc(ask->received, kept->bytes + bytes + 1)
                       : NULL;
     if (input == NULL) {
         ask->answer.is_too_large = true;
@@ -131,19 +133,20 @@ static size_t keep_input(char *data, size_t item_bytes, size_t bytes, void *cont
         return 0;
     }
     memcpy(input + kept->bytes, data, bytes);
-    ask->input = input;
+    ask->received = input;
     *kept = (struct raft_span){input, kept->bytes + bytes};
     return bytes;
 }
 
 /* libcurl's header callback. Notes whether the header is complete, because libcurl reports no error
  * if the connection ends within it. */
-static size_t note_header(char *line, size_t item_bytes, size_t bytes, void *context)
+static size_t on_header_line(char *line, size_t item_bytes, size_t bytes, void *context)
 {
     struct ask *ask = context;
     bool is_status = bytes >= strlen("HTTP/") && memcmp(line, "HTTP/", strlen("HTTP/")) == 0;
     (void)item_bytes;
-    ask->has_head = !is_status && (ask->has_head || line[0] == '\r' || line[0] == '\n');
+    bool is_blank = line[0] == '\r' || line[0] == '\n';
+    ask->has_head = !is_status && (ask->has_head || is_blank); /* A status line begins a new one. */
     return bytes;
 }
 
@@ -160,13 +163,13 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     curl_easy_setopt(ask->easy, CURLOPT_CUSTOMREQUEST, request->method);
     curl_easy_setopt(ask->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(ask->easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(ask->easy, CURLOPT_WRITEFUNCTION, keep_input);
+    curl_easy_setopt(ask->easy, CURLOPT_WRITEFUNCTION, append_received);
     curl_easy_setopt(ask->easy, CURLOPT_WRITEDATA, ask);
-    curl_easy_setopt(ask->easy, CURLOPT_HEADERFUNCTION, note_header);
+    curl_easy_setopt(ask->easy, CURLOPT_HEADERFUNCTION, on_header_line);
     curl_easy_setopt(ask->easy, CURLOPT_HEADERDATA, ask);
     if (request->body.bytes > 0 || strcmp(request->method, "GET") != 0) {
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.bytes);
-        curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDS, ask->output);
+        curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDS, ask->body);
     }
 }
 
@@ -202,9 +205,9 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     curl_easy_setopt(ask->easy, CURLOPT_PRIVATE, ask);
     limit_reuse(probe, ask);
     ask->answer.is_sent = true;
-    ask->output = raft_malloc(request->body.bytes + 1);
-    memcpy(ask->output, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
-    if (request->method != NULL) {
+    ask->body = raft_malloc(request->body.bytes + 1);
+    memcpy(ask->body, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
+    if (request->method != NULL) { /* A request over plain TCP has no method. */
         set_http(ask, request);
     } else {
         curl_easy_setopt(ask->easy, CURLOPT_CONNECT_ONLY, 1L);
@@ -231,8 +234,8 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
         set_outcome(ask, ask->why, false);
     } else {
         ask->answer.is_sent = true;
-        watch(probe, ends[0], EPOLLIN, 0);
-        watch(probe, raft_program_fd(ask->program), EPOLLIN, 0);
+        set_events(probe, ends[0], EPOLLIN, 0);
+        set_events(probe, raft_program_fd(ask->program), EPOLLIN, 0);
     }
     raft_file_close(&null);
     raft_file_close(&ends[1]);
@@ -244,7 +247,7 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
     *ask = (struct ask){.next = probe->asks,
                         .request = *request,
                         .answer.text.bytes = {"", 0},
-                        .end_ms = raft_clock_ms() + request->timeout_ms,
+                        .deadline_ms = raft_clock_ms() + request->timeout_ms,
                         .stream = -1};
     probe->asks = ask;
     if (probe->timer < 0) { /* A callback asks again during raft_probe_close(). */
@@ -277,7 +280,7 @@ static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message
     } else {
         curl_easy_getinfo(ask->easy, CURLINFO_ACTIVESOCKET, &fd);
         ask->stream = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-        watch(probe, ask->stream, EPOLLIN | EPOLLOUT, 0);
+        set_events(probe, ask->stream, EPOLLIN | EPOLLOUT, 0);
     }
 }
 
@@ -288,29 +291,29 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     int code = 0;
     int signal = 0;
     bool has_ended = ask->program != NULL && raft_program_has_ended(ask->program, &code, &signal);
-    if (ask->output != NULL) {
+    if (ask->body != NULL) { /* It is a TCP request. */
         /* Avoids an empty send(): it would clear the error that read() must see. */
         size_t left = ask->request.body.bytes - ask->sent;
         ssize_t written =
-            left > 0 ? send(ask->stream, ask->output + ask->sent, left, MSG_NOSIGNAL) : 0;
+            left > 0 ? send(ask->stream, ask->body + ask->sent, left, MSG_NOSIGNAL) : 0;
         ask->sent += written > 0 ? (size_t)written : 0;
-        watch(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
+        set_events(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
     }
     size_t before = ask->answer.text.bytes.bytes;
     ssize_t got = 0;
     while ((got = read(ask->stream, chunk, sizeof chunk)) > 0 &&
-           keep_input(chunk, 1, (size_t)got, ask) > 0) {
+           append_received(chunk, 1, (size_t)got, ask) > 0) {
     }
     const char *error = got < 0 && errno != EAGAIN ? strerror(errno) : NULL;
     struct raft_probe_text text = {.bytes = ask->answer.text.bytes};
     if (has_ended) {
         set_outcome(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
-    } else if (ask->program != NULL) {
-        watch(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
+    } else if (ask->program != NULL) { /* The command still runs; its output may have ended. */
+        set_events(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
     } else if (text.bytes.bytes > before && raft_probe_field_holds(ask->request.until, &text)) {
-        set_outcome(ask, NULL, true);
+        set_outcome(ask, NULL, true); /* The condition `until` says that the answer is whole. */
     } else if (got == 0 && ask->request.until == NULL && text.bytes.bytes > 0) {
-        set_outcome(ask, NULL, true);
+        set_outcome(ask, NULL, true); /* Without `until`, the answer ends with the connection. */
     } else if (got == 0 || error != NULL) {
         set_outcome(ask, error != NULL ? error : "the server has closed the connection", false);
     }
@@ -324,17 +327,17 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
         curl_easy_cleanup(ask->easy);
     }
     if (ask->program != NULL) {
-        watch(probe, raft_program_fd(ask->program), 0, 0);
+        set_events(probe, raft_program_fd(ask->program), 0, 0);
     }
-    watch(probe, ask->stream, 0, 0);
+    set_events(probe, ask->stream, 0, 0);
     raft_file_close(&ask->stream);
     raft_program_end(&ask->program);
     ask->request.done(ask->request.context, &ask->answer);
     probe->failed_ms = ask->answer.failure != NULL ? raft_clock_ms() : probe->failed_ms;
     raft_json_free(&ask->answer.text.json);
     curl_slist_free_all(ask->headers);
-    free(ask->output);
-    free(ask->input);
+    free(ask->body);
+    free(ask->received);
     free(ask);
 }
 
@@ -372,8 +375,8 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
         if (ask->stream >= 0 && !ask->is_over) {
             serve_stream(probe, ask);
         }
-        ask->end_ms = is_frozen ? now + ask->request.timeout_ms : ask->end_ms + late_ms;
-        if (now >= ask->end_ms && !ask->is_over) {
+        ask->deadline_ms = is_frozen ? now + ask->request.timeout_ms : ask->deadline_ms + late_ms;
+        if (now >= ask->deadline_ms && !ask->is_over) {
             (void)snprintf(ask->why, sizeof ask->why, "no answer within %.3g s",
                            ask->request.timeout_ms / 1000.0);
             set_outcome(ask, ask->why, false);
@@ -382,7 +385,7 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
             *link = ask->next;
             deliver_and_free(probe, ask);
         } else {
-            raft_probe_wake(probe, (uint32_t)(ask->end_ms - now));
+            raft_probe_wake(probe, (uint32_t)(ask->deadline_ms - now));
             link = &ask->next;
         }
     }

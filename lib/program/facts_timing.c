@@ -8,6 +8,7 @@
 enum { BURST_US = 5000 }; /* Messages that are closer together come from one timer. */
 enum { FACTOR_MAX = 64 }; /* The result is at most this multiple of the configured timeout. */
 
+/* samples[0] is the newest; 0 = none yet. */
 static void add_sample(raft_time samples[3], raft_time value)
 {
     if (value >= BURST_US) {
@@ -29,7 +30,7 @@ void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_messa
 {
     struct raft_program_timing *timing = &facts->timing;
     bool is_sent = message->from == facts->options.self;
-    raft_time gap = facts->now - timing->reset_at;
+    raft_time gap = facts->now - timing->reset_at; /* since its election timer was last reset */
     if (message->type == RAFT_MESSAGE_APPEND && message->term >= facts->term) {
         bool is_idle = message->term == timing->term && message->append.count == 0 &&
                        message->append.commit == timing->commit;
@@ -56,12 +57,12 @@ raft_time raft_facts_timeout(const struct raft_facts *facts)
         return 0;
     }
     raft_time timeout = facts->options.election_timeout;
-    raft_time heartbeat = find_median(timing->heartbeats);
-    /* A timer is random, mostly between T and 2 T, so half of a measured one is at most T. A
-     * timeout should also last for two heartbeats. Both bounds are lowered a little, since timers
-     * fire late. */
-    raft_time election = find_median(timing->elections) * 3 / 8;
-    raft_time least = heartbeat * 7 / 4 > election ? heartbeat * 7 / 4 : election;
+    /* Two lower bounds for the timeout T. A timer is mostly drawn from T to 2 T, so T is at least
+     * half of a measured one. T also lasts at least two heartbeats. Timers fire late, so the
+     * factors are a little lower: 3/8 for 1/2, and 7/4 for 2. */
+    raft_time by_elections = find_median(timing->elections) * 3 / 8;
+    raft_time by_heartbeats = find_median(timing->heartbeats) * 7 / 4;
+    raft_time least = by_heartbeats > by_elections ? by_heartbeats : by_elections;
     /* Doubling keeps the result steady while the samples vary. */
     while (timeout < least && timeout < FACTOR_MAX * facts->options.election_timeout) {
         timeout *= 2;

@@ -24,7 +24,7 @@ typedef long clock_function(int id, struct timespec *time);
 INLINED long call_kernel(long id, struct timespec *time)
 {
     long result;
-    long mark = RAFT_INSIDE_MARK;
+    long mark = RAFT_INSIDE_MARK; /* With this third argument, the seccomp filter lets it pass. */
     *time = (struct timespec){.tv_sec = 0};      /* if it fails */
     __asm__ volatile("syscall; xor %%edx, %%edx" /* clears the mark for later calls */
                      : "=a"(result), "+d"(mark)
@@ -33,29 +33,32 @@ INLINED long call_kernel(long id, struct timespec *time)
     return result;
 }
 
+/* Reads the real clock: by the kernel's own vDSO function if there is one. */
 INLINED long read_real(const struct raft_inside *clock, int id, struct timespec *time)
 {
     clock_function *kernel = (clock_function *)(uintptr_t)clock->kernel;
     return kernel != NULL ? kernel(id, time) : call_kernel(id, time);
 }
 
+/* Reads the program's virtual clock. A clock that is not virtual shows the real time. */
 INLINED long read_clock(int id, struct timespec *time)
 {
     uintptr_t here;
-    uint64_t ahead;
-    uint64_t end;
+    uint64_t ahead; /* of the clock `id`, compared with the virtual clock */
+    uint64_t version;
     uint64_t shown;
     /* The clock is in the page after this code (see the layout in inside.h). */
     __asm__ volatile("lea 0(%%rip), %0" : "=r"(here));
     const struct raft_inside *clock =
         (const void *)((here & ~(uintptr_t)(RAFT_INSIDE_CLOCK - 1)) + RAFT_INSIDE_CLOCK);
     bool is_cpu_time = id == CLOCK_PROCESS_CPUTIME_ID;
-    if (!raft_inside_offset(clock, id, &ahead) && !is_cpu_time) {
+    bool is_virtual = raft_inside_offset(clock, id, &ahead) || is_cpu_time;
+    if (!is_virtual) {
         return read_real(clock, id, time);
     }
-    /* Repeats the read if the tracer has changed the clock meanwhile. */
+    /* Repeats the read if the tracer has changed the clock meanwhile: it raises begin, then end. */
     do {
-        end = *(const volatile uint64_t *)&clock->end;
+        version = *(const volatile uint64_t *)&clock->end;
         __asm__ volatile("" ::: "memory");
         read_real(clock, is_cpu_time ? id : CLOCK_BOOTTIME, time);
         raft_inside_offset(clock, id, &ahead);
@@ -63,7 +66,7 @@ INLINED long read_clock(int id, struct timespec *time)
         shown = is_cpu_time ? raft_inside_used(clock->used, clock->rate, real) + clock->steps
                             : raft_inside_shown(clock, real) + ahead;
         __asm__ volatile("" ::: "memory");
-    } while (*(const volatile uint64_t *)&clock->begin != end);
+    } while (*(const volatile uint64_t *)&clock->begin != version);
     time->tv_sec = (time_t)(shown / SECOND);
     time->tv_nsec = (long)(shown % SECOND);
     return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Checks that a line of a program is a message, and reads its sender, receiver, type and ids.
- * meaning.c reads the fields of Raft.
+ * meaning.c reads the fields of Raft. Also adds an id to a line, and marks unread fields.
  */
 #include "program/message.h"
 
@@ -18,14 +18,14 @@ enum { SHOWN_BYTES = 80 }; /* of a wrong line */
 static const char example[] =
     "{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\", ..}}";
 
-/* Says why a line is no message. Most such lines are debug output. fault NULL: it is JSON. */
+/* Says why a line is no message; most are debug output. json_error is NULL if it is valid JSON. */
 static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span line,
-                                   const char *fault)
+                                   const char *json_error)
 {
     const char *text = line.data;
     char shown[SHOWN_BYTES];
     raft_text_escape(line, shown, sizeof shown);
-    if (fault == NULL) {
+    if (json_error == NULL) {
         return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                               "stdout has a line that is no message: \"%s\"; print debug output to "
                               "stderr, and messages as %s",
@@ -41,7 +41,7 @@ static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span
     if (text[0] == '{') {
         return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                               "stdout has a line that is no JSON (%s): %s; a message is one line",
-                              fault, shown);
+                              json_error, shown);
     }
     return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                           "stdout has a line that is no JSON: \"%s\"; print debug output to stderr",
@@ -51,7 +51,7 @@ static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span
 static enum raft_error parse_line(struct raft_span line, struct raft_json **json, char *why,
                                   size_t why_bytes)
 {
-    char fault[128];
+    char json_error[128];
     if (line.bytes > RAFT_PROGRAM_LINE_MAX) {
         return raft_text_fail(
             why, why_bytes, RAFT_TOO_LARGE,
@@ -59,10 +59,11 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
             "entries at once",
             RAFT_PROGRAM_LINE_MAX);
     }
-    bool is_json = raft_json_parse(line.data, line.bytes, json, fault, sizeof fault) == RAFT_OK;
+    bool is_json =
+        raft_json_parse(line.data, line.bytes, json, json_error, sizeof json_error) == RAFT_OK;
     return is_json && raft_json_kind(*json) == RAFT_JSON_OBJECT
                ? RAFT_OK
-               : refuse_line(why, why_bytes, line, is_json ? NULL : fault);
+               : refuse_line(why, why_bytes, line, is_json ? NULL : json_error);
 }
 
 /* Returns the number of a node, "n3"; 0 for all other names. */
@@ -74,7 +75,7 @@ static raft_id read_node_id(const char *name)
 int64_t raft_program_read_number(const struct raft_json *body, const char *key)
 {
     int64_t number = raft_json_integer(body, key, -1);
-    if (raft_json_kind(raft_json_get(body, key)) == RAFT_JSON_NUMBER) {
+    if (raft_json_kind(raft_json_get(body, key)) == RAFT_JSON_NUMBER) { /* Accepts 3.0 for 3. */
         char *text = raft_json_text(raft_json_get(body, key));
         char *end;
         number = strtoll(text, &end, 10);
@@ -154,7 +155,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
         raft_program_message_finish(message);
         return error;
     }
-    raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT);
+    raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT); /* = any type */
     return RAFT_OK;
 }
 
@@ -166,9 +167,10 @@ char *raft_program_add_id(struct raft_span line, uint64_t id)
     const char *first = memchr(line.data, '{', line.bytes);
     ASSERT(first != NULL);
     size_t bytes = line.bytes - (size_t)(first + 1 - (const char *)line.data);
-    if (memmem(first, bytes, "\"id\"", 4) == NULL ||
-        raft_json_parse(line.data, line.bytes, &json, why, sizeof why) != RAFT_OK ||
-        raft_json_get(json, "id") == NULL) {
+    bool has_id = memmem(first, bytes, "\"id\"", 4) != NULL && /* This test saves most parses. */
+                  raft_json_parse(line.data, line.bytes, &json, why, sizeof why) == RAFT_OK &&
+                  raft_json_get(json, "id") != NULL;
+    if (!has_id) {
         raft_text_append(head, sizeof head, "\"id\":%llu,", (unsigned long long)id);
     }
     raft_json_free(&json);
@@ -177,6 +179,8 @@ char *raft_program_add_id(struct raft_span line, uint64_t id)
     return text;
 }
 
+/* MARK() sets a field to RAFT_UNREAD if one of the keys in the mask is missing. A negative term
+ * counts as missing too, except at index 0. Both kinds of reply use the hints of append_reply. */
 struct raft_message raft_program_shown(const struct raft_program_message *message)
 {
 #define MARK(place, mask) ((place) = (missing & (mask)) != 0 ? RAFT_UNREAD : (place))

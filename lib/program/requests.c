@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the newest requests in a ring, and finds the request of a reply. A request is "unsure" if
- * a different one has the same id; no reply finds it then.
+ * Keeps the newest Raft requests of a user's program in a ring, and finds the request of a reply. A
+ * request is "unsure" if a different one has the same id; no reply finds it then. An id of -1 means
+ * that the message has none. A place in the ring with type 0 is unused.
  */
 #include "program/requests.h"
 
@@ -29,8 +30,11 @@ static bool is_duplicate(const struct raft_program_request *one,
 static void check_reused_id(struct raft_program_requests *requests,
                             struct raft_program_request *request)
 {
-    if (request->id > requests->newest || request->id < 0) {
-        requests->newest = request->id < 0 ? requests->newest : request->id;
+    if (request->id < 0) {
+        return;
+    }
+    if (request->id > requests->newest) { /* No earlier request has so high an id. */
+        requests->newest = request->id;
         return;
     }
     for (uint32_t i = 0; i < RAFT_PROGRAM_REQUESTS; i++) {
@@ -87,6 +91,7 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
     return request;
 }
 
+/* A request of an unknown type has this id too, so a vote request with it becomes unsure. */
 void raft_program_requests_note_unknown(struct raft_program_requests *requests,
                                         const struct raft_program_message *message)
 {
@@ -107,7 +112,7 @@ void raft_program_request_keep(struct raft_program_request *request,
     if (append->count == 0) {
         return;
     }
-    request->entries = raft_malloc(bytes);
+    request->entries = raft_malloc(bytes); /* the entries, and then their payloads */
     char *data = (char *)(request->entries + append->count);
     for (uint32_t i = 0; i < append->count; i++) {
         struct raft_entry *entry = &request->entries[i];
@@ -140,12 +145,13 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         requests->count < RAFT_PROGRAM_REQUESTS ? requests->count : RAFT_PROGRAM_REQUESTS;
     struct raft_program_request *found = NULL;
     bool has_id = reply->reply_to >= 0;
-    /* A vote without an id is uncertain if its term has both a pre-vote and a real request. */
+    /* A vote without an id has no sure request if its term has both a pre-vote and a real one. */
     bool must_see_all = !has_id && type == RAFT_MESSAGE_VOTE;
     for (uint64_t i = 1; i <= count && (found == NULL || must_see_all); i++) {
         struct raft_program_request *request = find_place(requests, requests->count - i);
-        if (request->type != type ||
-            (has_id ? request->id != reply->reply_to : request->term != reply->meaning.term)) {
+        bool matches =
+            has_id ? request->id == reply->reply_to : request->term == reply->meaning.term;
+        if (request->type != type || !matches) {
             continue;
         }
         if (request->is_unsure || (found != NULL && found->is_pre != request->is_pre)) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps a table of the program's threads and handles their ptrace stops. inject.c prepares a
- * program after execve(), waits.c converts timeouts, and timers.c converts timerfds. A place in the
- * table with tid 0 is free. The index of a thread is also the index of its timeout (inside.h).
+ * Controls the clock of a user's program by ptrace: keeps a table of its threads, and handles their
+ * stops. inject.c prepares a program after execve(), waits.c converts timeouts, and timers.c
+ * timerfds. A place in the table with tid 0 is free. A thread's timeout (inside.h) has its index.
  */
 #include "program/tracer.h"
 
@@ -22,12 +22,13 @@
 #include "program/timers.h"
 #include "program/waits.h"
 
-enum { THREADS_MAX = 4096, CALL_BIT = 0x80, CALL_STOP = SIGTRAP | CALL_BIT, EVENT_SHIFT = 16 };
+enum { THREADS_MAX = 4096, EVENT_SHIFT = 16 /* of the ptrace event in a wait status */ };
+enum { CALL_BIT = 0x80, CALL_STOP = SIGTRAP | CALL_BIT /* a stop at a system call */ };
 
 struct raft_tracer {
     struct raft_inside clock;
     struct raft_timer_fds timers;
-    bool is_light;      /* the filter, see calls.h */
+    bool is_light;      /* the seccomp filter stops at fewer system calls (calls.h) */
     bool is_stopping;   /* threads that stop are held until raft_tracer_set() */
     uint64_t paused_at; /* real time at which the last thread was paused; 0 = one runs */
     struct raft_program_time (*read_time)(void);
@@ -91,11 +92,12 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     return tracer;
 }
 
-/* Decides whether the thread must stop at each system call. The waits that the light filter lets
- * pass need the tracer unless the clock has real speed. */
+/* Decides whether the thread must stop at each system call. The light filter lets the waits of a Go
+ * program pass, which is right only while the clock has real speed. */
 static void choose_stops(const struct raft_tracer *tracer, struct raft_tracee *thread)
 {
-    thread->is_watched = thread->is_go && tracer->clock.rate != UINT64_C(1) << 32;
+    const uint64_t real_speed = UINT64_C(1) << 32;
+    thread->is_watched = thread->is_go && tracer->clock.rate != real_speed;
 }
 
 /* Resumes a thread after a PTRACE_EVENT_STOP. */
@@ -132,11 +134,11 @@ static bool has_missed_change(const struct raft_tracer *tracer)
 }
 
 /* Handles PTRACE_EVENT_STOP: after PTRACE_INTERRUPT, in a new thread, or after a stop signal. */
-static void note_stop(struct raft_tracer *tracer, struct raft_tracee *thread, int signal)
+static void handle_stop(struct raft_tracer *tracer, struct raft_tracee *thread, int signal)
 {
     thread->must_stop = false;
     thread->has_stopped = true;
-    thread->is_paused = signal != SIGTRAP;
+    thread->is_paused = signal != SIGTRAP; /* "paused" = stopped by a signal such as SIGSTOP */
     if (thread->is_paused && tracer->paused_at == 0 && are_all_paused(tracer)) {
         tracer->paused_at = raft_clock_read(CLOCK_BOOTTIME);
     }
@@ -161,14 +163,14 @@ static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
         return;
     }
     uint64_t real = raft_timers_read_clock(id);
-    if (real > used.real) { /* A child of vfork() has less, and the memory of its parent. */
+    if (real > used.real) { /* A child of vfork() has less: it sees its parent's `used`. */
         used = (struct raft_inside_used){.real = real, .shown = raft_inside_used(used, rate, real)};
         raft_tracee_write(thread, cpu_time_address(thread), &used, sizeof used);
     }
 }
 
 /* Handles clone, fork and vfork. */
-static void note_child(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
+static void handle_child(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
 {
     unsigned long tid = 0;
     ptrace(PTRACE_GETEVENTMSG, parent->tid, NULL, &tid);
@@ -192,7 +194,7 @@ static void note_child(struct raft_tracer *tracer, struct raft_tracee *parent, i
 }
 
 /* Handles execve(). The thread now has the id of its process, and the other threads are dead. */
-static void note_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
+static void handle_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     unsigned long former = 0;
     ptrace(PTRACE_GETEVENTMSG, thread->tid, NULL, &former);
@@ -227,18 +229,18 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
     }
     switch (event) {
     case PTRACE_EVENT_STOP:
-        note_stop(tracer, thread, WSTOPSIG(status));
+        handle_stop(tracer, thread, WSTOPSIG(status));
         return;
     case PTRACE_EVENT_SECCOMP:
         enter_call(tracer, thread);
         return;
     case PTRACE_EVENT_EXEC:
-        note_exec(tracer, thread);
+        handle_exec(tracer, thread);
         break;
     case PTRACE_EVENT_CLONE:
     case PTRACE_EVENT_FORK:
     case PTRACE_EVENT_VFORK:
-        note_child(tracer, thread, event);
+        handle_child(tracer, thread, event);
         break;
     case PTRACE_EVENT_VFORK_DONE:
         thread->is_forking = false;
@@ -266,7 +268,7 @@ void raft_tracer_stop(struct raft_tracer *tracer)
         struct raft_tracee *thread = &tracer->threads[i];
         if (thread->tid != 0 && !thread->has_stopped) {
             thread->must_stop = ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL) == 0;
-            thread->has_stopped = !thread->must_stop; /* It is dead. */
+            thread->has_stopped = !thread->must_stop; /* The call fails for a dead thread. */
         }
     }
 }
@@ -316,12 +318,13 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;
-    if (former.rate == 0 && time->rate == 0 && time->shown > clock->least) {
+    bool stays_stopped = former.rate == 0 && time->rate == 0;
+    if (stays_stopped && time->shown > clock->least) {
         clock->steps += time->shown - clock->least;
     }
     for (int i = 0; i < tracer->count; i++) {
         struct raft_tracee *thread = &tracer->threads[i];
-        if (thread->tid != 0 && thread->page != 0) {
+        if (thread->tid != 0 && thread->page != 0) { /* It has the memory of inside.h. */
             if (former.rate != time->rate) {
                 count_cpu_time(thread, former.rate);
             }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps of log replication. See describe.h, and fact.h for the fields of a fact.
+ * Describes a step of log replication in a recorded run: SAY() writes what happened, and WHY() the
+ * reason. A step is a list of "facts" (fact.h), and recording->past is the cluster after it.
  */
 #include <inttypes.h>
 
@@ -25,7 +26,7 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
-    bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP;
+    bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP; /* 0 = the type is not known */
     const char *what = "an entry";
     if (fact->first < fact->last) {
         what = "entries";
@@ -72,7 +73,7 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
-    raft_term other = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
+    raft_term leader_term = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
     SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
     out->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
@@ -81,8 +82,8 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
         WHY("Index %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
         return;
     }
-    if (other != 0 && other != fact->term) {
-        WHY("The leader has an entry of term %" PRIu64 " at index %" PRIu64 ". ", other,
+    if (leader_term != 0 && leader_term != fact->term) {
+        WHY("The leader has an entry of term %" PRIu64 " at index %" PRIu64 ". ", leader_term,
             fact->first);
     }
     if (fact->was_committed == RAFT_SCENE_NO) {
@@ -135,7 +136,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_index last = find_lowest_last(recording);
     struct raft_scene_group group = raft_describe_nodes(recording);
-    /* A real node reports an entry before it is on its disk; a program's reply comes after. */
+    /* A real node reports an entry before it is on disk. A user's program shows it later. */
     bool may_be_in_memory = !recording->is_simulated && raft_scene_reports_log(node);
     SAY("%s %s%s the %s at %s.", group.names, may_be_in_memory ? "append" : "store",
         group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
@@ -146,7 +147,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     }
 }
 
-/* The first commit index that a server shows after its start may come from its disk. */
+/* The first commit index that a server such as etcd shows after a start may be from its disk. */
 static bool may_be_from_disk(const struct raft_recording *recording)
 {
     return recording->has_own_protocol && recording->facts.list[0].first == 1;
@@ -160,14 +161,15 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     raft_term term = raft_terms_at(&leader->log, fact->last);
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
-    if (may_be_from_disk(recording) && (term == 0 || term != leader->term)) {
+    bool is_of_own_term = term != 0 && term == leader->term;
+    if (may_be_from_disk(recording) && !is_of_own_term) {
         SAY("n%u has the commit index %" PRIu64 ".", fact->node, fact->last);
         return;
     }
     SAY("n%u commits its log up to %s.", fact->node,
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
-    if (!raft_scene_reports_log(leader) || term == 0 || term != leader->term ||
-        recording->past.is_joint || copies < raft_scene_quorum(&recording->past)) {
+    if (!raft_scene_reports_log(leader) || !is_of_own_term || recording->past.is_joint ||
+        copies < raft_scene_quorum(&recording->past)) {
         return;
     }
     out->why.focus = (struct raft_scene_focus){.index = fact->last, .term = term};
@@ -186,7 +188,7 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
     say_further(recording, find_lowest_last(recording), out);
     if (!raft_scene_knows(raft_scene_find(&recording->past, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
-        return;
+        return; /* The reason is sure only for raftctl's own nodes, which show all of these. */
     }
     WHY("Each AppendEntries, also a heartbeat, carries the leader’s commit index. A follower may "
         "apply the entries up to there to its state machine.");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records messages. Heartbeats without news, their replies and repeated requests are left out.
- * A flight is a recorded message that is not yet received or lost (recording_internal.h).
+ * A "flight" is a recorded message that is not yet received or lost. The meaning of the fields a, b
+ * and c of a change depends on its kind (recording_internal.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +14,7 @@
 #include "recorder/recording_internal.h"
 #include "shm/messages.h"
 
-static bool note_if_new(struct raft_recording_info *from, const struct raft_message *message);
+static bool remember_sent(struct raft_recording_info *from, const struct raft_message *message);
 static void write_label(const struct raft_message *message, char *text, size_t bytes);
 
 static void record_send(struct raft_recording *recording, const struct raft_message *message)
@@ -21,7 +22,8 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
     char text[48];
     bool has_entries = message->type == RAFT_MESSAGE_APPEND && message->append.count > 0;
     struct raft_recording_info *from = raft_recording_info(recording, message->from);
-    if (from == NULL || !note_if_new(from, message) || raft_facts_are_busy(recording)) {
+    bool is_worth_showing = from != NULL && remember_sent(from, message);
+    if (!is_worth_showing || raft_facts_are_busy(recording)) {
         return;
     }
     recording->flights =
@@ -57,7 +59,7 @@ static void record_receive(struct raft_recording *recording, const struct raft_m
     if (to == NULL) {
         return;
     }
-    to->input = recording->count;
+    to->input = recording->count; /* the place of its last input in the recording */
     for (size_t i = 0; i < recording->flights_count; i++) {
         if (raft_shm_is_same_message(&recording->flights[i].message, message)) {
             raft_recording_peer(to, message->from)->processed = message->id;
@@ -84,6 +86,7 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
     } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
         shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
     }
+    /* Only raftctl's own nodes show their timer, and only probed servers are polled. */
     bool is_program = node != NULL && !raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
                       (node->unknown & RAFT_SHM_POLLED) == 0;
     if (!is_program || shown.term == RAFT_UNREAD || message->term < node->term ||
@@ -92,16 +95,16 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
     }
     bool may_be_length = shows_end && !recording->has_own_protocol;
     if (may_be_length && shown.index == node->log.last + 1) {
-        return;
+        return; /* As a length, it agrees with the log. */
     }
     if (may_be_length && shown.index > node->log.last) {
-        shown = (struct raft_last){shown.index - 1, 0};
+        shown = (struct raft_last){shown.index - 1, 0}; /* Only this entry is sure; term unknown. */
     }
-    const struct raft_recording_change change = {
+    const struct raft_recording_change set_entry = {
         .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};
     if (shown.index > node->log.last ||
         (shows_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
-        raft_recording_change(recording, &change);
+        raft_recording_change(recording, &set_entry);
     } else if (shows_end && shown.index < node->log.last) {
         raft_recording_set(recording, RAFT_RECORDING_CUT, node->id, shown.index + 1);
     }
@@ -153,7 +156,7 @@ void raft_recording_set_fate(struct raft_recording *recording, size_t i,
 }
 
 /* Remembers an append. Returns false if it only repeats the last entries and commit index. */
-static bool note_if_new_append(struct raft_recording_peer *peer, const struct raft_append *append)
+static bool remember_append(struct raft_recording_peer *peer, const struct raft_append *append)
 {
     raft_index first = append->prev_index + 1;
     raft_index last = append->prev_index + append->count;
@@ -166,7 +169,7 @@ static bool note_if_new_append(struct raft_recording_peer *peer, const struct ra
 }
 
 /* Remembers what was sent to the receiver. Returns whether the message is worth showing. */
-static bool note_if_new(struct raft_recording_info *from, const struct raft_message *message)
+static bool remember_sent(struct raft_recording_info *from, const struct raft_message *message)
 {
     struct raft_recording_peer *peer = raft_recording_peer(from, message->to);
     uint64_t request = 2 * message->term; /* identifies a request for votes; + 1 for pre-votes */
@@ -178,7 +181,7 @@ static bool note_if_new(struct raft_recording_info *from, const struct raft_mess
         peer->asked = request;
         return is_new;
     case RAFT_MESSAGE_APPEND:
-        return note_if_new_append(peer, &message->append);
+        return remember_append(peer, &message->append);
     case RAFT_MESSAGE_APPEND_REPLY:
         return peer->processed == message->id; /* Its request is shown. */
     case RAFT_MESSAGE_VOTE_REPLY:
@@ -196,7 +199,7 @@ static bool note_if_new(struct raft_recording_info *from, const struct raft_mess
 static void write_label(const struct raft_message *message, char *text, size_t bytes)
 {
     const char *word = "";
-    /* For both kinds of reply, this marks a result that was not read (raft/known.h). */
+    /* Vote replies also use this field to mark a result that was not read (raft/known.h). */
     bool is_unread = message->append_reply.hint_term == RAFT_UNREAD;
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes sentences about a scene: the logs, roles and terms of one moment (scene.h). A set of nodes
- * is a mask `places`, with the bit i for scene->nodes[i].
+ * is a mask `places`, with the bit i for scene->nodes[i]. A "side" is a part of a partition.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,6 +13,12 @@
 typedef bool explain_function(const struct raft_scene *scene, const struct raft_scene_node *leader,
                               struct raft_scene_sentence *sentence);
 static explain_function explain_old_term, explain_waiting, explain_behind;
+
+/* Whether the node is neither down nor paused. */
+static bool is_running(const struct raft_scene_node *node)
+{
+    return node->role != RAFT_SCENE_DOWN && node->role != RAFT_SCENE_PAUSED;
+}
 
 void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_sentence *sentence)
 {
@@ -68,7 +74,8 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
                    first < last ? "indexes %" PRIu64 " to %" PRIu64 : "index %" PRIu64, first,
                    last);
     if (low != 0 && high != 0) {
-        bool are_two = raft_terms_at(log, raft_terms_find(log, last, high - 1)) == low;
+        raft_index before_high = raft_terms_find(log, last, high - 1); /* last of an older term */
+        bool are_two = raft_terms_at(log, before_high) == low;
         raft_text_append(text, RAFT_SCENE_ENTRIES,
                          low == high ? " (term %" PRIu64 ")"
                          : are_two   ? " (terms %" PRIu64 " and %" PRIu64 ")"
@@ -85,7 +92,7 @@ static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
     uint64_t frozen = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        bool runs = node->votes && node->role >= RAFT_SCENE_FOLLOWER && node->side == side;
+        bool runs = node->votes && is_running(node) && node->side == side;
         running |= runs ? UINT64_C(1) << i : 0;
         frozen |= node->is_frozen ? UINT64_C(1) << i : 0;
     }
@@ -128,7 +135,7 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
 
 static bool reaches(const struct raft_scene_node *one, const struct raft_scene_node *other)
 {
-    return one->side == other->side && other->role >= RAFT_SCENE_FOLLOWER;
+    return one->side == other->side && is_running(other);
 }
 
 /* Raft paper 5.4.2: only entries of the leader's own term are committed by counting. */
@@ -169,12 +176,13 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
 static bool explain_old_term(const struct raft_scene *scene, const struct raft_scene_node *leader,
                              struct raft_scene_sentence *sentence)
 {
+    /* the newest entry of an older term */
     raft_index index = raft_terms_find(&leader->log, leader->log.last, leader->term - 1);
     raft_term term = raft_terms_at(&leader->log, index);
     uint32_t copies = count_places(raft_scene_holders(scene, index, term));
-    bool has_own = index < leader->log.last &&
-                   raft_scene_is_committed(scene, leader, index + 1) == RAFT_SCENE_YES;
-    return index > leader->commit && copies >= raft_scene_quorum(scene) && !has_own &&
+    bool is_own_committed = index < leader->log.last &&
+                            raft_scene_is_committed(scene, leader, index + 1) == RAFT_SCENE_YES;
+    return index > leader->commit && copies >= raft_scene_quorum(scene) && !is_own_committed &&
            raft_scene_explain_entry(scene, leader, index, sentence);
 }
 
@@ -187,7 +195,7 @@ static raft_index find_conflict(const struct raft_scene_node *leader,
         raft_index last =
             i + 1 < node->log.count ? node->log.runs[i + 1].first - 1 : node->log.last;
         raft_term term = node->log.runs[i].term;
-        /* Within a run only its end may differ, where the leader's log has a later term. */
+        /* A run is the entries of one term. Finds the last of them that the leader has too. */
         raft_index same = raft_terms_find(&leader->log, last, term);
         same = raft_terms_at(&leader->log, same) == term ? same : first - 1;
         raft_index conflict = same + 1 > first ? same + 1 : first;
@@ -204,8 +212,8 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
                                  const struct raft_scene_node *leader,
                                  struct raft_scene_sentence *sentence)
 {
-    struct raft_scene_focus first = {.is_doomed = true};
-    bool is_same = true;
+    struct raft_scene_focus conflict = {.is_doomed = true};
+    bool is_same = true; /* All conflicts are at one index, with one term. */
     uint64_t conflicting = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
@@ -213,9 +221,9 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
         raft_index index = counts ? find_conflict(leader, node) : 0;
         raft_term term = raft_terms_at(&node->log, index);
         if (index != 0) {
-            is_same &= conflicting == 0 || (index == first.index && term == first.term);
-            first.index = index;
-            first.term = term;
+            is_same &= conflicting == 0 || (index == conflict.index && term == conflict.term);
+            conflict.index = index;
+            conflict.term = term;
             conflicting |= UINT64_C(1) << i;
         }
     }
@@ -226,9 +234,9 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     sentence->claim = RAFT_CLAIM_CONFLICT;
     sentence->places = conflicting;
     if (is_same) {
-        sentence->focus = first;
+        sentence->focus = conflict;
         WRITE("%s %s a conflict at index %" PRIu64 " (term %" PRIu64 "): ", group.names,
-              group.count == 1 ? "has" : "have", first.index, first.term);
+              group.count == 1 ? "has" : "have", conflict.index, conflict.term);
     } else {
         WRITE("%s have conflicting entries: ", group.names);
     }
@@ -259,7 +267,7 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
         uint64_t *group = !reaches(leader, node)            ? &cut_off
                           : node->log.last < leader->commit ? &lacking
                                                             : &behind;
-        bool gets_log = node->role >= RAFT_SCENE_FOLLOWER && (node->votes || node->learns);
+        bool gets_log = is_running(node) && (node->votes || node->learns);
         *group |= gets_log && node->commit < leader->commit ? UINT64_C(1) << i : 0;
     }
     uint64_t places = cut_off != 0 ? cut_off : lacking != 0 ? lacking : behind;

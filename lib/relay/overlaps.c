@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds the sockets of other nodes that have a port of this node, or are connected to it without a
- * proxy. A claim outlasts its socket, so only the kernel's lists in /proc/net show what is open.
+ * proxy. A "claim" is a node's note in the status table that it has opened a port. It stays after
+ * the socket is closed, so only the kernel's lists in /proc/net show what is open.
  */
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -15,7 +16,7 @@
 
 enum { WORD_DIGITS = 8, LINE_BYTES = 256 };
 
-struct listed_socket {
+struct listed_socket { /* one row of such a list */
     struct raft_shm_port local, remote;
     unsigned long state;
     unsigned long long inode;
@@ -26,14 +27,14 @@ struct socket_search {
     raft_id (*find)(const struct socket_search *search, const struct listed_socket *row);
     struct raft_relay *relay;
     struct raft_shm_port port;
-    raft_id other; /* the node with a claim for the port */
-    ino_t own;     /* the socket that opens the port */
+    raft_id other;   /* the node with a claim for the port */
+    ino_t own_inode; /* of our socket that opens the port */
 };
 
 /* Reads "0100007F:0035". The address is one or four words in the byte order of this machine. */
 static struct raft_shm_port parse_port(const char *text, uint16_t protocol)
 {
-    struct raft_shm_port port = raft_relay_loopback(true, protocol);
+    struct raft_shm_port port = raft_relay_loopback(true, protocol); /* has the prefix of IPv4 */
     size_t digits = strcspn(text, ":");
     for (size_t i = 0, words = digits / WORD_DIGITS; i < words; i++) {
         char word[WORD_DIGITS + 1] = "";
@@ -88,7 +89,7 @@ static raft_id run_search(const struct socket_search *search)
 
 static raft_id find_bound(const struct socket_search *search, const struct listed_socket *row)
 {
-    return row->inode != search->own && raft_relay_is_same_port(&row->local, &search->port)
+    return row->inode != search->own_inode && raft_relay_is_same_port(&row->local, &search->port)
                ? search->other
                : 0;
 }
@@ -101,8 +102,8 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
     const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
     /* If the other claim is older than our former one, it was checked then. A further socket on the
      * port would be our own. */
-    if (other.node == 0 || claim.pid == 0 ||
-        (former->pid == getpid() && former->made > claim.made)) {
+    bool was_checked = former->pid == getpid() && former->made > claim.made;
+    if (other.node == 0 || claim.pid == 0 || was_checked) {
         return 0;
     }
     fstat(fd, &status);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes events to lock-free rings (layout.h), and reads them in the order of their seq. The seq
- * counts the events of the cluster, an "ordinal" the records of one ring. */
+ * counts the events of the cluster, an "ordinal" the records of one ring. Each node and the
+ * supervisor has its own ring. The "head" of a ring is the ordinal of its next record. */
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -58,13 +59,14 @@ static uint64_t read_seq(const struct raft_shm_ring_cell *ring, uint64_t ordinal
     return seq == WRITING ? 0 : seq;
 }
 
-/* Counts the completed records of a ring, including those whose writer died before it counted. */
+/* Returns the head of a ring. Includes a complete event whose writer has not yet moved the head. */
 static uint64_t read_head(const struct raft_shm_ring_cell *ring)
 {
     uint64_t head = atomic_load_explicit(&ring->head, memory_order_acquire);
-    uint64_t before = head == 0 ? 0 : read_seq(ring, head - 1);
+    uint64_t newest = head == 0 ? 0 : read_seq(ring, head - 1);
     uint64_t seq = read_seq(ring, head);
-    for (uint32_t i = 0; i <= PARTS_MAX && seq > before && read_seq(ring, head) == seq; i++) {
+    bool is_uncounted = seq > newest; /* Else the record is unused, or left from the last round. */
+    for (uint32_t i = 0; is_uncounted && i <= PARTS_MAX && read_seq(ring, head) == seq; i++) {
         head++;
     }
     return head;
@@ -92,8 +94,10 @@ static void claim_records(struct raft_shm_ring_cell *ring, uint64_t head, uint32
 {
     uint64_t newest = head == 0 ? 0 : read_seq(ring, head - 1);
     for (uint32_t i = 0; i <= PARTS_MAX; i++) {
-        if (i < count || read_first_word(ring, head + i) > newest) {
-            write_first_word(ring, head + i, i < count ? WRITING : 0);
+        if (i < count) {
+            write_first_word(ring, head + i, WRITING);
+        } else if (read_first_word(ring, head + i) > newest) {
+            write_first_word(ring, head + i, 0);
         }
     }
 }
@@ -122,7 +126,7 @@ uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
         write_first_word(cell, head + i, seq);
     }
     atomic_store_explicit(&cell->head, head + count, memory_order_release);
-    raft_shm_ring_now(shm);
+    raft_shm_ring_now(shm); /* Rings the "bell", which wakes the readers. */
     return seq;
 }
 
@@ -181,7 +185,7 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
     uint64_t newest = head == 0 ? 0 : read_seq(cell, head - 1);
     if (newest < next) {
         result->behind_mask |= UINT64_C(1) << ring;
-        return head == 0 || newest != 0;
+        return head == 0 || newest != 0; /* newest is 0 if it is being overwritten. */
     }
     uint64_t ordinal = search_ring(cell, head, next);
     uint64_t seq = ordinal < head ? read_seq(cell, ordinal) : 0;
@@ -197,15 +201,14 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
     return true;
 }
 
-/* Searches each ring a limited number of times. Events that are overwritten faster count as lost.
- */
+/* Searches each ring at most TRIES_MAX times. Events that are overwritten faster count as lost. */
 static struct search_result search_all_rings(const struct raft_shm *shm, uint64_t next)
 {
     struct search_result result = {.found = UINT64_MAX};
     for (uint32_t ring = 0; ring < RAFT_SHM_RINGS; ring++) {
-        bool seen = false;
-        for (uint32_t try = 0; !seen && try < TRIES_MAX; try++) {
-            seen = search_one_ring(shm, ring, next, &result);
+        bool is_searched = false;
+        for (uint32_t try = 0; !is_searched && try < TRIES_MAX; try++) {
+            is_searched = search_one_ring(shm, ring, next, &result);
         }
     }
     return result;
@@ -246,6 +249,7 @@ static bool is_event_coming(const struct raft_shm *shm, uint64_t behind_mask)
     return false;
 }
 
+/* A damaged table may hold any count. */
 static void clamp_sides(struct raft_sides *sides)
 {
     if (sides->count > RAFT_NODES_MAX || sides->nodes_count > RAFT_NODES_MAX) {
@@ -280,10 +284,10 @@ static bool copy_event(const struct raft_shm *shm, const struct search_result *r
     return read_seq(ring, result->ordinal) == result->found;
 }
 
-/* Waits for the bell if the missing number may be written now, up to the deadline, which the first
- * call sets. False: it will not come. */
-static bool wait_for_number(const struct raft_shm *shm, const struct search_result *result,
-                            uint32_t bell, uint64_t *deadline)
+/* Waits for the bell if a live writer may still publish the missing seq. The first call sets the
+ * deadline. Returns false if the event will not come. */
+static bool wait_for_missing_seq(const struct raft_shm *shm, const struct search_result *result,
+                                 uint32_t bell, uint64_t *deadline)
 {
     uint64_t now = raft_shm_boottime();
     if (*deadline == 0) {
@@ -300,7 +304,7 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
                          struct raft_shm_event *event)
 {
     uint64_t deadline = 0;
-    bool given_up = false; /* its writers are dead or late: search once more, then skip it */
+    bool given_up = false; /* on a missing seq: searches once more, then skips it */
     cursor->next = cursor->next == 0 ? 1 : cursor->next;
     for (uint32_t try = 0; raft_shm_seq(shm) >= cursor->next && try < TRIES_MAX; try++) {
         uint32_t bell = raft_shm_bell(shm);
@@ -309,7 +313,7 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
             return false;
         }
         if (result.found > cursor->next && !result.is_overrun && !given_up) {
-            given_up = !wait_for_number(shm, &result, bell, &deadline);
+            given_up = !wait_for_missing_seq(shm, &result, bell, &deadline);
             continue;
         }
         if (!copy_event(shm, &result, event)) {

@@ -15,7 +15,7 @@
 
 static const struct {
     const char *name;
-    const char *words;
+    const char *words; /* for a sentence */
 } changes[] = {
 #define X(name, text, words) {text, words},
     RAFT_SHM_CHANGES(X)
@@ -43,6 +43,7 @@ const char *raft_shm_member_name(uint32_t flags)
 
 /* -- writing ------------------------------------------------------------------------------------*/
 
+/* A text that is too long for event->text is also stored in the larger data.detail. */
 void raft_shm_event_set_text(struct raft_shm_event *event, const char *text)
 {
     if (snprintf(event->text, sizeof event->text, "%s", text) >= RAFT_SHM_TEXT) {
@@ -62,8 +63,9 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
     event.data.has_cuts = raft_sides_of_network(faults, now, &event.data.network);
-    if (event.data.has_cuts != 0 && event.data.network.count == 0) {
-        event.data.has_cuts = 2; /* More links are cut than the sides show. */
+    if (event.data.has_cuts != 0 && event.data.network.count == 0) { /* They form no clean sides. */
+        enum { MORE_CUTS_THAN_SHOWN = 2 };
+        event.data.has_cuts = MORE_CUTS_THAN_SHOWN;
         raft_sides_apart(faults, now, &event.data.network);
     }
     return event;
@@ -93,7 +95,7 @@ static const char *name_role(uint64_t role)
 
 static void describe_member(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    uint32_t now = event->data.member_now;
+    uint32_t now = event->data.member_now; /* RAFT_MEMBER_* flags; 0 = no member */
     uint32_t was = event->data.member_was;
     SAY("n%u is %s %s%s now (it was %s)", event->node, now != 0 ? "a" : "no",
         now != 0 ? raft_shm_member_name(now) : "member",
@@ -101,7 +103,7 @@ static void describe_member(const struct raft_shm_event *event, char *text, size
         was != 0 ? raft_shm_member_name(was) : "new");
 }
 
-/* Adds nothing if the sentence does not follow from the data. */
+/* Adds nothing for a change without its own sentence. The caller then uses the stored text. */
 static void describe_change(const struct raft_shm_event *event, char *text, size_t bytes)
 {
     const struct raft_shm_event_data *data = &event->data;
@@ -133,17 +135,18 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
 {
     uint64_t from = event->a;
     uint64_t to = event->b;
+    raft_term term = event->c;
     bool has_term = event->d == 0;
     if (from == to) { /* A probe has read the same role again. */
         SAY("%s", name_role(to));
-        has_term = has_term && event->c != 0;
+        has_term = has_term && term != 0;
     } else {
         SAY("%s -> %s", name_role(from), name_role(to));
         /* The term of a new candidate may still be the one before its election. */
         has_term = has_term && to != RAFT_ROLE_CANDIDATE;
     }
     if (has_term) {
-        SAY(" in term %" PRIu64, event->c);
+        SAY(" in term %" PRIu64, term);
     }
 }
 
@@ -151,7 +154,7 @@ static void describe_leader(const struct raft_shm_event *event, char *text, size
 {
     uint64_t leader = event->a;
     bool leads = leader != 0 && leader == event->node;
-    if (event->b != 0) {
+    if (event->b != 0) { /* The event only says that its role is unknown, or known again. */
         bool is_known = event->b != RAFT_SHM_ROLE_UNKNOWN;
         SAY("its role is %s", is_known ? name_role(event->b - RAFT_SHM_ROLE_BASE) : "not known");
         return;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores samples of a node's log, state and votes, which `check` compares. */
+/* Stores "marks": samples of a node's log, state and votes, which `raftctl check` compares. There
+ * is no lock. A reader skips a mark whose checksum is wrong, such as one that is being written. */
 #include "base/assert.h"
 #include "shm/layout.h"
 
-/* Each level keeps the marks whose index is a multiple of its stride. */
+/* Each level is a ring of the newest marks whose index is a multiple of its stride. So a higher
+ * level reaches further back. */
 static const raft_index strides[RAFT_SHM_MARK_LEVELS] = {1, 64, 4096};
 
-/* Differs after any change of one of the words, also if two are exchanged. */
+/* Each field has its own odd factor, so the sum changes if any one field changes. */
 static uint64_t compute_checksum(const struct raft_shm_mark *mark)
 {
     return ((mark->index * 3 + mark->term) * 5 + mark->value) * 7 + mark->present + 1;
@@ -32,7 +34,7 @@ void raft_shm_mark_write(struct raft_shm *shm, uint32_t slot, enum raft_shm_mark
     for (uint32_t level = 0; level < RAFT_SHM_MARK_LEVELS; level++) {
         raft_index ordinal = mark->index / strides[level];
         if (mark->index % strides[level] != 0) {
-            return; /* Each stride divides the next one. */
+            return; /* Then it is no multiple of a larger stride either. */
         }
         write_mark(&cells[level * RAFT_SHM_MARKS_PER_LEVEL + ordinal % RAFT_SHM_MARKS_PER_LEVEL],
                    mark);

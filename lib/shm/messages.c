@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Records each node's messages and log changes in a ring. */
+/* Records each node's messages and log changes in its ring in the status table, without locks.
+ * Records are numbered from 1. The "head" of a ring is the number of its newest record. */
 #include "base/assert.h"
 #include "shm/layout.h"
 
@@ -30,7 +31,8 @@ static void write_record(struct raft_shm *shm, uint32_t slot, struct raft_shm_me
     record->time = raft_shm_now(shm);
     atomic_store_explicit(&words[0], 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
-    raft_shm_words_store(words + 1, &record->real, sizeof *record - sizeof record->number);
+    size_t bytes_after_number = sizeof *record - sizeof record->number;
+    raft_shm_words_store(words + 1, &record->real, bytes_after_number);
     atomic_store_explicit(&words[0], record->number, memory_order_release);
     atomic_store_explicit(&cell->head, head + 1, memory_order_release);
 }
@@ -91,8 +93,9 @@ uint32_t raft_shm_messages_read(const struct raft_shm *shm, uint32_t slot,
     uint32_t count = 0;
     *next = *next == 0 ? 1 : *next;
     if (head >= *next + RAFT_SHM_MESSAGES) {
-        cursor->lost += head + 1 - RAFT_SHM_MESSAGES - *next;
-        *next = head + 1 - RAFT_SHM_MESSAGES;
+        uint64_t oldest = head + 1 - RAFT_SHM_MESSAGES; /* Those before it are overwritten. */
+        cursor->lost += oldest - *next;
+        *next = oldest;
     }
     for (; *next <= head && count < max; (*next)++) {
         if (copy_message(&shm->table->messages[slot], *next, &list[count])) {

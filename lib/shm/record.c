@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads and writes the records of the status table without locks. A "pair" is two copies of a
- * record. A writer replaces the older one, so the newer one can always be read. */
+ * record. A writer replaces the older one, so the newer one can always be read. Each copy has a
+ * version, which is 0 while it is written. The "epoch" of a pair is its newest version. */
 #include <sched.h>
 #include <string.h>
 
@@ -86,15 +87,15 @@ void raft_shm_node_write(struct raft_shm *shm, uint32_t slot, const struct raft_
 {
     ASSERT(shm->writable && slot < RAFT_NODES_MAX);
     struct raft_shm_node_cell *cell = &shm->table->nodes[slot];
-    /* The bell rings when the node parks or goes on, and when it starts or stops holding. */
+    /* Wakes the readers when the node freezes or goes on, and when it starts or stops holding. */
     uint64_t gate_state = record->parked << 1 | (record->held_in + record->held_out != 0);
     raft_shm_pair_write(&cell->pair, cell->words[0], record, sizeof *record, true);
     if (record->role == RAFT_ROLE_LEADER) {
         raft_shm_history_write(shm, record->commit);
     }
-    raft_shm_word *last_rung = &shm->table->gate.told[slot];
-    if (atomic_load_explicit(last_rung, memory_order_relaxed) != gate_state) {
-        atomic_store_explicit(last_rung, gate_state, memory_order_relaxed);
+    raft_shm_word *last_gate_state = &shm->table->gate.told[slot];
+    if (atomic_load_explicit(last_gate_state, memory_order_relaxed) != gate_state) {
+        atomic_store_explicit(last_gate_state, gate_state, memory_order_relaxed);
         raft_shm_ring_now(shm);
     }
 }
@@ -108,7 +109,7 @@ void raft_shm_service_write(struct raft_shm *shm, uint32_t slot,
     stored.started = raft_shm_wall_store(shm, record->started);
     stored.ended = raft_shm_wall_store(shm, record->ended);
     raft_shm_pair_write(&cell->pair, cell->words[0], &stored, sizeof stored, true);
-    raft_shm_ring_now(shm); /* The event of this change came first, and no other one may follow. */
+    raft_shm_ring_now(shm); /* Wakes the readers again: the event came before this record. */
 }
 
 void raft_shm_cluster_write(struct raft_shm *shm, const struct raft_shm_cluster *record)
@@ -120,8 +121,8 @@ void raft_shm_cluster_write(struct raft_shm *shm, const struct raft_shm_cluster 
     raft_shm_pair_write(&cell->pair, cell->words[0], &stored, sizeof stored, true);
 }
 
-/* A damaged table may hold any number: limits those that are used as an index. */
-static uint32_t clamp(uint32_t value, uint32_t end)
+/* Returns 0 for a value that is out of range. A damaged table may hold any number. */
+static uint32_t valid_or_zero(uint32_t value, uint32_t end)
 {
     return value < end ? value : 0;
 }
@@ -133,18 +134,18 @@ bool raft_shm_node_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     if (raft_shm_pair_read(&cell->pair, cell->words[0], record, sizeof *record) == 0) {
         return false;
     }
-    record->role = clamp(record->role, RAFT_ROLE_LEADER + 1);
-    record->substate = clamp(record->substate, RAFT_SUBSTATE_COUNT);
+    record->role = valid_or_zero(record->role, RAFT_ROLE_LEADER + 1);
+    record->substate = valid_or_zero(record->substate, RAFT_SUBSTATE_COUNT);
     if (record->exit_text[sizeof record->exit_text - 1] != '\0') {
         record->exit_text[sizeof record->exit_text - 1] = '\0';
-        record->unknown = 0; /* The text of an older version is longer, and covers the mask. */
+        record->unknown = 0; /* An older version writes a longer text over this field. */
     }
     if (record->peers_count > RAFT_NODES_MAX) {
         record->peers_count = RAFT_NODES_MAX;
     }
-    record->config.count = clamp(record->config.count, RAFT_NODES_MAX + 1);
+    record->config.count = valid_or_zero(record->config.count, RAFT_NODES_MAX + 1);
     for (uint32_t i = 0; i < record->peers_count; i++) {
-        record->peers[i].state = clamp(record->peers[i].state, RAFT_PROGRESS_SNAPSHOT + 1);
+        record->peers[i].state = valid_or_zero(record->peers[i].state, RAFT_PROGRESS_SNAPSHOT + 1);
     }
     return true;
 }
@@ -157,7 +158,7 @@ bool raft_shm_service_read(const struct raft_shm *shm, uint32_t slot,
     if (raft_shm_pair_read(&cell->pair, cell->words[0], record, sizeof *record) == 0) {
         return false;
     }
-    record->process = clamp(record->process, RAFT_SHM_PROCESS_BACKOFF + 1);
+    record->process = valid_or_zero(record->process, RAFT_SHM_PROCESS_BACKOFF + 1);
     record->started = raft_shm_wall_load(shm, record->started);
     record->ended = raft_shm_wall_load(shm, record->ended);
     record->host[sizeof record->host - 1] = '\0';
@@ -167,7 +168,8 @@ bool raft_shm_service_read(const struct raft_shm *shm, uint32_t slot,
     return true;
 }
 
-/* Adds the bits that an older supervisor does not write. The oldest one writes no bit at all. */
+/* `lacks` is a mask of the abilities that the nodes do not have. Adds the bits that an older
+ * supervisor does not write. The oldest one writes no bit at all. */
 static uint32_t complete_lacks(const struct raft_shm_cluster *record)
 {
     const uint32_t of_programs = RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT;
@@ -180,7 +182,8 @@ static uint32_t complete_lacks(const struct raft_shm_cluster *record)
     if (lacks == 0) {
         return RAFT_PROGRAM_LACKS;
     }
-    return lacks | of_programs | ((lacks & RAFT_CAN_CUT) != 0 ? of_servers : 0);
+    bool is_server = (lacks & RAFT_CAN_CUT) != 0;
+    return lacks | of_programs | (is_server ? of_servers : 0);
 }
 
 bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *record)
@@ -204,7 +207,7 @@ void raft_shm_slot_clear(struct raft_shm *shm, uint32_t slot)
     static const struct raft_shm_service no_service;
     struct raft_shm_node_cell *node = &shm->table->nodes[slot];
     struct raft_shm_service_cell *service = &shm->table->services[slot];
-    /* A new process clears the other marks. The pages of an unused slot stay untouched. */
+    /* Clears only the votes: a new process clears its other marks. An unused slot has none. */
     if (raft_shm_node_read(shm, slot, &(struct raft_shm_node){0})) {
         raft_shm_marks_clear(shm, slot, RAFT_SHM_MARK_VOTE, 1);
     }
@@ -228,7 +231,7 @@ bool raft_shm_faults_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
     static _Thread_local struct raft_faults copy; /* too large for a stack */
     uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], &copy, sizeof copy);
     if (version == 0 || version == *epoch) {
-        return false; /* the caller keeps the last good plan */
+        return false; /* The caller keeps the faults that it has. */
     }
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         copy.list[i].kind[RAFT_FAULT_KIND - 1] = '\0';

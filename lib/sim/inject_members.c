@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Injects changes of the members. The fault "member" asks the leader for a random change, of one
- * member or of many; added nodes get ids that were never used. The second half has the fault
- * "schism".
+ * member or of many; added nodes get ids that were never used. The second half of the file has
+ * the fault "schism". In a set of nodes, bit id - 1 stands for a node.
  */
 #include "sim/inject.h"
 
-enum { ANY_VOTER_ODDS = 4 }; /* one of so many removals does not prefer a voter with a lost disk */
+enum { ANY_VOTER_ODDS = 4 }; /* 1 in 4 removals takes any voter, the others prefer a lost disk */
 
 enum act { ADD_JOINING, ADD_LEARNER, PROMOTE, DEMOTE, REMOVE, REPLACE, SHUFFLE, ACTS };
 
@@ -51,9 +51,9 @@ void raft_sim_inject_add_member(struct raft_sim *sim)
     request_change(sim, ADD_JOINING);
 }
 
-/* The change is forced, so this function checks that a quorum of disks remains. An added voter that
- * the leader has not heard joins as a learner first (node/folders.h), so the quorum must also exist
- * without such voters. */
+/* Asks the leader for the change, but only if the voters with intact disks are still a quorum. The
+ * change is forced, so the leader does not check that. A new voter that the leader has not heard
+ * from joins as a learner first (node/folders.h), so the quorum must also exist without it. */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)
 {
     struct raft_check_config config = {0};
@@ -70,15 +70,16 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
         bool is_new = (raft_config_flags(&status.core.config, id) & RAFT_MEMBER_VOTER) == 0;
         config.voters |= (target->members[i].flags & RAFT_MEMBER_VOTER) != 0 ? bit : 0;
         config.joining |= (target->members[i].flags & RAFT_MEMBER_JOINING) != 0 ? bit : 0;
-        unheard |= is_new && raft_node_features(node, id) == 0 ? bit : 0;
+        bool is_unheard = is_new && raft_node_features(node, id) == 0; /* A reply has features. */
+        unheard |= is_unheard ? bit : 0;
     }
-    uint64_t lost = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
+    uint64_t no_vote = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
     struct raft_check_config without_unheard = config;
-    if ((config.voters & lost) != 0) {
+    if ((config.voters & no_vote) != 0) {
         without_unheard.voters &= ~unheard;
     }
-    if (raft_check_config_can_go_on(&config, ~lost) &&
-        raft_check_config_can_go_on(&without_unheard, ~lost)) {
+    if (raft_check_config_can_go_on(&config, ~no_vote) &&
+        raft_check_config_can_go_on(&without_unheard, ~no_vote)) {
         raft_sim_change(sim, leader, target);
     }
 }
@@ -87,10 +88,10 @@ static void edit_config(struct raft_sim *sim, enum act act, struct raft_config *
 {
     raft_id voter = draw_voter(sim, act, target);
     raft_id learner = draw_member(sim, target, RAFT_MEMBER_LEARNER);
-    raft_id added =
-        act == ADD_JOINING || act == ADD_LEARNER || act == REPLACE ? start_spare_node(sim) : 0;
+    bool adds_node = act == ADD_JOINING || act == ADD_LEARNER || act == REPLACE;
+    raft_id added = adds_node ? start_spare_node(sim) : 0;
     if (raft_config_count(target, RAFT_MEMBER_VOTER) <= 1 || (act == REPLACE && added == 0)) {
-        voter = 0;
+        voter = 0; /* The last voter stays, and so does one without a replacement. */
     }
     switch (act) {
     case ADD_JOINING:
@@ -119,7 +120,7 @@ static void edit_config(struct raft_sim *sim, enum act act, struct raft_config *
     }
 }
 
-/* Id 0 is no node: nothing changes. */
+/* Flags 0 remove the member. With id 0 nothing changes. */
 static void set_flags(struct raft_config *target, raft_id id, uint32_t flags)
 {
     if (id != 0) {
@@ -203,7 +204,7 @@ uint64_t raft_sim_members(struct raft_sim *sim)
 
 enum { REQUESTS_MAX = 3, DENSITIES = 4, VOTERS_MIN = 2 };
 
-static raft_id draw_running(struct raft_sim *sim, const struct raft_config *config, bool voters);
+static raft_id draw_running(struct raft_sim *sim, const struct raft_config *config, bool of_voters);
 
 static uint32_t split_stream(void)
 {
@@ -211,18 +212,19 @@ static uint32_t split_stream(void)
 }
 
 /* Cuts off the leader with some other nodes, and schedules requests to it. Each node is on its side
- * with a chance of density / DENSITIES. The epoch of a request is 1 + the leader's id. */
+ * with a chance of density / DENSITIES. The event of a request carries 1 + the leader's id in its
+ * "epoch", and raft_sim_inject_split_step() handles it. */
 static void cut_off_leader(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
     uint64_t density = raft_sim_below(sim, split_stream(), DENSITIES);
     uint64_t requests = 1 + raft_sim_below(sim, split_stream(), REQUESTS_MAX);
     raft_time within = sim->options.delay_max << raft_sim_below(sim, split_stream(), 4);
-    uint64_t set = UINT64_C(1) << (leader - 1);
+    uint64_t side = UINT64_C(1) << (leader - 1);
     for (uint32_t i = 0; i < sim->started_max; i++) {
-        set |= (uint64_t)(raft_sim_below(sim, split_stream(), DENSITIES) < density) << i;
+        side |= (uint64_t)(raft_sim_below(sim, split_stream(), DENSITIES) < density) << i;
     }
-    raft_sim_inject_divide(sim, set, raft_sim_draw(sim, split_stream(), timeout, 8 * timeout));
+    raft_sim_inject_divide(sim, side, raft_sim_draw(sim, split_stream(), timeout, 8 * timeout));
     while (requests-- > 0) {
         raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, split_stream(), 0, within),
                           RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_SPLIT, 1 + (uint64_t)leader);
@@ -244,7 +246,7 @@ void raft_sim_inject_split_elected(struct raft_sim *sim, raft_id id)
     }
 }
 
-/* The node is asked even if it no longer leads. */
+/* Asks the node that was cut off to add or demote one voter, even if it has stopped leading. */
 void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
 {
     struct raft_node_status status;
@@ -254,7 +256,7 @@ void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
     }
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config target = status.core.config;
-    /* It adds a voter, or makes one a learner, so that it can become a voter again. */
+    /* A voter is demoted and not removed, so that a later request can make it a voter again. */
     bool adds_voter = raft_sim_below(sim, split_stream(), 2) == 1 ||
                       raft_config_count(&target, RAFT_MEMBER_VOTER) <= VOTERS_MIN;
     raft_id id = draw_running(sim, &target, !adds_voter);
@@ -265,13 +267,13 @@ void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
 }
 
 /* Draws a running node that is a voter, or one that is not; 0 = there is none. */
-static raft_id draw_running(struct raft_sim *sim, const struct raft_config *config, bool voters)
+static raft_id draw_running(struct raft_sim *sim, const struct raft_config *config, bool of_voters)
 {
     raft_id ids[RAFT_NODES_MAX];
     uint32_t count = 0;
     for (raft_id id = 1; id <= sim->started_max; id++) {
         bool votes = (raft_config_flags(config, id) & RAFT_MEMBER_VOTER) != 0;
-        if (votes == voters && raft_sim_node(sim, id) != NULL) {
+        if (votes == of_voters && raft_sim_node(sim, id) != NULL) {
             ids[count++] = id;
         }
     }

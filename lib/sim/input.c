@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Steps a frozen simulated cluster: delivers the next waiting message, request or timer. What an
- * input has written is on disk before the next one, as with `raftctl step`.
+ * Steps a frozen simulated cluster: delivers the next waiting message, request or timer. As with
+ * `raftctl step`, the writes of one input reach the disk before the next input is delivered.
  */
 #include <stdio.h>
 
@@ -16,23 +16,24 @@ static void describe(raft_id id, const struct raft_gate_message *input, char *te
 
 raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text_bytes)
 {
-    const uint32_t timer = 1U << RAFT_GATE_TIMER; /* As a mask of kinds, ~timer = all others. */
+    const uint32_t timers = 1U << RAFT_GATE_TIMER; /* a mask of the kinds of input */
+    const uint32_t all_but_timers = ~timers;
     char line[RAFT_HIT_TEXT + 40];
     struct raft_gate_message input;
     if (!sim->is_frozen || raft_sim_failure(sim) != NULL) {
         return 0;
     }
-    sim->must_stop = false;
+    sim->must_stop = false; /* An earlier breakpoint hit must not end the steps below. */
     raft_time until = sim->now + sim->options.election_timeout;
     finish_writes(sim, until);
-    raft_id chosen = find_next_input(sim, id, ~timer, &input);
+    raft_id chosen = find_next_input(sim, id, all_but_timers, &input);
     /* Lets the messages in flight arrive. After a failure no event runs any more. */
     while (chosen == 0 && raft_sim_queue_next(&sim->queue) <= until &&
            raft_sim_failure(sim) == NULL) {
         (void)raft_sim_step(sim, until);
-        chosen = find_next_input(sim, id, ~timer, &input);
+        chosen = find_next_input(sim, id, all_but_timers, &input);
     }
-    chosen = chosen != 0 ? chosen : find_next_input(sim, id, timer, &input);
+    chosen = chosen != 0 ? chosen : find_next_input(sim, id, timers, &input);
     if (chosen == 0) {
         return 0;
     }
@@ -50,7 +51,7 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
         (void)raft_gate_pass(raft_sim_process(sim, chosen)->gate, input.id, RAFT_GATE_DELIVER);
     }
     raft_sim_end_inputs(sim);
-    sim->must_stop = false;
+    sim->must_stop = false; /* A hit during this input must not end the caller's next step. */
     return chosen;
 }
 
@@ -76,7 +77,7 @@ static bool is_writing(const struct raft_sim_process *process)
 }
 
 /* Finds the node whose next input of these kinds comes first; 0 = none. RAFT_SIM_ALL searches all
- * nodes. The `due` of a timer is made relative, because the nodes' clocks differ. */
+ * nodes. The `due` of a timer becomes the time left, because the nodes' clocks differ. */
 static raft_id find_next_input(struct raft_sim *sim, raft_id id, uint32_t kinds,
                                struct raft_gate_message *first)
 {
@@ -100,7 +101,7 @@ static raft_id find_next_input(struct raft_sim *sim, raft_id id, uint32_t kinds,
     return chosen;
 }
 
-/* All clocks are stopped here, so they advance together, with the time of the simulation. */
+/* Runs the world for `wait`. The frozen clocks of the nodes do not follow, so it moves them too. */
 static void set_clocks_forward(struct raft_sim *sim, raft_time wait)
 {
     raft_time until = sim->now + wait;

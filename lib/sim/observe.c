@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reports what a node does: as events to the checkers, as lines to the trace, and as numbers to the
- * hash of the run.
+ * hash of the run. With options.forged, the messages may be false, so a node may go wrong without a
+ * bug. process->facts is what the checkers know of a node.
  */
 #include "node/wait.h"
 #include "sim/internal.h"
@@ -78,7 +79,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
     }
     if (process->sim->options.lease_reads && leads) {
-        process->sim->has_new_commit = true;
+        process->sim->has_new_commit = true; /* The world tries reads by lease after this step. */
     }
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_COMMIT, .index = commit});
     if (commit != before && leads) {
@@ -87,7 +88,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
 }
 
 /* Remembers the first committed configuration that lists a node, for on_removed(). */
-static void note_member(struct raft_sim *sim, raft_id id, raft_index index, bool committed)
+static void remember_joining(struct raft_sim *sim, raft_id id, raft_index index, bool committed)
 {
     struct raft_sim_process *member = raft_sim_process(sim, id);
     if (committed && (!member->was_member || index < member->joined)) {
@@ -101,8 +102,8 @@ static void on_config(void *context, raft_index index, const struct raft_config 
 {
     struct raft_check_event event = {.kind = RAFT_ON_CONFIG, .index = index};
     for (uint32_t i = 0; i < config->count; i++) {
-        note_member(((struct raft_sim_process *)context)->sim, config->members[i].id, index,
-                    committed);
+        remember_joining(((struct raft_sim_process *)context)->sim, config->members[i].id, index,
+                         committed);
         if ((config->members[i].flags & RAFT_MEMBER_VOTER) != 0) {
             event.set |= UINT64_C(1) << (config->members[i].id - 1);
         }
@@ -142,7 +143,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
     if (message->type == RAFT_MESSAGE_VOTE && !outgoing) {
         event.kind = RAFT_ON_ASKED;
     } else if (message->type == RAFT_MESSAGE_VOTE && !message->vote.pre) {
-        event.kind = RAFT_ON_VOTE;
+        event.kind = RAFT_ON_VOTE; /* A candidate that sends its request has voted for itself. */
         event.peer = process->id;
     } else if (message->type == RAFT_MESSAGE_APPEND && outgoing) {
         process->appended = process->sim->now;
@@ -179,7 +180,7 @@ static void on_appended(void *context, const struct raft_entry *entry)
 static void on_truncated(void *context, raft_index first)
 {
     struct raft_sim_process *process = context;
-    if (process->sim->guest == NULL) { /* A program may keep entries that we are unsure of. */
+    if (process->sim->guest == NULL) { /* A user's program may still have them. */
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu", (ull)first,
                        (ull)process->facts->chain.count);
     }
@@ -235,7 +236,8 @@ static void on_failed(void *context, enum raft_error error, const char *why)
 {
     const struct raft_sim_process *process = context;
     (void)error;
-    if (!process->sim->options.forged && process->sim->audit->without != RAFT_SIM_UNCHECKED) {
+    bool are_checks_on = process->sim->audit->without != RAFT_SIM_UNCHECKED;
+    if (!process->sim->options.forged && are_checks_on) {
         raft_audit_fail(process->sim->audit, "n%u ends: %s", process->id, why);
     }
 }
@@ -245,7 +247,8 @@ static void on_waits(void *context, const struct raft_node_wait *wait)
     struct raft_sim_process *process = context;
     char text[RAFT_NODE_WAIT_TEXT];
     raft_node_wait_text(wait, text, sizeof text);
-    if (wait->kind == RAFT_WAIT_FOREIGN && process->sim->audit->without != RAFT_SIM_UNCHECKED) {
+    bool are_checks_on = process->sim->audit->without != RAFT_SIM_UNCHECKED;
+    if (wait->kind == RAFT_WAIT_FOREIGN && are_checks_on) {
         raft_audit_fail(process->sim->audit, "n%u has found a second cluster: %s", process->id,
                         text);
     } else if (wait->kind != RAFT_WAIT_NOTHING) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a whole trial and judges it; writes and reads the note that describes a trial.
+ * Runs a whole trial and judges it. Writes and reads the "note": the line of a recording that has
+ * the options of its trial. Also writes the command that runs a trial again.
  */
 #include "sim/trial.h"
 
@@ -12,7 +13,7 @@
 #include "check/audit.h"
 #include "sim/play.h"
 
-enum { MS = 1000, NODES_MAX = 16, COMMAND_BYTES = 1000 };
+enum { US_PER_MS = 1000, NODES_MAX = 16, COMMAND_BYTES = 1000 };
 
 static bool read_field(struct raft_sim_trial *trial, const char *name, const char *value,
                        char *message, size_t message_bytes);
@@ -41,8 +42,8 @@ void raft_sim_trial_note(const struct raft_sim_trial *trial, char *text, size_t 
     raft_sim_faults_text(trial->faults, faults, sizeof faults);
     raft_check_text(trial->without, without, sizeof without);
     (void)snprintf(text, bytes, "nodes=%u time=%" PRIu64 "ms churn=%d faults=%s%s%s", trial->nodes,
-                   trial->time / MS, trial->churn, faults, trial->without != 0 ? " without=" : "",
-                   trial->without != 0 ? without : "");
+                   trial->time / US_PER_MS, trial->churn, faults,
+                   trial->without != 0 ? " without=" : "", trial->without != 0 ? without : "");
 }
 
 bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *message,
@@ -69,7 +70,7 @@ bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *
         note += length;
         note += strspn(note, " ");
     }
-    if (trial->nodes >= 1 && trial->nodes <= NODES_MAX && trial->time >= MS) {
+    if (trial->nodes >= 1 && trial->nodes <= NODES_MAX && trial->time >= US_PER_MS) {
         return true;
     }
     (void)snprintf(message, message_bytes, "the note gives no number of nodes or no time");
@@ -80,6 +81,7 @@ enum raft_error raft_sim_trial_read(struct raft_sim_trial *trial,
                                     struct raft_sim_recording *recording, const char *text,
                                     char *message, size_t message_bytes)
 {
+    /* A failed parse replaces this reason. Messages begin with a blank: they follow "FILE:". */
     char wrong[400] = "the note has too short a time: at least 10 s are needed";
     char command[COMMAND_BYTES];
     if (!raft_sim_recording_read(recording, text, message, message_bytes)) {
@@ -113,7 +115,7 @@ void raft_sim_trial_command(const struct raft_sim_trial *trial, char *text, size
     (void)snprintf(text, bytes,
                    "raftctl sim --seed %" PRIu64 " --nodes %u --time %" PRIu64
                    "ms --faults %s%s%s%s",
-                   trial->seed, (unsigned)trial->nodes, trial->time / MS, faults,
+                   trial->seed, (unsigned)trial->nodes, trial->time / US_PER_MS, faults,
                    trial->churn ? " --churn" : "", trial->without != 0 ? " --without " : "",
                    trial->without != 0 ? without : "");
 }
@@ -162,8 +164,9 @@ static bool read_field(struct raft_sim_trial *trial, const char *name, const cha
         trial->churn = number == 1;
         return true;
     }
-    if (strcmp(name, "time") == 0 && strcmp(end, "ms") == 0 && number < UINT64_C(1) << 40) {
-        trial->time = number * MS;
+    const uint64_t ms_max = UINT64_C(1) << 40; /* 34 years; the time in us cannot overflow */
+    if (strcmp(name, "time") == 0 && strcmp(end, "ms") == 0 && number < ms_max) {
+        trial->time = number * US_PER_MS;
         return true;
     }
     (void)snprintf(message, message_bytes, "the note has an unknown word: %.40s=%.40s", name,

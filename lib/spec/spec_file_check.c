@@ -12,15 +12,15 @@
 
 /* -- nodes and their addresses ---------------------------------------------------------------- */
 
-/* Returns the field of node i to which an error points, or the node if the field is missing. The
- * field is called `name` in a cluster file. The config.json of a course calls it course_name; that
- * file has no ids and names, so their errors point to "ip". */
+/* Returns the field of node i to which an error points, or the node if the field is missing. Its
+ * key is `key` in a cluster file, and course_key in the other format, the config.json of a course.
+ * That format has no ids and names, so their errors point to "ip". */
 static const struct raft_tree *find_node_field(const struct raft_spec_reading *reading, uint32_t i,
-                                               const char *course_name, const char *name)
+                                               const char *course_key, const char *key)
 {
     const struct raft_tree *node = reading->nodes[i];
     const struct raft_tree *field =
-        raft_tree_find(node, reading->file->is_course ? course_name : name);
+        raft_tree_find(node, reading->file->is_course ? course_key : key);
     return field != NULL ? field : node;
 }
 
@@ -76,6 +76,7 @@ static void check_shared_port(struct raft_fields *fields, uint32_t i, uint32_t j
     }
 }
 
+/* Refuses a clash of node i with the earlier node j. */
 static void check_pair(struct raft_fields *fields, uint32_t i, uint32_t j)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
@@ -136,8 +137,8 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
                              node->http.host);
     }
     for (const struct raft_tree *at = reading->nodes[i]->first; at != NULL; at = at->next) {
-        if (reading->file->spec.recipe[0] == 0 && !reading->file->is_course &&
-            strncmp(at->key, "port", 4) == 0 && at->key[4] != 0) {
+        bool may_have_more_ports = reading->file->spec.recipe[0] != 0 || reading->file->is_course;
+        if (!may_have_more_ports && strncmp(at->key, "port", 4) == 0 && at->key[4] != 0) {
             raft_fields_complain(fields, at, "only a server has more ports, and run is missing");
         }
     }
@@ -305,7 +306,7 @@ static void check_pair_of_logs(struct raft_fields *fields, uint32_t i, uint32_t 
 }
 
 /* Only the leader of a term creates entries of that term, and it removes none. */
-static void check_own_entries(struct raft_fields *fields, uint32_t i)
+static void check_leader_has_its_entries(struct raft_fields *fields, uint32_t i)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_start_state *start = &reading->file->starts[i];
@@ -325,7 +326,7 @@ static void check_own_entries(struct raft_fields *fields, uint32_t i)
 }
 
 /* Refuses two leaders in one term. */
-static void check_leaders(struct raft_fields *fields, uint32_t i)
+static void check_one_leader_per_term(struct raft_fields *fields, uint32_t i)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_start_state *start = &reading->file->starts[i];
@@ -354,7 +355,7 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
         if (reading->starts[i] != NULL) {
             check_and_complete_start(fields, i);
-            check_leaders(fields, i);
+            check_one_leader_per_term(fields, i);
         }
     }
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
@@ -362,7 +363,7 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
             for (uint32_t j = 0; j < i; j++) {
                 check_pair_of_logs(fields, i, j);
             }
-            check_own_entries(fields, i);
+            check_leader_has_its_entries(fields, i);
             check_peer_indexes(fields, i);
         }
     }
@@ -389,6 +390,7 @@ void raft_spec_check_elections(struct raft_fields *fields)
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_start_state *starts = reading->file->starts;
     uint32_t count = reading->file->spec.nodes_count;
+    /* In an "open" term, a majority could still elect a second leader; 0 = there is none. */
     raft_term term = raft_start_find_open_term(starts, count);
     raft_id leader = raft_start_leader(starts, count, term);
     for (uint32_t i = 0; term != 0 && !fields->failed && i < count; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story: one table, one function each.
+ * The table of all commands of a story, and the code that checks and runs one. The functions of a
+ * few small commands are here too. The "world" is the simulated cluster.
  */
 #include <string.h>
 
@@ -8,7 +9,7 @@
 
 enum {
     VALUE_BYTES_MAX = 200,
-    OPENING_COMMANDS = 4 /* the first rows of the table; they need no world */
+    OPENING_COMMANDS = 4 /* the first rows of the table: a story may begin with them */
 };
 
 /* In place of a list of options: the command reads its words itself. */
@@ -17,7 +18,7 @@ static const char free_words[] = "..";
 struct story_command {
     const char *name;
     const char *usage;
-    unsigned words_min;  /* least number of words, the name included */
+    unsigned words_min;  /* least number of words, the name and the options included */
     unsigned words_max;  /* words before the options; 0 = all up to the first with a = */
     const char *options; /* the allowed options, as story_options.c describes */
     bool (*run)(struct raft_story *story);
@@ -152,6 +153,7 @@ bool raft_story_execute(struct raft_story *story)
                                    "%s works only with raftctl's own nodes, not with a program",
                                    commands[i].name);
         }
+        /* A node "forgets" if it loses durable data. Raft promises no safety after that. */
         bool had_forgotten = story->sim != NULL && story->sim->has_forgotten;
         bool good = raft_story_arrange(story, commands[i].options, commands[i].usage) &&
                     check_words(story, &commands[i]) && commands[i].run(story);
@@ -192,7 +194,7 @@ static bool refuse_command(struct raft_story *story)
 /* Fails for words that the command would ignore, and if options stand in place of its arguments. */
 static bool check_words(struct raft_story *story, const struct story_command *command)
 {
-    unsigned plain = story->words_count - story->options_count;
+    unsigned plain = story->words_count - story->options_count; /* words that are no options */
     if (plain < command->words_min && plain < command->words_max) {
         return raft_story_fail(story, "usage: %s", command->usage);
     }
@@ -221,7 +223,7 @@ static bool run_run(struct raft_story *story)
     raft_time until = (is_absolute ? story->sim->options.start : raft_sim_now(sim)) + duration;
     while (raft_story_step(story, until)) {
     }
-    return story->why[0] == '\0';
+    return story->why[0] == '\0'; /* Else the story has failed. */
 }
 
 static bool run_events(struct raft_story *story)
@@ -243,6 +245,7 @@ static bool run_stepwise(struct raft_story *story)
     return true;
 }
 
+/* Later conditions count from this moment. */
 static bool run_count(struct raft_story *story)
 {
     raft_sim_counts(raft_story_world(story), &story->since);
@@ -274,7 +277,7 @@ static bool run_disk(struct raft_story *story)
         return false;
     }
     if (strcmp(what, "hold") == 0 || strcmp(what, "release") == 0) {
-        raft_sim_disk_hold(sim, id, what[0] == 'h');
+        raft_sim_disk_hold(sim, id, strcmp(what, "hold") == 0);
         return true;
     }
     if (strcmp(what, "finish") == 0) {
@@ -282,7 +285,7 @@ static bool run_disk(struct raft_story *story)
         return true;
     }
     if (strcmp(what, "full") == 0 || strcmp(what, "space") == 0) {
-        raft_sim_disk_full(sim, id, what[0] == 'f');
+        raft_sim_disk_full(sim, id, strcmp(what, "full") == 0);
         return true;
     }
     if (!raft_story_duration(story, what, &latency)) {

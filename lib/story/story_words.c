@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reads the words of a story's line: numbers, times, nodes, sets, links and options.
+ * raft_story_fail() records an error and returns false, so `ok || raft_story_fail()` returns ok.
  */
 #include <string.h>
 
@@ -79,8 +80,8 @@ static bool read_state_word(struct raft_story *story, const char *word, raft_sto
     return true;
 }
 
-/* "n2", "n1-n3", "all", "leader" */
-static bool read_part(struct raft_story *story, const char *word, raft_story_set *set)
+/* Reads one item of a list of nodes: "n2", "n1-n3", "all" or "leader". */
+static bool read_list_item(struct raft_story *story, const char *word, raft_story_set *set)
 {
     char first[16] = "";
     raft_id from = 0;
@@ -101,7 +102,9 @@ static bool read_part(struct raft_story *story, const char *word, raft_story_set
         return raft_story_fail(story, "%s: the smaller one comes first", word);
     }
     ASSERT(from >= 1 && to <= RAFT_NODES_MAX);
-    *set = ((UINT64_C(2) << (to - 1)) - 1) & ~((UINT64_C(1) << (from - 1)) - 1); /* from..to */
+    uint64_t up_to_last = (UINT64_C(2) << (to - 1)) - 1; /* A set has bit id - 1 of each node. */
+    uint64_t before_first = (UINT64_C(1) << (from - 1)) - 1;
+    *set = up_to_last & ~before_first;
     return true;
 }
 
@@ -113,8 +116,9 @@ bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set
         size_t length = strcspn(at, ",");
         raft_story_set nodes;
         bool leaves_out = *at == '!'; /* "!n2" at the beginning means all but n2. */
-        (void)snprintf(part, sizeof part, "%.*s", (int)length - leaves_out, at + leaves_out);
-        if (length >= sizeof part || !read_part(story, part, &nodes)) {
+        int skipped = leaves_out ? 1 : 0;
+        (void)snprintf(part, sizeof part, "%.*s", (int)length - skipped, at + skipped);
+        if (length >= sizeof part || !read_list_item(story, part, &nodes)) {
             return raft_story_fail(story, "no such node: %s", word);
         }
         if (leaves_out && at == word) {
@@ -153,7 +157,7 @@ bool raft_story_link(struct raft_story *story, const char *word, raft_story_set 
 
 bool raft_story_type(struct raft_story *story, const char *word, enum raft_message_type *type)
 {
-    for (int i = RAFT_MESSAGE_VOTE; i <= RAFT_MESSAGE_READ_REPLY; i++) {
+    for (int i = RAFT_MESSAGE_VOTE; i <= RAFT_MESSAGE_READ_REPLY; i++) { /* all types */
         *type = (enum raft_message_type)i;
         if (strcmp(word, raft_message_type_name(*type)) == 0) {
             return true;

@@ -31,7 +31,6 @@ enum {
 #define STOPPED_MEANWHILE "was stopped meanwhile by another command, or has left the cluster"
 static raft_request_handler answer_ping, answer_why, begin_nodes, begin_down;
 
-/* A verb of the control protocol. */
 static const struct verb {
     const char *name;
     raft_request_handler *begin;
@@ -98,6 +97,11 @@ static bool is_about_time(const struct raft_client_request *request)
     return request->goal == RAFT_GOAL_PARKED || request->goal == RAFT_GOAL_THAWED;
 }
 
+static bool has_failed(const struct raft_client_request *request, const struct raft_child *child)
+{
+    return (request->failed >> child->slot & 1) != 0;
+}
+
 /* Marks the node as failed in this request, and appends the reason to the error text. */
 static void fail_node(struct raft_client_request *request, const struct raft_child *child,
                       const char *why)
@@ -125,8 +129,8 @@ static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_
 static void signal_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
                         struct raft_child *child)
 {
-    if (is_about_pause(request) ||
-        (child->state == RAFT_SHM_PROCESS_BACKOFF && !raft_child_is_deadly(request->signal))) {
+    bool awaits_restart = child->state == RAFT_SHM_PROCESS_BACKOFF;
+    if (is_about_pause(request) || (awaits_restart && !raft_child_is_deadly(request->signal))) {
         signal_if_up(supervisor, request, child);
         return;
     }
@@ -142,14 +146,14 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         child->desired_up = false;
         child->end_asked = true;
     }
-    if (request->signal == SIGKILL || child->state == RAFT_SHM_PROCESS_BACKOFF) {
+    if (request->signal == SIGKILL || awaits_restart) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_KILL);
         return;
     }
     raft_child_publish(supervisor, child);
     raft_child_signal(supervisor, child, request->signal);
     if (raft_child_is_deadly(request->signal) && child->state == RAFT_SHM_PROCESS_PAUSED) {
-        raft_child_signal(supervisor, child, SIGCONT);
+        raft_child_signal(supervisor, child, SIGCONT); /* A paused process handles no signal. */
     }
 }
 
@@ -169,7 +173,7 @@ static struct raft_json *read_nodes(struct raft_supervisor *supervisor,
     return raft_request_slots(supervisor, request, json, "nodes", &request->slots);
 }
 
-/* Reads the signal of `kill`, which decides on the goal; false: there is no such signal. */
+/* Sets the signal of `kill`, and the goal that follows from it. False: there is no such signal. */
 static bool read_signal(struct raft_client_request *request, const struct raft_json *json)
 {
     int64_t signal = raft_json_integer(json, "signal", SIGKILL);
@@ -185,7 +189,6 @@ static bool read_signal(struct raft_client_request *request, const struct raft_j
     return true;
 }
 
-/* Is the node in the state that the request wants? */
 static bool is_at_goal(enum raft_goal goal, const struct raft_child *child)
 {
     static const enum raft_shm_process states[] = {
@@ -197,7 +200,7 @@ static bool is_at_goal(enum raft_goal goal, const struct raft_child *child)
     return goal != RAFT_GOAL_NONE && child->state == states[goal];
 }
 
-/* Keeps the restarts that still wait for their nodes to end from starting this one. */
+/* This node is being stopped, so a restart that still waits for its end must not start it. */
 static void cancel_restarts(struct raft_supervisor *supervisor, const struct raft_child *child)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
@@ -208,7 +211,7 @@ static void cancel_restarts(struct raft_supervisor *supervisor, const struct raf
     }
 }
 
-/* start, stop, restart, kill, pause, resume */
+/* Begins start, stop, restart, kill, pause or resume. Returns an error, or NULL to answer later. */
 static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
                                      struct raft_client_request *request,
                                      const struct raft_json *json)
@@ -237,8 +240,7 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         } else if (request->goal == RAFT_GOAL_UP) {
             raft_child_start(supervisor, child);
         }
-        if (request->goal == RAFT_GOAL_DOWN && !request->restart &&
-            (request->failed >> child->slot & 1) == 0) {
+        if (request->goal == RAFT_GOAL_DOWN && !request->restart && !has_failed(request, child)) {
             cancel_restarts(supervisor, child);
         }
     }
@@ -263,8 +265,7 @@ static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
                                      struct raft_client_request *request,
                                      const struct raft_json *json)
 {
-    (void)request;
-    (void)json;
+    (void)request, (void)json;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(supervisor->shm));
     raft_json_add_string(answer, "cluster", supervisor->spec.name);
     raft_json_add_integer(answer, "pid", getpid());
@@ -305,14 +306,13 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
         return child->state == RAFT_SHM_PROCESS_PAUSED || raft_child_is_down(child);
     case RAFT_GOAL_RESUMED:
         return child->state != RAFT_SHM_PROCESS_PAUSED;
-    case RAFT_GOAL_MEMBER: /* The wait for GONE ends only when the node has no child any more. */
+    case RAFT_GOAL_MEMBER: /* A wait for GONE ends in is_finished(), when the child is gone. */
         return raft_members_find(supervisor, child->id) == request->want &&
                request->want != RAFT_SPEC_GONE;
     }
     return true;
 }
 
-/* Marks a node as failed that did not reach the goal in time. */
 static void fail_late_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
                            struct raft_child *child)
 {
@@ -337,9 +337,9 @@ static void fail_late_node(struct raft_supervisor *supervisor, struct raft_clien
 /* Marks a node as failed if it is down but should run: its start failed, or it died. */
 static void fail_if_ended(struct raft_client_request *request, const struct raft_child *child)
 {
-    if (child == NULL || !raft_child_is_down(child) || (request->failed >> child->slot & 1) != 0 ||
-        request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
-        request->goal == RAFT_GOAL_MEMBER) {
+    bool may_be_down = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
+                       request->goal == RAFT_GOAL_MEMBER;
+    if (child == NULL || !raft_child_is_down(child) || has_failed(request, child) || may_be_down) {
         return;
     }
     char why[3 * RAFT_CHILD_TEXT];
@@ -401,7 +401,7 @@ static bool is_finished(struct raft_supervisor *supervisor, struct raft_client_r
         if (child != NULL && is_about_pause(request)) {
             raft_child_poll(supervisor, child); /* An adopted process sends no SIGCHLD. */
         }
-        if (child == NULL || (request->failed >> child->slot & 1) != 0 ||
+        if (child == NULL || has_failed(request, child) ||
             is_wait_over(supervisor, request, child)) {
             continue;
         }
@@ -420,7 +420,7 @@ static void start_again(struct raft_supervisor *supervisor, struct raft_client_r
     request->goal = RAFT_GOAL_UP;
     for (uint32_t i = 0; i < request->count; i++) {
         struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child != NULL && (request->failed >> child->slot & 1) == 0) {
+        if (child != NULL && !has_failed(request, child)) {
             raft_child_start(supervisor, child);
         }
     }
@@ -440,7 +440,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     if (request->restart) {
         start_again(supervisor, request);
     }
-    if (!is_finished(supervisor, request)) { /* No event follows a start that fails at once. */
+    if (!is_finished(supervisor, request)) { /* Checks again, because a start may fail at once. */
         return NULL;
     }
     bool may_be_gone = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
@@ -482,7 +482,7 @@ void raft_requests_answer(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct raft_client_request *request = &supervisor->requests[i];
-        if (request->verb == NULL || request->is_down) {
+        if (request->verb == NULL || request->is_down) { /* `down` is answered at the exit. */
             continue;
         }
         struct raft_json *answer = is_about_time(request) ? raft_time_finish(supervisor, request)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts the lives of a cluster's nodes, gives them turns, and splits their output into lines.
- * virtual.h defines the words life, turn and template.
+ * Runs a user's program in virtual time, and splits its output into lines. A "life" is one process
+ * of a node, forked from a loaded "template". It runs only while it has a "turn". The "channel" is
+ * the memory that it shares with us. See virtual.h.
  */
 #include "virtual/virtual.h"
 
@@ -17,8 +18,8 @@
 #include "virtual/parts.h"
 
 /* A program seeds its random numbers while it starts, so all forks of a template draw the same
- * numbers. So the first, second, .. life of a node each have VARIANTS templates, and the seed
- * chooses one. To save memory, lives after KEPT_LIVES start a new template in SHARED_SLOT. */
+ * numbers. Therefore each of a node's first KEPT_LIVES lives has VARIANTS templates, and the seed
+ * chooses one. To save memory, each later life starts a new template in SHARED_SLOT. */
 enum { VARIANTS = 2, KEPT_LIVES = 8, SHARED_SLOT = VARIANTS * KEPT_LIVES };
 
 #define TIME_MAX (UINT64_C(1) << 61) /* ns; sums of such times fit into an int64_t */
@@ -33,23 +34,23 @@ struct raft_virtual_node {
     struct raft_template templates[SHARED_SLOT + 1];
     struct raft_template *template; /* of its last life; NULL: none */
     bool is_up;
-    bool is_stopped;
+    bool is_stopped; /* its last turn ended before all its threads waited */
     bool has_folder;
     uint32_t lives;      /* in this run */
     uint64_t start_time; /* its clock at the start of the life */
-    uint64_t due;
+    uint64_t due;        /* when it needs its next turn, on its clock */
     struct raft_virtual_end end;
-    size_t read; /* bytes of the channel's output that were read */
+    size_t read_bytes; /* bytes of the channel's output that were read */
     size_t output_bytes;
-    struct raft_channel_write write; /* the one that is being read; `bytes` are left of it */
+    struct raft_channel_write write; /* the write() that is being read; `bytes` are left of it */
     struct raft_virtual_partial_line partial_lines[2]; /* of stdout and stderr */
 };
 
 struct raft_virtual {
     const struct raft_virtual_program *program;
     struct raft_virtual_folder folder;
-    int64_t opened; /* the real date in s */
-    int64_t calls_left;
+    int64_t opened;     /* the real date of raft_virtual_open(), in s */
+    int64_t calls_left; /* system calls that all nodes together may still make in this run */
     char denied[sizeof((struct raft_channel *)NULL)->denied];
     struct raft_virtual_node nodes[RAFT_VIRTUAL_NODES];
 };
@@ -105,13 +106,12 @@ static void name_folder(const struct raft_virtual *cluster, uint32_t node, char 
 static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 {
     node->output_bytes = bytes > 0 && bytes <= RAFT_CHANNEL_OUTPUT ? (size_t)bytes : 0;
-    node->read = 0;
+    node->read_bytes = 0;
     node->write.bytes = 0;
 }
 
-/* Chooses the template for the node's next life and starts it if needed. False: it did not
- * start. */
-static bool find_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
+/* Chooses the template of the node's next life, and starts it if needed. False: that has failed. */
+static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
     uint64_t number = (uint64_t)node->lives++ * VARIANTS + (seed ^ seed >> 32) % VARIANTS;
@@ -138,9 +138,10 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     node->start_time = node->due = life->now;
     node->partial_lines[0].bytes = node->partial_lines[1].bytes = 0;
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
-    node->is_up = find_template(cluster, index, life->seed);
+    node->is_up = choose_template(cluster, index, life->seed);
     struct raft_channel *channel = node->template->channel;
-    begin_reading(node, node->is_up || channel == NULL ? 0 : channel->output_bytes);
+    bool may_have_said_why = !node->is_up && channel != NULL; /* in the output of a failed start */
+    begin_reading(node, may_have_said_why ? channel->output_bytes : 0);
     if (!node->is_up) {
         raft_template_kill(node->template);
         return false;
@@ -168,7 +169,7 @@ static uint64_t from_shim_time(const struct raft_virtual_node *node, int64_t tim
     return age < TIME_MAX ? node->start_time + age : RAFT_VIRTUAL_NEVER;
 }
 
-/* Returns false if the life has ended. */
+/* Lets the life run, and waits until it replies. Returns false if it has ended. */
 static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *node)
 {
     struct raft_channel *channel = node->template->channel;
@@ -194,7 +195,7 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     struct raft_virtual_node *node = &cluster->nodes[index];
     struct raft_channel *channel = node->template->channel;
     struct raft_virtual_output unread;
-    while (raft_virtual_read(cluster, index, &unread)) {
+    while (raft_virtual_read(cluster, index, &unread)) { /* Drops the output of the last turn. */
     }
     channel->input_bytes = 0;
     if (turn->line.bytes > 0 && turn->line.bytes < RAFT_CHANNEL_INPUT) {
@@ -216,15 +217,17 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
 /* Moves to the next write if the present one is read. False: the output has ended or is damaged. */
 static bool find_write(struct raft_virtual_node *node)
 {
-    if (node->write.bytes == 0 && node->read + sizeof node->write <= node->output_bytes) {
-        memcpy(&node->write, node->template->channel->output + node->read, sizeof node->write);
-        node->read += sizeof node->write;
+    if (node->write.bytes == 0 && node->read_bytes + sizeof node->write <= node->output_bytes) {
+        memcpy(&node->write, node->template->channel->output + node->read_bytes,
+               sizeof node->write);
+        node->read_bytes += sizeof node->write;
     }
-    return node->write.bytes > 0 && node->read + node->write.bytes <= node->output_bytes;
+    return node->write.bytes > 0 && node->read_bytes + node->write.bytes <= node->output_bytes;
 }
 
-static bool give_line(struct raft_virtual_node *node, bool is_stderr,
-                      struct raft_virtual_output *output)
+/* Moves the collected line to *output. Always returns true. */
+static bool output_line(struct raft_virtual_node *node, bool is_stderr,
+                        struct raft_virtual_output *output)
 {
     struct raft_virtual_partial_line *partial = &node->partial_lines[is_stderr];
     *output = (struct raft_virtual_output){
@@ -241,22 +244,22 @@ bool raft_virtual_read(struct raft_virtual *cluster, uint32_t index,
     while (find_write(node)) {
         struct raft_virtual_partial_line *partial =
             &node->partial_lines[node->write.is_stderr != 0];
-        const char *from = node->template->channel->output + node->read;
+        const char *from = node->template->channel->output + node->read_bytes;
         const char *line_end = memchr(from, '\n', node->write.bytes);
         uint32_t bytes = line_end != NULL ? (uint32_t)(line_end - from) : node->write.bytes;
         partial->text =
             raft_array_reserve(partial->text, &partial->capacity, partial->bytes + bytes + 1, 1);
         memcpy(partial->text + partial->bytes, from, bytes);
         partial->bytes += bytes;
-        node->read += bytes + (line_end != NULL);
+        node->read_bytes += bytes + (line_end != NULL);
         node->write.bytes -= bytes + (line_end != NULL);
         if (line_end != NULL || partial->bytes >= RAFT_CHANNEL_INPUT) {
-            return give_line(node, node->write.is_stderr != 0, output);
+            return output_line(node, node->write.is_stderr != 0, output);
         }
     }
     /* The last line of stderr before a crash may lack its line end. */
     return node->end.cause != RAFT_VIRTUAL_ALIVE && node->partial_lines[1].bytes > 0 &&
-           give_line(node, true, output);
+           output_line(node, true, output);
 }
 
 uint64_t raft_virtual_due(const struct raft_virtual *cluster, uint32_t index)
@@ -292,7 +295,7 @@ void raft_virtual_kill(struct raft_virtual *cluster, uint32_t index)
     }
 }
 
-static int find_file(const char *path, const struct stat *about, int kind, struct FTW *place)
+static int is_nonempty_file(const char *path, const struct stat *about, int kind, struct FTW *place)
 {
     (void)path, (void)place;
     return kind == FTW_F && about->st_size > 0;
@@ -300,7 +303,7 @@ static int find_file(const char *path, const struct stat *about, int kind, struc
 
 bool raft_virtual_has_file(const struct raft_virtual *cluster)
 {
-    return nftw(cluster->folder.path, find_file, 8, FTW_PHYS | FTW_MOUNT) == 1;
+    return nftw(cluster->folder.path, is_nonempty_file, 8, FTW_PHYS | FTW_MOUNT) == 1;
 }
 
 void raft_virtual_wipe(struct raft_virtual *cluster, uint32_t index)
