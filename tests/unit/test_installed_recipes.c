@@ -6,8 +6,11 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -23,18 +26,38 @@
 
 static struct raft_recipe recipe;
 
-static void load(const char *path)
+/* Copies a recipe with another program in `run`: raftctl refuses one that is not installed. */
+static void copy_without_server(const char *installed, int fd)
+{
+    FILE *from = fopen(installed, "re");
+    char *line = NULL;
+    size_t room = 0;
+    assert_non_null(from);
+    while (getline(&line, &room, from) > 0) {
+        bool is_run = strncmp(line, "run:", 4) == 0;
+        assert_true(dprintf(fd, "%s", is_run ? "run: true {port} {all}\n" : line) > 0);
+    }
+    free(line);
+    assert_int_equal(fclose(from), 0);
+}
+
+static void load(const char *installed)
 {
     static struct raft_spec_file file;
     static struct raft_spec spec;
     const struct raft_spec_options options = {.name = "x", .file = &file, .nodes = 3};
     char why[512];
+    char path[32];
+    int fd = memfd_create("recipe", MFD_CLOEXEC);
+    copy_without_server(installed, fd);
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     if (raft_spec_load(path, &file, why, sizeof why) != RAFT_OK ||
         raft_spec_fill(&options, &spec, why, sizeof why) != RAFT_OK ||
         raft_recipe_read(&spec, path, &recipe, why, sizeof why) != RAFT_OK) {
         fail_msg("%s", why);
     }
     raft_spec_file_finish(&file);
+    assert_int_equal(close(fd), 0);
 }
 
 static void expect_get(enum raft_recipe_rule rule, const char *answer, const char *wanted)
