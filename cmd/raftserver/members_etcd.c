@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reads the members from a local etcd, so that the quorum is right after `etcdctl member remove`.
- * With voters that raftctl has not started, the quorum is unknown.
+ * It takes two requests: on_member_list() gets the members, and if they have changed, on_status()
+ * gets a log index and publishes them. An "outside voter" is one that raftctl has not started.
+ * While there is one, the quorum is unknown.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,7 +32,7 @@ static void ask(const char *path, void (*done)(void *context, struct raft_probe_
                             (struct raft_probe_request){.done = done}, why);
 }
 
-/* Returns NULL for a failed request. */
+/* Ends the request, so that the next one can begin. Returns NULL if it has failed. */
 static struct raft_json *read_answer(const struct raft_probe_answer *answer)
 {
     struct raft_json *json = NULL;
@@ -100,7 +102,7 @@ static void on_member_list(void *context, struct raft_probe_answer *answer)
     const struct raft_json *members = raft_json_get(json, "members");
     struct raft_node_status published = {.core.config = adapter.common.options.config};
     (void)context;
-    members_status(&published);
+    members_status(&published); /* Replaces the initial members by the last list, if any. */
     uint32_t voters = 0;
     listed = (struct raft_config){.count = 0};
     for (size_t i = 0; i < raft_json_count(members); i++) {

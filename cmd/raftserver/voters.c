@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Publishes the voters of a third-party server on this machine, as the rule `voters` of its recipe
- * reads them. They have no log index, so the supervisor does not store them, and a node that has
- * left can join again.
+ * Publishes the voters of a third-party server on this machine. Its recipe may have a rule
+ * `voters`, which reads a list of names from the answer to a probe (a request for the server's
+ * state). In this file `source` is that probe with its latest values:
+ *
+ *   source->voters.count   the number of names; 0 = the server shows no list at present
+ *   source->voters.nodes   those of them that are nodes of this cluster
+ *
+ * Any other name is an "outside voter". If `source` is NULL, the rule is not used, and
+ * members_has_others() tells whether etcd has outside voters.
+ *
+ * The list has no log index. So the supervisor does not store it, and a node that has left can join
+ * again.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,9 +25,9 @@
 
 /* The server has named a leader that is not one of our nodes, and has shown no voters since. Some
  * servers show their voters only while they lead. */
-static bool had_other_leader;
+static bool had_outside_leader;
 
-/* Returns NULL if no rule gives the voters. etcd is asked for its members without one. */
+/* Returns NULL if the recipe has no rule `voters`, for etcd, and for a server on another host. */
 static const struct raft_probe_source *find_voters_probe(void)
 {
     uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
@@ -27,14 +36,14 @@ static const struct raft_probe_source *find_voters_probe(void)
     return is_used ? &probes.reading.sources[index] : NULL;
 }
 
-/* Returns whether there are voters that are not nodes of this cluster. */
+/* Without a list, only an outside leader proves that there are some. */
 static bool has_outside_voters(const struct raft_probe_source *source)
 {
     if (source == NULL) {
         return members_has_others();
     }
     return source->voters.count > 0 ? source->voters.count != source->voters.nodes.count
-                                    : had_other_leader;
+                                    : had_outside_leader;
 }
 
 /* Returns whether this node leads but is not in its own list of voters. That is true for a moment
@@ -103,22 +112,25 @@ bool voters_has_left(void)
         return false;
     }
     raft_view_read(adapter.shm, &view);
+    /* The view has the voters that the leader has published. */
     bool is_missing_here = source->voters.count > 0 &&
                            raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
     return is_missing_here ||
            (view.leader != 0 && raft_config_flags(&view.config, adapter.common.id) == 0);
 }
 
+/* Also updates had_outside_leader. Reports nothing while the voters are uncertain: a name may still
+ * turn out to be a node, or there is neither a list nor an outside leader. */
 void voters_report(void)
 {
-    static bool had_outside_voters;
-    static struct raft_config reported; /* count 0 = all nodes */
+    static bool had_outside_voters;     /* at the last event */
+    static struct raft_config reported; /* the voting nodes at that event; count 0 = all nodes */
     const struct raft_probe_source *source = find_voters_probe();
-    struct raft_config nodes = {.count = 0};
+    struct raft_config nodes = {.count = 0}; /* in the same form as `reported` */
     bool has_list = source != NULL && source->voters.count > 0;
-    had_other_leader = source != NULL && !has_list &&
-                       (had_other_leader || raft_probe_other_leader(&probes.reading) != NULL);
-    bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_other_leader;
+    had_outside_leader = source != NULL && !has_list &&
+                         (had_outside_leader || raft_probe_other_leader(&probes.reading) != NULL);
+    bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_outside_leader;
     if (source != NULL && is_uncertain) {
         return;
     }

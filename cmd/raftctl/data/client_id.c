@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Keeps client ids and their sequence numbers in the file `clients`. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps client ids and their sequence numbers in the file `clients`. A "slot" is here one record of
+ * this file, with one client. A command locks the first free slot, reserves a block of its numbers
+ * on disk, and then uses them. Without a slot it uses a random id once.
+ */
 #include "data/client_id.h"
 
 #include <errno.h>
@@ -116,7 +120,7 @@ void client_id_take(const struct call *call, struct client_id *id)
                        strerror(errno));
     }
     client_id_release(id);
-    client_id_make(id); /* The failed write may have stored the first identity. */
+    client_id_make(id); /* Another id: a failed write may have stored the one made above. */
 }
 
 void client_id_release(struct client_id *id)

@@ -1,11 +1,21 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks a history of client requests (history.h): keys as registers, topics as queues, and the
- * account of a bank. The history is a file, the "record", and its line numbers serve as times.
+ * Checks that a history of client requests (history.h) is linearizable. The history is a file, the
+ * "record", and its line numbers serve as times. An "object" is a key, a topic of a queue or a bank
+ * account. The operations on one object are a "part", and each part is judged alone.
  *
- * A record may begin when the cluster has data. So a value that was read but that no recorded
- * client wrote may have been there at the beginning. If this does not explain the answers, another
- * client may have written it: then the result is unknown, not an error. Such data is "foreign".
+ * The record may begin when the cluster has data, and it may lack some clients. Data that no
+ * recorded client wrote is "foreign". It must not make a correct cluster look wrong, so
+ * judge_part() works in these steps:
+ *
+ * 1. check_part() assumes that the foreign values which were read were there at the beginning. It
+ *    then searches for an order of the operations that explains all answers.
+ * 2. If there is no such order, the part is undecided if it has foreign data, or may have some that
+ *    no answer shows. removes_foreign() and the may_*() functions test the latter.
+ * 3. It is also undecided if its calls may belong to several clusters. Otherwise it is illegal.
+ *
+ * In an operation's `facts`, `call` and `done` are the times of request and answer. If `done` is
+ * RAFT_HISTORY_NEVER, the outcome is unknown.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -72,8 +82,8 @@ static uint64_t found_value(const struct raft_history_operation *facts)
     return is_done ? facts->result : 0;
 }
 
-/* Some values were read but not written by the recorded clients: adds a write of each at the
- * beginning, in the order in which they were read. */
+/* Adds a write at the beginning for each foreign value, in the order in which they were read.
+ * Counts them in part->foreign. */
 static void add_foreign(struct raft_history *history, struct history_part *part)
 {
     uint64_t last = 0;
@@ -165,8 +175,8 @@ static void check_part(struct history_part *part, bool with_hiding_cas,
     raft_history_destroy(&history);
 }
 
-/* Returns true if the conflict may be due to a foreign value that a failed cas does not show. If
- * not, the report has a conflict without such a cas. */
+/* Checks the part again without its hiding cas operations, and replaces the report. Returns true if
+ * the conflict is gone then: such a cas may have failed on a foreign value. */
 static bool may_hide_foreign(struct history_part *part, struct raft_history_report *report)
 {
     bool has_hiding_cas = false;
@@ -194,8 +204,9 @@ static uint64_t named_value(const struct raft_history_operation *facts)
     return facts->done == RAFT_HISTORY_NEVER ? facts->expected : found_value(facts);
 }
 
-/* Could a value that the key had before the record explain the answers? Tries one that no operation
- * names, and each that is named before the first write has its answer. */
+/* Could a value that the key had before the record explain the answers? Tries one value that no
+ * operation names. Then tries the value of each operation that was called before the first
+ * successful write had its answer. */
 static bool may_have_had_value(const struct history_part *part)
 {
     if (find_model(part) != &raft_history_register) {
@@ -219,9 +230,9 @@ static bool may_have_had_value(const struct history_part *part)
     return is_possible;
 }
 
-/* Returns how many old messages a topic can have had before the record; INT64_MAX = any number. At
- * an answer "empty", all messages have been popped. So the old ones are at most the pops until then
- * minus the pushes. */
+/* Returns how many "old" messages, from before the record, a topic can have had; INT64_MAX = any
+ * number. When a pop answers "empty" (RAFT_HISTORY_ABSENT), all messages have been popped. So the
+ * old ones are at most the pops until then minus the pushes. */
 static int64_t count_old_max(const struct history_part *part)
 {
     int64_t old_max = INT64_MAX;
@@ -242,9 +253,9 @@ static int64_t count_old_max(const struct history_part *part)
     return old_max;
 }
 
-/* The model of a queue that begins with old messages of any value. Its state is the number of
- * those that are left, then the state of raft_history_queue. A put sets this number, and a del
- * makes it 0. */
+/* The model of a queue that begins with old messages of any value. Its state is the number of those
+ * that are left, then the state of raft_history_queue. A queue has no PUT or DEL, so they are
+ * borrowed here: PUT sets this number, and DEL (argument 0) clears it. */
 static bool step_old_queue(void *state, const struct raft_history_operation *operation)
 {
     uint64_t *old = state;
@@ -265,9 +276,9 @@ static uint64_t hash_old_queue(const void *state)
     return raft_hash_word(raft_history_queue.hash(old + 1), *old);
 }
 
-/* Could messages that the topic had before the record explain the answers? The history begins with
- * a put of the largest possible number. A del with an unknown outcome follows, which the search may
- * place anywhere: so it tries each smaller number too. */
+/* Could old messages explain the answers? The history begins with a PUT of the largest possible
+ * number. A DEL with an unknown outcome follows, which the search may place after any number of
+ * pops. So one search tries each smaller number too. */
 static bool may_have_had_messages(const struct history_part *part)
 {
     int64_t old_max = find_model(part) == &raft_history_queue ? count_old_max(part) : 0;

@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * web: records the running cluster as lines of JSON for the browsers. stream->file is the mapped
- * status table, stream->table records its events, and stream->lines turns the recording into JSON.
+ * web: records the running cluster as lines of JSON for the browsers. The data passes through four
+ * members of struct web_stream, in this order:
+ *
+ *   file    the cluster's status table, mapped; each `up` makes a new one
+ *   table   reads the events of `file` into a recording; table.shm NULL = it reads none
+ *   lines   turns the finished steps of this recording into JSON
+ *   data    the text of these lines, which the browsers get
+ *
  * A "step" is a group of events that gets one sentence.
  */
 #include <stdlib.h>
@@ -14,7 +20,8 @@
 
 enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed connections. */
 
-/* Steady writes would be one endless step. It is ended after this time and this many commits. */
+/* Steady writes would be one endless step. It is ended when no line was added for BUSY_MS, and more
+ * than BUSY_ENTRIES were committed meanwhile. */
 enum { BUSY_MS = 1000, BUSY_ENTRIES = 3 };
 
 /* The most that a browser's page can hold. At this size the lines begin again. */
@@ -45,6 +52,8 @@ static void add_line(struct web_stream *stream, const char *text)
     stream->last_line_ms = raft_clock_ms();
 }
 
+/* Records the new events, and appends the finished steps to `data`. is_last: the status table is
+ * gone or replaced, so the recording ends. */
 static void add_new_lines(struct web_stream *stream, const struct raft_view *view, bool is_last)
 {
     bool is_busy = view->commit > stream->commit + BUSY_ENTRIES &&
@@ -87,6 +96,16 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
     memcpy(stream->current, name, strlen(name) + 1);
 }
 
+/* Replaces the recording by a new one of the present status table. */
+static void begin_recording(struct web_stream *stream, const struct raft_view *view)
+{
+    raft_recording_table_free(&stream->table);
+    raft_recording_table_begin(&stream->table, stream->file.shm, view);
+    raft_view_checks_finish(&stream->checks);
+    raft_view_checks_init(&stream->checks);
+    stream->table.checks = &stream->checks;
+}
+
 bool web_stream_read(struct web_stream *stream, struct call *call)
 {
     struct top_table *file = &stream->file;
@@ -99,20 +118,16 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
         add_new_lines(stream, call->view, !is_same_table);
     }
     if (!is_same_table) {
-        top_table_check(file);
-        stream->table.shm = NULL; /* The recording has no table until a new cluster runs. */
+        top_table_check(file);    /* Maps the new status table, if there is one. */
+        stream->table.shm = NULL; /* until a new cluster runs */
     }
-    /* The lines begin again for a new table, and when there are too many. */
+    /* The lines begin again for a new status table, and when there are too many. */
     if (stream->table.shm == NULL && file->shm != NULL) {
         raft_view_read(file->shm, call->view);
         if (!view_runs(call->view)) {
             return false;
         }
-        raft_recording_table_free(&stream->table);
-        raft_recording_table_begin(&stream->table, file->shm, call->view);
-        raft_view_checks_finish(&stream->checks);
-        raft_view_checks_init(&stream->checks);
-        stream->table.checks = &stream->checks;
+        begin_recording(stream, call->view);
     } else if (stream->bytes < STREAM_BYTES_MAX) {
         return false;
     }
