@@ -1,6 +1,12 @@
-/* SPDX-License-Identifier: MIT */
-/* A queue of messages, stored in a list of blocks. After a freeze, a reader (fifo->frozen) reads
- * the messages of that moment. Blocks that the queue drops meanwhile are "kept" for it. */
+/* SPDX-License-Identifier: MIT
+ *
+ * A queue of messages, stored in a list of blocks.
+ *
+ * A "freeze" lets a snapshot read the messages of one moment while the queue goes on changing; it
+ * has nothing to do with frozen time. Its "reader", fifo->frozen, walks the same blocks. If the
+ * queue empties a block that the reader still needs, it does not free it. The block is "kept": it
+ * stays linked to the next one, and the reader frees it when it moves on.
+ */
 #include "app/fifo.h"
 
 #include <stdlib.h>
@@ -82,6 +88,7 @@ void raft_fifo_drop(struct raft_fifo *fifo)
         fifo->last = NULL;
     }
     struct raft_fifo_frozen *frozen = fifo->frozen;
+    /* The reader needs the blocks from its present one to that of its last message. */
     bool is_needed_by_reader = frozen != NULL && frozen->left > 0 &&
                                block->number >= frozen->block->number &&
                                block->number <= frozen->taken + frozen->count;

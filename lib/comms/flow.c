@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Adapts the window and the chunk ("piece") size of a download. A "sample" measures the rate over
- * some round trips. A "trial" is a sample with changed sizes, which stay if the rate is good
- * enough. After a failed trial, some samples pass without one.
+ * Adapts the window and the piece size of a download (flow.h). A "sample" measures the rate over
+ * some round trips. A "trial" is here a sample with changed sizes, not a run of the simulator:
+ *
+ * 1. A sample with the "proven" sizes gives the rate to compare with.
+ * 2. A trial changes the sizes by a row of `trials`. If its rate is good enough, they become the
+ *    proven ones, and the same row is tried again.
+ * 3. Otherwise the proven sizes return, and the next row has its turn after a "rest": some samples
+ *    without a trial. The rest grows with each failure in a row.
  */
 #include "comms/flow.h"
 

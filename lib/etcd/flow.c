@@ -1,12 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Cuts the bytes of a connection into pieces for flow->emit, in two layers. take_http() and
- * take_chunk() read HTTP from flow->input. The chunks of a stream are collected in flow->frames,
- * where take_frame() finds the messages.
+ * Finds the Raft messages in the bytes that an etcd node writes to one connection, and passes all
+ * on in pieces to flow->emit. etcd sends a message in one of two ways:
  *
- * Each take_X() emits or stores the X at the start of its bytes, and returns its length. 0 means
- * that X is not complete, or that the decoder has stopped. flow->is_plain says that it has stopped:
- * further bytes pass unchanged, unless it stopped inside a stream (is_broken).
+ * - As the body of a request "POST /raft".
+ * - In a "stream": an endless, chunked HTTP response to the peer's request "GET /raft/stream/..".
+ *   Its body is a sequence of "frames" with one message each. A frame may span several chunks, so
+ *   each is emitted as a new chunk. One stream has only appends (flow->has_appends). There each
+ *   frame begins with a byte that gives its form.
+ *
+ * take_http() and take_chunk() read flow->input. The chunks of a stream are collected in
+ * flow->frames, which take_frame() reads. Each take_X() emits or stores the X at the start of its
+ * bytes, and returns its length. 0 means that X is not complete, or that the decoder has stopped.
+ *
+ * After a stop (flow->is_plain) further bytes pass unchanged. Inside a stream that is not possible,
+ * because its chunks were rewritten: then flow->is_broken is set too, and nothing passes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +24,8 @@
 #include "base/reader.h"
 #include "etcd/etcd.h"
 
-enum { ALIVE, SHORT_APPEND, LONG_APPEND }; /* the first byte of a frame in the stream of appends */
+/* The forms of a frame: a test of the link, an append without its first fields, a whole message. */
+enum { ALIVE, SHORT_APPEND, LONG_APPEND };
 
 /* In a protocol buffer a key is 8 times the number of its field, plus 2 for a string. */
 enum { KEY_STEP = 8, KEY_ENTRY = 7 * KEY_STEP + 2, KEY_COMMIT = 8 * KEY_STEP };
@@ -35,7 +44,8 @@ static size_t stop_decoding(struct raft_etcd_flow *flow, const char *problem)
     return 0;
 }
 
-/* Emits `bytes`. `buffer` is the protocol buffer of the message within them. */
+/* Emits `bytes`. `buffer` is the protocol buffer of the message within them. A message without a
+ * sender only tests the link, and is emitted as mere bytes. */
 static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
                          struct raft_span buffer)
 {
@@ -103,7 +113,7 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
     struct raft_http_text expanded = {0};
     uint64_t form = flow->has_appends ? raft_reader_number(&reader, 1) : LONG_APPEND;
     struct raft_span buffer = none;
-    if (form == ALIVE) { /* Emits this byte as a chunk. */
+    if (form == ALIVE) { /* The frame is one zero byte: emits it as a chunk. */
         flow->emit(flow->context, (struct raft_span){"1\r\n\0\r\n", 6}, NULL, none);
     } else if (form == LONG_APPEND) {
         buffer = raft_reader_span(&reader, raft_reader_number(&reader, 8));
@@ -149,7 +159,7 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
     flow->is_chunked = size > 0; /* An empty chunk ends the body. */
     if (flow->is_stream && size > 0) {
         raft_http_text_add(&flow->frames, data + line, size);
-    } else {
+    } else { /* Any other chunk passes unchanged, after the frames before it. */
         take_all(flow, &flow->frames, take_frame);
         flow->emit(flow->context, (struct raft_span){data, line + size + 2}, NULL, none);
     }

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Executes the effects of the core: writes to the log, sends messages, applies entries. A "persist"
- * is one write; the "tail" is the newest entries in memory. NOTIFY calls the observers of the node.
+ * Executes the "effects" of the core: what it wants done after an event (raft/effect.h). A
+ * "persist" is one write to the log. Persists are numbered by `seq`: node->issued is the newest
+ * one, and node->durable the newest one on disk. A message waits in the outbox until the persist
+ * that it depends on is on disk. The "tail" is the newest entries in memory. NOTIFY calls the
+ * observers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -159,6 +162,7 @@ static struct raft_entry make_entry(struct raft_native *node, const struct raft_
     if (effect->persist.config != NULL) {
         const struct raft_config *config = effect->persist.config;
         size_t bytes = raft_config_encode(config, node->config);
+        /* Its metadata follows: the members' endpoints, and the ids of the voters' data folders. */
         raft_node_folders_assign(node, config, index);
         bytes += raft_metadata_write(config, raft_metadata_list_at(&node->metadata, index),
                                      node->new_endpoints, &node->folders.voter_folders,
@@ -247,6 +251,7 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
     raft_node_compare_reset(node);
     if (effect->role.from == RAFT_ROLE_LEADER) {
         memset(node->batches, 0, sizeof node->batches); /* Drops unsent batches and their reads. */
+        /* Answers the pending commands. With forwarding, those of this process wait a while. */
         raft_node_answer_unknown(node, raft_node_forward_keep_pending(node));
     }
 }
@@ -268,7 +273,7 @@ static void execute_leader(struct raft_native *node, const struct raft_effect *e
 static void execute_trace(struct raft_native *node, const struct raft_effect *effect)
 {
     NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a, effect->trace.b);
-    /* b is a committed entry that the leader lacks. */
+    /* In this trace, b is the index of a committed entry that the leader lacks; 0 = none. */
     if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
         raft_node_folders_contradicted(node, effect->trace.peer, effect->trace.b);
     }

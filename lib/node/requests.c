@@ -1,11 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * Commands of clients: proposes them and answers with the app's result, a refusal, "expired" or
- * "unknown". Any node answers a duplicate of a command that already ran, without a log entry.
+ * Proposes commands, and answers them with the app's result, a refusal, "expired" or "unknown". A
+ * proposed command is "pending" (clients.h) until its entry is applied. There are two kinds:
  *
- * A proposed command is pending (clients.h) until its entry is applied. Commands of this process
- * (seq 0) may first be gathered into a batch, or be forwarded to the leader (forward.h). In a
- * packet, seq 0 means something else: a "hello", the first request of a client.
+ * - A client's command has a name: the client's id and a sequence number, `seq`, from 1 on. It is
+ *   proposed at once. Any node answers a duplicate of one that already ran, without a log entry.
+ * - An "own" command comes from this process, without a name; its seq is 0. It may first be
+ *   "gathered" with the others of this turn into one batch, or be forwarded to the leader
+ *   (forward.h).
+ *
+ * A packet with seq 0 has no command. It is a "hello", with which a client asks for the leader and
+ * the commit index. An answer goes to the callback caller->done, or in a packet if that is NULL.
+ *
+ * The core answers a proposal before propose_entries() returns, through raft_node_proposed(). That
+ * function leaves a refusal in node->is_batch_refused or node->last_refusal.
  */
 #include <string.h>
 
@@ -26,6 +34,11 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
                            enum raft_reply_status status, const struct raft_session_answer *answer);
 static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader);
+
+static bool is_own_command(const struct raft_pending *pending)
+{
+    return pending->caller.name.seq == 0;
+}
 
 bool raft_node_request(struct raft_native *node, const struct raft_packet *packet,
                        const struct raft_address *from)
@@ -81,7 +94,8 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
     }
 }
 
-/* Handles the core's answer to propose_entries(). node->source has the proposed entries. */
+/* Handles the core's answer to propose_entries(): the commands become pending, or a single one is
+ * forwarded or refused. node->source has the proposed entries. */
 void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_pending *pending = node->proposed;
@@ -104,7 +118,7 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
         node->last_refusal = refusal;
         reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, leader), leader);
     } else {
-        node->is_batch_refused = true;
+        node->is_batch_refused = true; /* raft_node_propose() answers its commands. */
     }
 }
 
@@ -160,6 +174,7 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
 void raft_node_answer_unknown(struct raft_native *node, raft_index first)
 {
     const struct raft_session_answer nothing = {.index = 0};
+    /* Takes each command from the front of the queue; one that stays is added at its end. */
     for (uint32_t left = node->clients.pending_count; left > 0; left--) {
         const struct raft_pending pending = raft_clients_take(&node->clients);
         bool stays_pending = pending.index < first && pending.caller.done != NULL;
@@ -221,7 +236,7 @@ static bool is_pending_or_decided(struct raft_native *node, const struct raft_se
 static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal)
 {
-    return node->options.forwards && pending->caller.name.seq == 0 &&
+    return node->options.forwards && is_own_command(pending) &&
            (refusal == RAFT_REFUSAL_NOT_LEADER || refusal == RAFT_REFUSAL_NO_LEADER ||
             refusal == RAFT_REFUSAL_TRANSFERRING);
 }
@@ -236,8 +251,8 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
     node->proposed = NULL;
 }
 
-/* Only this node's own commands (seq 0) are gathered or forwarded. A client's command is proposed
- * at once, so that a duplicate finds it pending. */
+/* Refuses, forwards, gathers or proposes a command. A client's command is never forwarded or
+ * gathered, so that a duplicate finds it pending. */
 static void propose_command(struct raft_native *node, struct raft_pending *pending,
                             struct raft_span command)
 {
@@ -250,9 +265,9 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
-    /* A full batch is proposed first. If it is refused, this command must not overtake it: it gets
-     * "busy" too, or after another refusal it is proposed at once and so refused too. */
-    bool is_own = pending->caller.name.seq == 0;
+    /* Commands keep their order. So a full batch is proposed first. If it gets "busy", an own
+     * command gets that too. After another refusal it is not gathered. */
+    bool is_own = is_own_command(pending);
     enum raft_refusal refusal = RAFT_REFUSAL_NONE;
     if (node->gathered.count > 0 && !raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_node_propose(node);
@@ -262,7 +277,7 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         return;
     }
-    if (node->forwards.count > 0 && is_own) { /* keeps the order */
+    if (node->forwards.count > 0 && is_own) { /* It queues behind the forwarded ones. */
         if (!raft_node_forward(node, &pending->caller, command)) {
             reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         }
@@ -299,7 +314,8 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
     }
 }
 
-/* The reply carries a committed index, which the client's next command may refer to. */
+/* Answers without a result. A reply in a packet carries the commit index, which the client's next
+ * command may refer to. */
 static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader)
 {
@@ -322,7 +338,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                                  .reply = *reply};
     memcpy(packet.reply.client, caller->name.client, sizeof packet.reply.client);
     packet.reply.seq = caller->name.seq;
-    if (packet.to == packet.from) {
+    if (packet.to == packet.from) { /* This node has forwarded the command to itself. */
         raft_node_forward_reply(node, &packet);
     } else {
         raft_node_send(node, &packet, &caller->address);

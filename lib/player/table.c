@@ -1,8 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * Fills a status table for a simulated cluster, as the supervisor and the nodes of a real one do.
- * The note_*() functions are the callbacks of each node: they write events (see shm/event.h for the
- * fields a to d), or pass the call on to the player's observer.
+ * It is written at three times:
+ *
+ * - During a step of the player, the nodes call the note_*() functions. These write events, or pass
+ *   the call on to the player's observer. shm/event.h explains the fields a to d of an event.
+ * - After the step, raft_player_table_step() writes events for changed processes and faults. It
+ *   compares the world with what the table has shown so far: `shown` is this state of one node.
+ * - raft_player_table() writes the present state of all nodes when a reader wants it.
+ *
+ * A story may run several worlds, one after another; story.worlds changes when one ends. No events
+ * are written while player->is_quiet is set.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -38,7 +46,7 @@ void raft_player_table_begin(struct raft_player *player)
     memset(player->faults, 0, sizeof player->faults);
     player->shm = raft_shm_private(1); /* the cluster's id, as in write_cluster() */
     player->slots = 0;
-    player->life++;
+    player->life++; /* counts the tables; it is not the life of a node */
     char state;
     (void)raft_process_read_state(getpid(), &state, &player->start_ticks); /* our own pid */
 }
@@ -127,6 +135,7 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
                                       .vote = status.core.vote,
                                       .commit = status.core.commit,
                                       .last = chain->count};
+    /* `chain` is its log. Collects the newest runs of one term, going backwards; i is an index. */
     for (size_t i = chain->count; i > 0 && start.runs_count < RAFT_PLAYER_RUNS; i--) {
         if (i == 1 || chain->entries[i - 2].term != chain->entries[i - 1].term) {
             memmove(&start.runs[1], &start.runs[0], start.runs_count * sizeof start.runs[0]);
@@ -141,7 +150,8 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
     }
 }
 
-/* Writes what happened to processes, and observes new ones. */
+/* Writes an event for each process that has changed, and updates `shown`. Sets the callbacks of a
+ * process that has started. */
 static void write_process_changes(struct raft_player *player)
 {
     struct raft_sim *sim = player->story.sim;
@@ -159,7 +169,7 @@ static void write_process_changes(struct raft_player *player)
                       : process->paused ? RAFT_SHM_PROCESS_PAUSED
                                         : RAFT_SHM_PROCESS_UP;
             bool has_restarted = has_started && shown->is_up; /* within one step */
-            event.c = has_restarted;
+            event.c = has_restarted;                          /* in place of an exit code */
             (void)snprintf(event.text, sizeof event.text, "%s",
                            has_restarted ? "restarted" : raft_shm_process_name((uint32_t)event.a));
             if (has_started) {
@@ -259,7 +269,8 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     if (!shown->player->is_quiet) {
         add_times(shown, &event);
         bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
-        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b; /* It chooses the sentence. */
+        /* For a timeout, b tells the sentence whether a command has caused it. */
+        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b;
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
         add_event(shown->player, event);
     }
@@ -450,7 +461,7 @@ static void write_fault_changes(struct raft_player *player)
     const struct raft_sim *sim = player->story.sim;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &sim->faults.list[i];
-        uint64_t id = fault->until == 0 || sim->now < fault->until ? fault->id : 0;
+        uint64_t id = fault->until == 0 || sim->now < fault->until ? fault->id : 0; /* 0 = none */
         if (player->faults[i].id != 0 &&
             (player->faults[i].id != id || player->shown_world != player->story.worlds)) {
             write_fault(player, player->faults[i], RAFT_SHM_CHANGE_HEALED);

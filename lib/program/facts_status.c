@@ -1,28 +1,27 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the status of a user's program from its facts: the state that its messages show.
- * facts->known collects the fields that they have shown (RAFT_KNOWN_* of raft/known.h), and
- * find_unknown() removes those that are in doubt. "Unread" means seen but not understood.
+ * Builds the status of a user's program from its facts: the state that its messages show. A field
+ * of the status is a bit RAFT_KNOWN_* (raft/known.h). Whether it is known is decided in two steps:
+ *
+ * 1. Each message that the program sends sets or clears bits in facts->known.
+ * 2. When the status is read, find_unknown() also removes the fields that are in doubt.
+ *
+ * An "unread" message is one that was seen but not understood.
  */
 #include <string.h>
 
 #include "program/facts_state.h"
 
-/* `missing` is the mask of the fields that the program has left out of its request. */
-void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
-                           const struct raft_program_request *request)
+/* Notes whether a sent message shows the role, term, vote and leader. Returns false if its term
+ * cannot be trusted. `request` is the one that the message answers, or NULL. */
+static bool note_state_known(struct raft_facts *facts, const struct raft_program_message *message,
+                             const struct raft_program_request *request)
 {
     const uint32_t state_fields = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM |
                                   RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
     const struct raft_message *meaning = &message->meaning;
-    uint32_t missing = request != NULL ? request->missing : message->missing;
-    bool is_accepted = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok &&
-                       request != NULL && !request->is_snapshot;
-    if (request == NULL && meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok) {
-        facts->known &= ~(uint32_t)RAFT_KNOWN_LOG; /* It has stored entries that are not known. */
-    }
-    if (request == NULL && raft_facts_lacks(missing, RAFT_PROGRAM_TERM)) {
-        return;
+    if (request == NULL && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
+        return false;
     }
     /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
     bool hides_term =
@@ -33,13 +32,30 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     if (request != NULL &&
         (is_older || (hides_term && !request->is_pre && request->term > facts->term))) {
         facts->known &= ~state_fields;
-        return;
+        return false;
     }
-    /* Term 0 is believed only of the first leader, since a program may count terms from 0. If an
-     * earlier leader had it too, the program just does not fill in the field. */
+    /* A term of 0 may be real, or a field that the program does not fill in. It is believed only of
+     * a leader that has asked for votes and has received no append (appends_seq 0). */
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
                        facts->rules.asked != 0 && facts->rules.appends_seq == 0;
     facts->known |= request != NULL || meaning->term != 0 || leads_first ? state_fields : 0;
+    return true;
+}
+
+/* The log becomes known from an append of the present term that names its previous entry. The
+ * program must have sent this append, or accepted it. */
+void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
+                           const struct raft_program_request *request)
+{
+    const struct raft_message *meaning = &message->meaning;
+    bool is_ack = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok;
+    bool is_accepted = is_ack && request != NULL && !request->is_snapshot;
+    if (is_ack && request == NULL) {
+        facts->known &= ~(uint32_t)RAFT_KNOWN_LOG; /* It has stored entries that are not known. */
+    }
+    if (!note_state_known(facts, message, request)) {
+        return;
+    }
     if (meaning->type == RAFT_MESSAGE_SNAPSHOT && meaning->term == facts->term &&
         meaning->snapshot.index > raft_program_log_last(&facts->log)) {
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT); /* Both are stale. */
@@ -48,6 +64,8 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;
     }
+    /* The mask of the fields that this append lacks. */
+    uint32_t missing = request != NULL ? request->missing : message->missing;
     bool has_entries =
         is_accepted ? request->last.index > request->prev.index : message->has_entries;
     if (raft_facts_has_prev(missing)) {
@@ -60,7 +78,8 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
-/* A follower sends requests only to its leader, so one to another node may ask for a vote. */
+/* Handles an unread message that the program has sent. A follower sends requests only to its
+ * leader, so a request with a term to another node may ask for a vote. */
 void raft_facts_note_unknown(struct raft_facts *facts, const struct raft_program_message *message)
 {
     bool is_request = message->reply_to < 0;
@@ -98,38 +117,40 @@ static void copy_peers(const struct raft_facts *facts, struct raft_status *core)
     }
 }
 
-/* Returns whether the log only seems empty. A heartbeat with the previous index 0 fits any log. So
- * it proves nothing about a node that has run before, or about a leader whose request for votes did
- * not show its last entry. */
+/* Returns whether the log may only seem empty: a heartbeat with the previous index 0 fits any log.
+ * Unless a request for votes has shown the last entry, this doubt applies to a leader, and to a
+ * node that has run before raftctl saw its first process. */
 static bool may_hide_entries(const struct raft_facts *facts)
 {
-    return raft_program_log_last(&facts->log) == 0 && facts->shown_last == 0 &&
-           (facts->role == RAFT_ROLE_LEADER ||
-            (facts->rules.process == 1 && facts->rules.restart_term > 0));
+    bool has_shown_last_entry = facts->shown_last != 0;
+    bool ran_unseen = facts->rules.process == 1 && facts->rules.restart_term > 0;
+    return raft_program_log_last(&facts->log) == 0 && !has_shown_last_entry &&
+           (facts->role == RAFT_ROLE_LEADER || ran_unseen);
 }
 
-/* Returns the mask of the status fields that are not known. Messages that were not understood may
- * be votes, acknowledgements, or the only kind of append. */
+/* Returns the mask of the status fields that are not known. */
 static uint32_t find_unknown(const struct raft_facts *facts)
 {
     const struct raft_program_rules *rules = &facts->rules;
     raft_index last = raft_program_log_last(&facts->log);
+    /* A request for votes, or a promise from before a restart, names entries that were not seen. */
     bool has_unseen_end = facts->claimed_last != 0 || facts->assumed_last > last;
-    bool has_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
+    bool knows_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
     uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
-    if (has_log && facts->log.base == 0) {
+    if (knows_log && facts->log.base == 0) {
         unknown &= ~(uint32_t)RAFT_KNOWN_FIRST;
     }
-    if (has_log && !rules->has_unread_replication) {
+    if (knows_log && !rules->has_unread_replication) {
         unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
     }
-    unknown |= has_log ? 0 : RAFT_KNOWN_LOG;
+    unknown |= knows_log ? 0 : RAFT_KNOWN_LOG;
     unknown |= facts->is_commit_doubted || facts->commit > last ? RAFT_KNOWN_COMMIT : 0;
     /* An earlier process may have given a vote that does not bind this one. */
     bool may_have_voted =
         facts->vote == 0 && facts->term != 0 && facts->term == rules->restart_term;
     unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
+    /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
     if (rules->has_unread_replication && !has_appends) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
     }

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the newest Raft requests of a user's program in a ring, and finds the request of a reply. A
- * request is "unsure" if a different one has the same id; no reply finds it then. An id of -1 means
- * that the message has none. A place in the ring with type 0 is unused.
+ * Keeps the newest Raft requests of a user's program in a ring, and finds the request that a reply
+ * answers. A request has two numbers: its `id`, which its sender has chosen (-1 = none), and `seq`,
+ * its position among all messages of the program. A reply names the id in `reply_to`.
+ *
+ * Ids can repeat, because the network duplicates messages and a restarted sender counts anew. If
+ * two different requests have one id, both are "unsure", and no reply finds them. An element of the
+ * ring with type 0 is unused.
  */
 #include "program/requests.h"
 
@@ -11,7 +15,7 @@
 
 #include "base/assert.h"
 
-static struct raft_program_request *find_place(const struct raft_program_requests *requests,
+static struct raft_program_request *request_at(const struct raft_program_requests *requests,
                                                uint64_t number)
 {
     return &requests->list[number % RAFT_PROGRAM_REQUESTS];
@@ -84,14 +88,15 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
     if (requests->list == NULL) {
         requests->list = raft_calloc(RAFT_PROGRAM_REQUESTS, sizeof *requests->list);
     }
-    struct raft_program_request *request = find_place(requests, requests->count++);
+    struct raft_program_request *request = request_at(requests, requests->count++);
     raft_program_request_free_entries(request);
     fill(request, message, seq);
     check_reused_id(requests, request);
     return request;
 }
 
-/* A request of an unknown type has this id too, so a vote request with it becomes unsure. */
+/* A request that was not understood may be a pre-vote. If a request for a vote has the same id, a
+ * reply could belong to either, so that one becomes unsure. */
 void raft_program_requests_note_unknown(struct raft_program_requests *requests,
                                         const struct raft_program_message *message)
 {
@@ -145,10 +150,11 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         requests->count < RAFT_PROGRAM_REQUESTS ? requests->count : RAFT_PROGRAM_REQUESTS;
     struct raft_program_request *found = NULL;
     bool has_id = reply->reply_to >= 0;
-    /* A vote without an id has no sure request if its term has both a pre-vote and a real one. */
+    /* A reply without an id is matched by its term. If this term has both a pre-vote and a real
+     * request for a vote, it could answer either. So the search goes on after the first match. */
     bool must_see_all = !has_id && type == RAFT_MESSAGE_VOTE;
     for (uint64_t i = 1; i <= count && (found == NULL || must_see_all); i++) {
-        struct raft_program_request *request = find_place(requests, requests->count - i);
+        struct raft_program_request *request = request_at(requests, requests->count - i);
         bool matches =
             has_id ? request->id == reply->reply_to : request->term == reply->meaning.term;
         if (request->type != type || !matches) {

@@ -81,8 +81,9 @@ void raft_change_append_same(struct raft *r)
     append_config(r, &same);
 }
 
-/* Raft thesis 4.2.1: a new member is caught up when it needed less than an election timeout for all
- * entries that the log had at the beginning of the round. Rounds repeat until it is promoted. */
+/* Decides after an acknowledgement whether a joining learner has caught up (Raft thesis 4.2.1). A
+ * "round" ends when the learner has all entries that the log had at its beginning (round_last). It
+ * has caught up if that took less than an election timeout. Rounds repeat until it is promoted. */
 void raft_change_acked(struct raft *r, struct raft_peer *peer)
 {
     raft_time round_duration = r->now - peer->round_began;
@@ -207,9 +208,11 @@ static enum raft_refusal check_can_append(const struct raft *r)
     return raft_propose_has_room(r, 1) ? RAFT_REFUSAL_NONE : RAFT_REFUSAL_BUSY;
 }
 
-/* Whether a majority of the new voters answers. A node that is no member yet has never replied. A
- * new peer has an election timeout for its first reply: until then the refusal is not final. A
- * peer with a full disk answers, but could not store the change. */
+/* Whether a majority of the new voters answers; within_ms 0 forces the change. It tries three
+ * growing sets of them. `heard` have replied within within_ms. `possible` adds those whose silence
+ * is shorter than an election timeout, such as a new peer: the refusal is not final then.
+ * `with_full` adds those that answer but could not store the change, because their disk is full. A
+ * node that is no member yet is in none of them. */
 static enum raft_refusal check_quorum(const struct raft *r, const struct raft_config *target,
                                       uint32_t within_ms)
 {

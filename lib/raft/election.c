@@ -2,8 +2,12 @@
  *
  * Runs an election: pre-vote, vote, and the first entry of a new leader.
  *
- * r->standing is what the host allows in this step (event.h): it can forbid a campaign, or require
- * the votes of all members.
+ * A candidate writes its own vote to disk before it counts. r->candidate.vote_seq is the number of
+ * this write while it is under way, and else 0. A "slot" is here room for one more write.
+ *
+ * r->standing is what the host allows in this step (event.h). ABSTAINS forbids a campaign.
+ * UNANIMOUS requires the votes of all members, also of learners (candidate.needs_all). With that
+ * one and with FOUNDS, the new leader's first entry repeats the configuration.
  */
 #include "raft/state.h"
 

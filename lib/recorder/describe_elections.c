@@ -1,14 +1,21 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sentences for steps about elections. SAY appends to what has happened, WHY to its explanation
- * (describe.h). fact.h has the fields of a fact; `refusal` is 0 for a yes, else 1 + the reason.
- * recording->past is the state of all nodes before the step.
+ * Writes the sentences for the steps of a recording that are about elections (describe.h). A "step"
+ * is one or more facts of the same kind, in recording->facts; a "fact" is one act of a node
+ * (fact.h). recording->past is the state of all nodes after the step. SAY appends to the sentence
+ * about what has happened, and WHY to its explanation.
  */
 #include <inttypes.h>
 
 #include "raft/effect.h"
 #include "recorder/describe.h"
 #include "recorder/reasons.h"
+
+/* An answer's `refusal` is 0 for a yes, else 1 + the reason. */
+static bool is_refused_for(const struct raft_fact *fact, enum raft_vote_reason reason)
+{
+    return fact->refusal == 1 + (uint64_t)reason;
+}
 
 /* Only our own Raft reports its timers, and why it acts. */
 static bool reports_reasons(const struct raft_scene_node *node)
@@ -34,6 +41,7 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
     if (fact->earlier_candidate != 0) {
         WHY("It had timed out before n%" PRIu64 " asked. ", fact->earlier_candidate);
     } else if (is_race) {
+        /* Notes what the explanation claims, and about which node. */
         out->why.claim = RAFT_CLAIM_RACE;
         out->why.places = raft_describe_bit(recording, fact->peer);
         WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->rival_left_ms);
@@ -128,6 +136,7 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
     }
 }
 
+/* fact->node is a voter, and fact->peer the candidate. */
 void raft_describe_answer(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
@@ -144,15 +153,17 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     bool is_vote = is_yes && !fact->is_pre; /* A refusal does not name its term. */
     SAY("%s %s for n%u", group.names, verb, fact->peer);
     SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
+    /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED.
+     * `leader_heard` is 1 + the milliseconds; 0 = not known. */
     if (is_yes && fact->is_pre) {
         WHY("These answers are not votes, and promise nothing.");
-    } else if (fact->refusal != 1 + RAFT_VOTE_REASON_VOTED &&
+    } else if (!is_refused_for(fact, RAFT_VOTE_REASON_VOTED) &&
                fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
         compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
-    } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one &&
+    } else if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one &&
                raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
         WHY("It is a leader itself.");
-    } else if (fact->refusal == 1 + RAFT_VOTE_REASON_LEADER && is_one && fact->leader_heard > 0) {
+    } else if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one && fact->leader_heard > 0) {
         WHY("It has heard its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
     } else if (!is_yes) {
         explain_refusal(fact, is_one, out);
@@ -189,7 +200,7 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool is_majority = fact->votes > fact->voters / 2;
-    bool is_unelected = fact->peer != 0;
+    bool is_unelected = fact->peer != 0; /* Here `peer` is a flag: no election was seen. */
     SAY("n%u %s the leader", fact->node, is_unelected ? "acts as" : "becomes");
     SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
     WHY("%s", is_unelected ? "It was not seen to ask for votes in this term." : "");

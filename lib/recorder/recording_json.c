@@ -20,8 +20,11 @@
  * Nodes are numbers from 1, in the order of `nodes`. A role, term or commit index that is unknown
  * is null. A reader ignores kinds that it does not know.
  *
- * A step is a run of changes that ends with its sentence, a change of the kind SAY. The first
- * recording->told changes belong to complete steps.
+ * The events are made from recording->changes, each of which alters one detail of the scene. A
+ * "step" is some consecutive changes that end with their sentence, a change of the kind SAY. The
+ * first recording->told changes belong to complete steps, and only these are written. Old changes
+ * may have been removed: recording->dropped counts them, and recording->base is the scene after
+ * them. A "part" is a heading between steps. The "head" is the object above without its events.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,6 +50,7 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
             begin = i;
             steps++;
         }
+        /* In a LOG, the field c is the number of entries. */
         uint64_t entries = change->kind == RAFT_RECORDING_LOG ? change->c : 0;
         bytes +=
             CHANGE_BYTES +
@@ -70,7 +74,7 @@ static void write_term_heading(struct raft_recording_writer *writer, size_t firs
     /* In a SAY, the field `count` holds 1 + the kind of the step's first fact. */
     bool is_election = say->count == 1 + RAFT_FACT_ASK || say->count == 1 + RAFT_FACT_WON ||
                        say->count == 1 + RAFT_FACT_ROLE;
-    if (is_election && say->term > writer->part) {
+    if (is_election && say->term > writer->part) { /* `part` is the term of the last heading. */
         writer->part = say->term;
         (void)snprintf(text, sizeof text, "Term %" PRIu64, say->term);
         raft_recording_write_part(writer, recording->changes[first].time, text);
@@ -103,6 +107,8 @@ static void write_changes(struct raft_recording_writer *writer, size_t first, bo
     }
 }
 
+/* Applies the changes before `begin` to the scene without writing them, then writes the others.
+ * Adds headings for terms if the recording has no headings of its own. */
 static void write_events(struct raft_recording_writer *writer, size_t begin)
 {
     const struct raft_recording *recording = writer->recording;
@@ -219,7 +225,8 @@ struct raft_recording_stream *raft_recording_stream_create(const struct raft_rec
     return stream;
 }
 
-/* Begins again: a new node has changed the numbers of the nodes, or unread changes are dropped. */
+/* Writes a new head and goes back to the oldest change. That is needed when a new node has changed
+ * the numbers of the nodes, or when changes were dropped before they were written. */
 static void begin_again(struct raft_recording_stream *stream)
 {
     const struct raft_recording *recording = stream->writer.recording;

@@ -6,6 +6,10 @@
  *     pass      delivers, drops or copies one chosen message
  *     poke      edits the node's term, vote or log
  *     campaign  starts an election; it works on a running node too
+ *
+ * A frozen node's gate is closed. A struct raft_step (step.c) records what a request changes in the
+ * node: raft_step_end() turns it into the answer, and raft_step_cancel() discards it. A struct
+ * raft_gate_message describes any kind of input, also a timer or a finished write.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,7 +56,8 @@ static bool is_message(const struct raft_gate_message *message)
 static void add_fields(struct raft_json *row, const struct raft_message *message)
 {
     raft_json_add_known(row, "term", message->type != 0, (int64_t)message->term);
-    /* Both kinds of reply use this member of the union to say "result unknown" (raft/known.h). */
+    /* If the result of a reply was not understood, this member of the union is RAFT_UNREAD
+     * (raft/known.h), also in a reply to a vote. */
     bool has_result = message->append_reply.hint_term != RAFT_UNREAD;
     if (message->type == RAFT_MESSAGE_VOTE) {
         raft_json_add_bool(row, "pre", message->vote.pre);
@@ -129,6 +134,8 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
     struct raft_timers timers;
     raft_node_timers(server->node, &timers);
     raft_time election = timers.at[RAFT_TIMER_ELECTION];
+    /* `timer` is the next deadline of any kind. It gets a name only if the node reports timers of
+     * Raft, and the deadline is a timer rather than work that is due at once. */
     bool is_raft_timer =
         (election != UINT64_MAX || timers.at[RAFT_TIMER_HEARTBEAT] != UINT64_MAX) &&
         timer == raft_node_timer(server->node);
@@ -166,7 +173,7 @@ static void describe_step(struct raft_step *step, const struct raft_gate_message
     const char *verb = kinds[input->kind].done;
     if (action == RAFT_GATE_LOSE) {
         verb = "lost";
-    } else if (step->fate != NULL) {
+    } else if (step->fate != NULL) { /* The gate has then lost, held or delayed it. */
         verb = step->fate;
     } else if (input->kind == RAFT_GATE_OUTGOING && input->type == 0) {
         verb = "went on:"; /* no message, but a write or an entry to apply */
@@ -222,7 +229,8 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
             raft_step_cancel(step);
             return raft_step_send_delayed(server);
         }
-        /* A timer is either the end of a held message's delay, or one of the node's own. */
+        /* A timer may end the delay of a held message: then raft_gate_find() replaces `next` by
+         * that message. Otherwise it is a timer of the node, and gets its name. */
         if (next.kind == RAFT_GATE_TIMER && !raft_gate_find(gate, next.id, &next)) {
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
@@ -339,10 +347,11 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
     bool is_parked = raft_gate_is_closed(server->gate);
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
-    server->publisher.is_commanded = true;
+    server->publisher.is_commanded = true; /* Its events say that a command is the cause. */
     raft_node_campaign(server->node);
     server->publisher.is_commanded = false;
     raft_node_status(server->node, &now);
+    /* If no campaign has begun, the node leads, is in an election already, or is unable. */
     bool was_leader = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;
     bool is_ignored = !step->has_campaigned && !was_leader;
@@ -410,6 +419,7 @@ static void publish_edit(struct raft_server *server)
     struct raft_node_status now;
     char vote[24] = "no vote";
     raft_node_status(server->node, &now);
+    /* a = 1 says that b and c hold the new vote and term. */
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_EDIT, .a = 1, .b = now.core.vote, .c = now.core.term};
     if (now.core.vote != 0) {
@@ -422,9 +432,10 @@ static void publish_edit(struct raft_server *server)
     (void)raft_server_publish_event(&server->publisher, &event);
 }
 
-/* The edited state may break the node's promises. So the promises in the table are cleared first:
- * else a node that is killed in between could not start again. The mark `edited` is set first too,
- * so that no check reports the edit as an error of Raft. */
+/* Returns why the node refuses the edit, or NULL. The status table has the node's "promises": the
+ * term, vote and entries that it has confirmed to others. An edit may break them, so they are
+ * cleared first: else a node that is killed in between could not start again. The mark `edited` is
+ * set first too, so that no check reports the edit as an error of Raft. */
 static const char *edit_node(struct raft_server *server, const struct raft_edit *edit)
 {
     struct raft_shm_node *record = &server->publisher.record;

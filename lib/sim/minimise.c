@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Shrinks the recorded choices of a failing trial (minimise.h). It edits a copy of the best
- * recording, the "candidate", and keeps the copy if it still fails. A track is the list of choices
- * of one stream, such as one client (choices.h). A span, or chunk, is a part of a track.
+ * Shrinks the recorded choices of a failing trial (minimise.h). A "track" is the list of choices of
+ * one stream, such as one client (choices.h), and a "span" is some consecutive choices of a track.
+ *
+ * The "best" recording is the smallest one so far that fails. Each attempt copies it to the
+ * "candidate", edits that, and runs the trial. If it still fails and is not larger, the choices
+ * that this run has used become the best.
  */
 #include "sim/minimise.h"
 
@@ -15,6 +18,7 @@ enum { SPAN_COARSE = 32, SHORT_SPAN_MAX = 8 };
  * do not outweigh the lines of the trace and the steps. */
 enum { FEW_CHOICES = 16 };
 
+/* Sets a span to 0, removes it, or sets one choice to work->lower. */
 enum edit { EDIT_ZERO, EDIT_CUT, EDIT_LOWER };
 
 struct work {
@@ -32,9 +36,9 @@ struct work {
 static void search(struct work *work);
 static void count_line(void *lines, const char *text);
 static void zero_tracks(struct work *work);
-static void edit_spans(struct work *work, size_t chunk_min);
-static void edit_tracks(struct work *work, enum edit edit, size_t parts, size_t chunk_min);
-static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_t chunk);
+static void edit_spans(struct work *work, size_t span_min);
+static void edit_tracks(struct work *work, enum edit edit, size_t parts, size_t span_min);
+static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_t span);
 static size_t longest_track(const struct work *work);
 static bool try_edit(struct work *work, uint32_t stream, enum edit edit, size_t first,
                      size_t count);
@@ -48,7 +52,8 @@ static bool is_out_of_runs(const struct work *work);
 static uint64_t count_nonzero_choices(const struct raft_sim_recording *recording);
 
 /* Searches twice, since a search may end in a local minimum: the second search accepts larger
- * candidates at first. With minimise->fails the size is unknown, so there is only one search. */
+ * candidates at first. If the caller runs the trials (minimise->fails), their size is unknown,
+ * and there is only one search. */
 void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_recording *recording)
 {
     struct raft_sim_recording other = {0};
@@ -78,6 +83,7 @@ static void search(struct work *work)
 {
     uint64_t before;
     zero_tracks(work);
+    /* The stream SWARM chooses the kind of world. Tries each of its choices at 0. */
     edit_track(work, raft_sim_stream(RAFT_SIM_STREAM_SWARM, 0), EDIT_ZERO, 1);
     work->accepts_larger = false;
     do {
@@ -91,8 +97,9 @@ static void search(struct work *work)
     raft_sim_recording_finish(&work->used);
 }
 
-/* Returns true if the candidate still fails and is not too large. It then becomes the best. */
-static bool keeps_failing(struct work *work)
+/* Runs the trial. If the candidate still fails and is not too large, replaces the best by it and
+ * returns true. */
+static bool run_candidate(struct work *work)
 {
     struct raft_sim_minimise *minimise = work->minimise;
     minimise->runs++;
@@ -133,7 +140,7 @@ static void count_line(void *lines, const char *text)
     ++*(uint64_t *)lines;
 }
 
-/* Sets all tracks of one kind to 0, for instance those of the network. */
+/* For each kind of stream, such as the network, tries all its tracks at 0 together. */
 static void zero_tracks(struct work *work)
 {
     for (uint32_t kind = RAFT_SIM_STREAM_KINDS; kind-- > 0 && !is_out_of_runs(work);) {
@@ -145,40 +152,40 @@ static void zero_tracks(struct work *work)
             has_changed = apply_edit(work, track, EDIT_ZERO, 0, track->count) || has_changed;
         }
         if (has_changed) {
-            (void)keeps_failing(work); /* Either way the next kind is tried. */
+            (void)run_candidate(work); /* Either way the next kind is tried. */
         }
     }
 }
 
 /* Begins with the longest spans: what they remove needs no more trials. */
-static void edit_spans(struct work *work, size_t chunk_min)
+static void edit_spans(struct work *work, size_t span_min)
 {
-    for (size_t parts = 1; longest_track(work) / parts >= chunk_min && !is_out_of_runs(work);
+    for (size_t parts = 1; longest_track(work) / parts >= span_min && !is_out_of_runs(work);
          parts *= 2) {
-        edit_tracks(work, EDIT_ZERO, parts, chunk_min);
-        edit_tracks(work, EDIT_CUT, parts, chunk_min);
+        edit_tracks(work, EDIT_ZERO, parts, span_min);
+        edit_tracks(work, EDIT_CUT, parts, span_min);
     }
 }
 
-/* Edits each track in so many parts, if they are at least chunk_min long. */
-static void edit_tracks(struct work *work, enum edit edit, size_t parts, size_t chunk_min)
+/* Edits each track in so many parts, if they are at least span_min long. */
+static void edit_tracks(struct work *work, enum edit edit, size_t parts, size_t span_min)
 {
     for (uint32_t stream = 0; stream < RAFT_SIM_STREAMS_MAX; stream++) {
-        size_t chunk = work->best->tracks[stream].count / parts;
-        if (chunk >= chunk_min && (edit != EDIT_CUT || may_cut(stream))) {
-            edit_track(work, stream, edit, chunk);
+        size_t span = work->best->tracks[stream].count / parts;
+        if (span >= span_min && (edit != EDIT_CUT || may_cut(stream))) {
+            edit_track(work, stream, edit, span);
         }
     }
 }
 
-static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_t chunk)
+static void edit_track(struct work *work, uint32_t stream, enum edit edit, size_t span)
 {
     size_t first = 0;
     while (first < work->best->tracks[stream].count && !is_out_of_runs(work)) {
         size_t left = work->best->tracks[stream].count - first;
-        bool is_edited = try_edit(work, stream, edit, first, chunk < left ? chunk : left);
+        bool is_edited = try_edit(work, stream, edit, first, span < left ? span : left);
         if (!is_edited || edit == EDIT_ZERO) { /* After a cut, the next span has moved here. */
-            first += chunk;
+            first += span;
         }
     }
 }
@@ -201,7 +208,7 @@ static bool try_edit(struct work *work, uint32_t stream, enum edit edit, size_t 
     size_t before = work->best->tracks[stream].count;
     raft_sim_recording_copy(&work->candidate, work->best);
     return apply_edit(work, &work->candidate.tracks[stream], edit, first, count) &&
-           keeps_failing(work) && (edit != EDIT_CUT || work->best->tracks[stream].count < before);
+           run_candidate(work) && (edit != EDIT_CUT || work->best->tracks[stream].count < before);
 }
 
 /* Edits `count` choices from `first` on. Returns whether the track has changed. */

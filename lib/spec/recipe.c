@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Parses and checks recipes. Two tables (tree/fields.h) describe the keys of a recipe and of a
- * step. raft_spec_take_recipe() copies these keys from a cluster file into spec->recipe as JSON,
- * and raft_recipe_read() parses that JSON. A "word" is a placeholder in a text, such as {port}.
+ * Parses and checks recipes. A "step" is one request to the server: a probe, which asks for its
+ * state, or put, get, cas or setup. It has a "source" (http, tcp, command or file), and "rules"
+ * that find values in the answer. A "word" is a placeholder in a text, such as {port}. Two tables
+ * (tree/fields.h) describe the keys of a recipe and of a step. raft_spec_take_recipe() copies them
+ * from a cluster file into spec->recipe as JSON; raft_recipe_read() parses that.
  */
 #include "spec/recipe.h"
 
@@ -65,7 +67,6 @@ static void check_words(struct raft_fields *fields, const struct raft_tree *valu
     }
 }
 
-/* Is it a path that stays inside a folder? */
 static bool is_inside_folder(const char *name)
 {
     return name[0] != 0 && name[0] != '/' && strstr(name, "..") == NULL;
