@@ -1,9 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * Threads, futexes and the clock. A thread that waits is inside its handler of SIGSYS, on a signal
- * stack of its own. A switch of threads changes that stack and the register FS.
- * Only one thread runs at a time. The "horizon" is the time up to which the program may run before
- * it yields to the driver, the simulator. `a` is the array of a system call's arguments.
+ * Runs the program's threads one at a time, and keeps its virtual clock, `now`.
+ *
+ * Each system call of the program arrives as the signal SIGSYS, and each thread handles it on a
+ * signal stack of its own. A thread that must wait stays in that handler and calls schedule(). This
+ * switches to the signal stack and the thread-local storage (register FS) of another thread.
+ *
+ * The clock moves a little with each system call and each read of it. If all threads wait, it jumps
+ * to the first deadline.
+ *
+ * The "driver" is the simulator. It gives the program a "turn", which may last up to a virtual
+ * time, the "horizon". The driver must also see each line on stdout (has_line) before the clock
+ * jumps. is_life is false while the program starts, before the nodes are forked from it.
+ *
+ * `a` is the array of a system call's arguments.
  */
 #include <linux/futex.h>
 #include <linux/sched.h>
@@ -70,6 +80,8 @@ static void schedule(void)
     }
 }
 
+/* Charges one system call to the clock and to the budget of calls. May switch threads: at random,
+ * or because the horizon has passed. */
 void count_call(void)
 {
     uint32_t odds = is_life ? channel->switch_odds : 0;
@@ -83,6 +95,7 @@ void count_call(void)
     }
 }
 
+/* Lets other threads run until this one is woken (true) or the deadline has come (false). */
 bool block(enum thread_state state, long deadline)
 {
     current->state = state;
@@ -112,9 +125,9 @@ void interrupt(int tid)
     }
 }
 
-/* Some programs poll for input in a loop. After EMPTY_POLLS empty polls this function makes the
- * thread sleep. The sleep grows with the time since the last line, so a timeout of the program is
- * late only by a small fraction. Returns `result`. */
+/* Counts a poll that has found nothing, and returns `result` unchanged. Some programs poll in a
+ * loop, so after EMPTY_POLLS of them the thread sleeps. The sleep is a fraction of the time since
+ * the last line in or out, so a timeout of the program is only a little late. */
 long note_empty_poll(long result)
 {
     long ns = (now - last_line) / SILENCE_PARTS;
@@ -237,7 +250,7 @@ static long exit_thread(int code)
             end_life(RAFT_VIRTUAL_EXITED, code & 255, "");
         }
     }
-    return block(FREE, NEVER);
+    return block(FREE, NEVER); /* It never returns. */
 }
 
 long thread_call(long number, const union shim_word *a, ucontext_t *context)
@@ -263,6 +276,7 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
     }
 }
 
+/* Returns what this clock shows when `now` is 0. */
 static long origin_of(int clock)
 {
     bool is_date = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;

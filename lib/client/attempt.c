@@ -14,7 +14,8 @@ enum {
     ABORT_MS = 100      /* raft_client_abort() is noticed within this time */
 };
 
-/* False: the node certainly did not receive the datagram. */
+/* Sends the request to call->target, unless it is still being sent or must not be repeated. Returns
+ * false only if the node certainly did not receive it. */
 static bool send_request(struct raft_client *client, struct client_call *call)
 {
     bool is_in_transfer =
@@ -92,7 +93,8 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
-    /* A handshake (seal.h) has just begun. The node has dropped all earlier datagrams: resend. */
+    /* is_paired is a signal, not a state: this read has brought the node's answer to a handshake
+     * (seal.h). The node has dropped all earlier datagrams, so they are sent again. */
     if (client->wire.is_paired && slot == call->target) {
         if (client->awaits_addresses && call->seq != 0) {
             request_addresses(client, call);
@@ -117,7 +119,8 @@ static bool poll_members(struct raft_client *client, struct pollfd *watched, int
     return poll(watched, client->wire.members.count, left_ms) > 0;
 }
 
-/* Waits up to call->wait_ms for a reply of any member. New members may be added meanwhile. */
+/* Waits up to call->wait_ms for a reply of any member, and doubles that time if none comes. New
+ * members may be added meanwhile. */
 static enum attempt await_reply(struct raft_client *client, struct client_call *call)
 {
     struct pollfd watched[RAFT_NODES_MAX];

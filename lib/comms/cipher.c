@@ -1,5 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Encrypts and authenticates datagrams with libsodium. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Encrypts and authenticates datagrams with libsodium. It builds XChaCha20-Poly1305 from its parts:
+ * 1. The nonce begins with the "tokens", two numbers that identify the two processes (seal.h). They
+ *    and the cipher's key give a subkey, which is cached.
+ * 2. The subkey and the rest of the nonce, the datagram's number, give a key stream.
+ * 3. The first block of the stream has the key for the tag. The later blocks encrypt the body.
+ */
 #include "comms/cipher.h"
 
 #include <sodium.h>
@@ -59,8 +65,7 @@ void raft_cipher_wipe(struct raft_cipher *ciphers, size_t count)
     sodium_memzero(ciphers, count * sizeof *ciphers);
 }
 
-/* Returns the subkey for a pair of processes, which their tokens identify (seal.h). The cache is a
- * table with a multiplicative hash; on a miss the subkey is derived and replaces the slot. */
+/* Returns the subkey for these tokens. A new subkey replaces the cached one in its hash slot. */
 static const struct raft_cipher_pair *find_pair(struct raft_cipher *cipher, const uint8_t *tokens)
 {
     uint64_t mix = 3 * raft_bytes_get(tokens, 8) + raft_bytes_get(tokens + 8, 8);

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Completes outgoing datagrams and verifies incoming ones: with a checksum if there is no key (seal
- * is NULL), else also with the authentication tag of seal.h. Two processes with a key first
- * exchange "greetings", the handshake that "pairs" them: each learns a token of the other.
+ * Completes outgoing datagrams and verifies incoming ones. Without a key (seal is NULL), a datagram
+ * has only a checksum. With a key it also has a trailer that authenticates it.
+ *
+ * With a key, two processes must first "pair": each learns a random number of the other, its
+ * "token". They do so with "greetings", which are datagrams without a body (seal.h has the
+ * details):
+ * 1. A wants to send a datagram to B. It keeps a copy if that is small, and sends a greeting.
+ * 2. B answers with a greeting that has its token.
+ * 3. A sends the copy.
+ * In a greeting, the header's `id` is the number of a refused datagram, or 0.
  */
 #include "comms/sealed.h"
 
@@ -45,9 +52,11 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         raft_datagram_set_checksum(datagram, bytes);
         return bytes;
     }
-    bool is_first_try = to->node != 0 && to->ours == 0; /* An answer has a token in `ours`. */
+    bool is_to_client = to->node == 0;
+    bool is_answer = to->ours != 0; /* It names the tokens of the datagram that it answers. */
     /* raft_seal_keep() saves a copy to send again, and returns whether the node is paired. */
-    if (is_first_try && !raft_seal_keep(seal, to, (struct raft_span){datagram, bytes})) {
+    if (!is_to_client && !is_answer &&
+        !raft_seal_keep(seal, to, (struct raft_span){datagram, bytes})) {
         bytes = make_greeting(datagram, bytes); /* Not paired yet: the node would refuse it. */
     }
     raft_datagram_mark(datagram); /* as sealed */
@@ -105,7 +114,7 @@ enum raft_drop raft_sealed_verify(struct raft_seal *seal, struct raft_span datag
         .refused = header->id,
     };
     raft_seal_verify(seal, &incoming, verdict);
-    /* The first greetings of a process name no token. They are expected, not dropped. */
+    /* The greeting of step 1 counts as stale, because it lacks our token. That is no error. */
     return is_greeting && verdict->is_new ? RAFT_DROP_NONE : find_drop_reason(datagram, verdict);
 }
 
@@ -117,7 +126,7 @@ size_t raft_sealed_answer(struct raft_seal *seal, const struct raft_datagram_hea
     if (verdict->answer == RAFT_SEAL_SILENCE) {
         return 0;
     }
-    if (verdict->answer == RAFT_SEAL_AGAIN) { /* sends the saved copy */
+    if (verdict->answer == RAFT_SEAL_AGAIN) { /* step 3 */
         bytes = raft_seal_again(seal, header->from, buffer);
         ASSERT(bytes > 0);
     } else {

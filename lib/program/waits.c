@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Converts timeouts from the program's clock to real time. At the entry of a call,
- * raft_waits_enter() replaces the timeout argument; at its exit, raft_waits_leave() restores it.
+ * Makes the timeouts of a traced program follow the program's own clock, which may be stopped or
+ * run at another speed. The kernel knows only real time, so each wait goes through these steps:
+ * 1. raft_waits_enter() computes the deadline by the program's clock. It replaces the timeout
+ *    argument by the real time that is left until then.
+ * 2. If the clock changes, the wait is interrupted. raft_waits_restart() moves the thread back to
+ *    its call, and step 1 repeats with the same deadline (is_again).
+ * 3. raft_waits_leave() restores the argument at each exit of the call.
+ * The file also answers the system calls that read a clock.
+ *
+ * `shown` is the time on the program's clock. `ahead` is what must be added to it to get the time
+ * of the clock that the call names, such as CLOCK_REALTIME. A "light" call is a wait of Go's
+ * runtime at which the seccomp filter does not stop the thread (calls.h).
+ *
  * Registers on x86-64: orig_rax is the number of the call (-1 = none), rax is its result, and rdi,
  * rsi, rdx, r10, r8 and r9 are its arguments.
- *
- * The file also emulates the calls that read a clock, and restarts interrupted calls. `shown` is
- * the time of the program's clock; `ahead` is the offset of a kernel clock from it. A "light" call
- * is a wait of Go's runtime that the seccomp filter lets pass (calls.h).
  */
 #include "program/waits.h"
 
@@ -110,7 +117,7 @@ static void read_clock_and_mode(const struct raft_tracee *thread, const struct r
     }
 }
 
-/* Returns false if the call has no valid timeout. */
+/* Reads the call's timeout and its clock. Returns false if it has no valid timeout. */
 static bool read_wait(const struct raft_tracee *thread, const struct raft_calls *call,
                       raft_tracee_registers *registers, struct wait *wait)
 {
@@ -153,6 +160,11 @@ static void change_argument(struct raft_tracee *thread, int argument, unsigned l
     raft_tracee_set(thread, &registers);
 }
 
+static bool has_changed_argument(const struct raft_tracee *thread)
+{
+    return thread->changed >= 0;
+}
+
 /* Sets the timeout to `left` ns of real time. data: scratch memory in the traced program. */
 static void change_timeout(struct raft_tracee *thread, const struct raft_calls *call,
                            const struct wait *wait, uint64_t left, uintptr_t data)
@@ -177,7 +189,8 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
     uintptr_t to = is_gettime ? registers->rsi : registers->rdi;
     uint64_t ahead;
     if (thread->vdso != 0 && registers->rip - thread->vdso < VDSO_BYTES) {
-        /* The vDSO fell back to a system call on this machine: our code stops using it. */
+        /* The call comes from the kernel's own clock code (vDSO), so that code saves no system
+         * call here. Clears the pointer by which our code in the program uses it (inside.h). */
         raft_tracee_write(thread,
                           thread->page + RAFT_INSIDE_CLOCK + offsetof(struct raft_inside, kernel),
                           &none, sizeof none);
@@ -197,8 +210,8 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
     raft_tracee_set(thread, registers);
 }
 
-/* The runtime of Go sleeps for microseconds while one thread waits for another. On a stopped clock
- * the program would hang there. */
+/* The runtime of Go sleeps for microseconds while one thread waits for another. Such a sleep takes
+ * real time even on a stopped clock, because the program would else hang in it. */
 static bool is_short_sleep(const struct raft_calls *call, const struct wait *wait)
 {
     return (call->number == SYS_nanosleep || call->number == SYS_clock_nanosleep) &&
@@ -224,16 +237,15 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     thread->is_again = false;
     raft_tracee_get(thread, &registers);
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
-    if (thread->page == 0 || call == NULL) {
+    if (thread->page == 0 || call == NULL) { /* page 0: the process has real time */
         return false;
     }
     if (call->kind == RAFT_CALLS_READ) {
         emulate_clock_read(thread, clock, &registers);
         return false;
     }
-    /* One call may stop twice: for the filter, and because the thread is watched. If `changed` is
-     * set, the first stop has replaced the timeout already. */
-    if (thread->changed >= 0 || !read_wait(thread, call, &registers, &wait) ||
+    /* A call may stop twice, for is_watched and for the filter. Only one stop changes it. */
+    if (has_changed_argument(thread) || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
         return false;
     }
@@ -261,7 +273,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     } else if (wait.is_absolute || (left != wait.ns && !sleeps_in_real_time)) {
         change_timeout(thread, call, &wait, left, data);
     }
-    return thread->changed >= 0;
+    return has_changed_argument(thread);
 }
 
 static bool is_interrupted(const raft_tracee_registers *registers)
@@ -292,7 +304,7 @@ static int find_remainder_argument(const raft_tracee_registers *registers)
 void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *clock)
 {
     raft_tracee_registers registers;
-    if (thread->changed < 0) {
+    if (!has_changed_argument(thread)) {
         return;
     }
     raft_tracee_get(thread, &registers);

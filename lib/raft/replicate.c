@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides what a leader sends to each peer, and when.
+ * Decides what a leader sends to each peer, and when. A peer is in one of three states:
+ * - PROBE: it is not known where its log matches ours. It gets one append (a "probe") at a time.
+ * - REPLICATE: its log matches. It gets new entries without a wait for each reply.
+ * - SNAPSHOT: it needs entries that we have discarded, and is offered the snapshot.
  *
- * The core requests a batch: entries (prev, last] for one peer. The host sends as many as fit into
- * one datagram and reports how many in a sent event; only then does next move. A batch without
- * entries is a heartbeat.
+ * The core does not store the entries, so sending takes two steps:
+ * 1. The core requests a "batch", the entries (prev, last]. peer->batch is the id of this request,
+ *    and no further batch is requested while it is set.
+ * 2. The host sends as many as fit into one datagram, and reports the last one. Only then does
+ *    peer->next move.
+ * A heartbeat is such a request without entries. It does not set peer->batch.
+ *
+ * peer->waiting stops entries until the next reply or tick. An id minus first_id is the number of a
+ * request within this leadership; `round` is that of the first of the newest heartbeats.
  */
 #include "raft/state.h"
 
@@ -109,6 +118,7 @@ void raft_replicate_unreachable(struct raft *r, raft_id id)
     peer->waiting = true;
 }
 
+/* The host has sent the open batch up to `last`. Goes on with the next one. */
 static void note_sent(struct raft *r, struct raft_peer *peer, raft_index last, uint32_t bytes)
 {
     raft_index prev = peer->batch_prev;
@@ -129,6 +139,8 @@ static void note_sent(struct raft *r, struct raft_peer *peer, raft_index last, u
     raft_replicate_peer(r, peer);
 }
 
+/* Gives up a batch that the host has not reported for an election timeout, returns to probing if
+ * the peer is stuck, and sends what the state of the peer demands. */
 static void tick_peer(struct raft *r, struct raft_peer *peer)
 {
     if (peer->batch != 0 && r->now - peer->batch_at >= r->options.election_timeout) {
@@ -168,6 +180,7 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
     peer->waiting = true;
 }
 
+/* Requests a batch from peer->next on. If these entries are discarded, turns to the snapshot. */
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
     if (!raft_peer_can_append(r, peer->next)) {
@@ -188,10 +201,16 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
     }
 }
 
-/* A snapshot would replace the peer's entries from `next` on. But the peer may have committed
- * another entry at `next`, if a disk has gone back to an old state. It may then have the only copy
- * of some writes. So the peer first gets a heartbeat with that entry as prev, which lets it notice
- * the conflict. Returns whether this heartbeat was sent. */
+/* Lets a peer compare one entry before it gets the snapshot. Returns whether it has sent the
+ * heartbeat for that; if not, the snapshot is due.
+ *
+ * The snapshot would replace the peer's entries from `next` on. If a disk has gone back to an old
+ * state, the peer may have committed another entry there, and have the only copy of some writes. A
+ * heartbeat with our entry as prev lets it notice this conflict.
+ *
+ * The first `if` chooses that entry, peer->compared, and moves `next` behind it. The second one
+ * ends the comparison if the peer has confirmed the entry, `next` has moved, or its term is
+ * gone. */
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
 {
     bool may_have_entry =

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Merges the events and the message records of the status table by time, and passes them to the
- * recording. Old records may be overwritten, so the first read infers the members and the running
- * nodes at the beginning. shm/event.h explains the fields a to d of each event.
+ * Records a running cluster from its status table. Begin with raft_recording_table_read().
  *
- * An event is "pending" when it is fetched, but not yet in the recording. A "mask" has a bit for
- * each field of a node that is unknown (raft/known.h). Begin with raft_recording_table_read().
+ * The table has two sources. "Events" report roles, processes and faults; shm/event.h explains
+ * their fields a to d. "Records" report each node's messages and changes of its log. A read
+ * 1. fetches the new ones of both. They are "pending" until they are in the recording.
+ * 2. infers the members and the running nodes at the beginning, if it is the first read. The
+ *    sources are rings, so their oldest items may be overwritten.
+ * 3. sets each node's "mask", which has a bit for each of its unknown fields (raft/known.h).
+ * 4. moves the pending items to the recording by time, except the newest: a node may yet write an
+ *    earlier one.
+ * 5. adds what only the view (the present state) shows: ended processes, members and timers.
  */
 #include "recorder/recording_table.h"
 
@@ -206,22 +211,23 @@ static void record_loaded(struct raft_recording *recording, const struct raft_sc
     }
 }
 
-/* Sets or clears is_late, which means that the node's log may be longer than the scene shows. The
- * flag is cleared only when the scene has all entries that the node has reported or acknowledged.
- * The empty log of a program does not count: no message has shown that log yet. */
+/* Gives the node the flag is_late of the change. It means that the log may be longer than the scene
+ * shows, so it is cleared only when the scene has all entries that the node has reported or
+ * acknowledged. A user's program (no known timer) with an empty log stays late. */
 static void update_late(struct raft_recording *recording, const struct raft_scene_node *node,
                         const struct raft_shm_log_change *change)
 {
     bool is_shown = node->log.last >= change->last &&
                     node->log.last >= raft_recording_info(recording, node->id)->acked &&
                     (change->last > 0 || raft_scene_knows(node, RAFT_KNOWN_TIMER));
-    bool has_log = (node->unknown & RAFT_SHM_POLLED) == 0;
-    if (has_log && node->is_late != change->is_late && (change->is_late || is_shown)) {
+    bool is_polled = (node->unknown & RAFT_SHM_POLLED) != 0; /* Probes show no entries. */
+    if (!is_polled && node->is_late != change->is_late && (change->is_late || is_shown)) {
         raft_recording_set(recording, RAFT_RECORDING_LATE, node->id, change->is_late);
     }
 }
 
-static void record_flight(struct raft_recording *recording, const struct raft_shm_message *record)
+/* Records a sent or received message. A sent one becomes a "flight", a message under way. */
+static void record_message(struct raft_recording *recording, const struct raft_shm_message *record)
 {
     size_t count = recording->flights_count;
     raft_recording_message(recording, record->kind == RAFT_SHM_SENT, &record->message,
@@ -231,8 +237,8 @@ static void record_flight(struct raft_recording *recording, const struct raft_sh
     }
 }
 
-/* Sets is_late if records are missing, or if the node acknowledges entries that the scene lacks or
- * whose index was not read. */
+/* Sets is_late if the numbers of the records have a gap, or if the node acknowledges an entry that
+ * the scene lacks, or one whose index could not be read from the message. */
 static void detect_late_log(struct raft_recording *recording, const struct raft_scene_node *node,
                             const struct raft_shm_message *record)
 {
@@ -268,7 +274,7 @@ static void add_record(struct raft_recording *recording, const struct raft_shm_m
         return;
     }
     if (record->kind != RAFT_SHM_LOG) {
-        record_flight(recording, record);
+        record_message(recording, record);
         return;
     }
     const struct raft_entry entry = {
@@ -286,10 +292,11 @@ static void add_record(struct raft_recording *recording, const struct raft_shm_m
     update_late(recording, node, change);
 }
 
-/* Adds a step for each failed check whose moment has come. `time` is cluster time in microseconds,
- * `real` is that of raft_shm_wall(). A failure by wrong answers to clients is placed after the last
- * of these answers. A failure that a node's messages prove is placed at its event, or
- * EVENT_WITHIN_MS later if that event was overwritten. Others are placed where they were found. */
+/* Records each failed check once, when the merge has reached its moment. The merge is at `event`
+ * (or NULL), at `time` in cluster microseconds, and at `real` by raft_shm_wall(). The moment is:
+ * - for wrong answers to clients: after the last of these answers.
+ * - if messages prove a node guilty: the event VERDICT, or EVENT_WITHIN_MS later if it is lost.
+ * - else: when the failure was found. */
 static void record_failures(struct raft_recording_table *table, const struct raft_shm_event *event,
                             uint64_t time, uint64_t real)
 {
@@ -300,19 +307,19 @@ static void record_failures(struct raft_recording_table *table, const struct raf
             continue;
         }
         uint64_t found_ms = (uint64_t)raft_json_integer(verdict, "cluster_time_ms", 0);
-        uint64_t end = (uint64_t)raft_json_integer(verdict, "end_us", 0) * 1000;
-        bool is_proved = raft_json_string(verdict, "node", NULL) != NULL;
-        bool is_event = is_proved && event != NULL && event->a == i + 1 &&
-                        event->data.change == RAFT_SHM_CHANGE_VERDICT;
+        uint64_t answered = (uint64_t)raft_json_integer(verdict, "end_us", 0) * 1000;
+        bool has_culprit = raft_json_string(verdict, "node", NULL) != NULL;
+        bool is_its_event = has_culprit && event != NULL && event->a == i + 1 &&
+                            event->data.change == RAFT_SHM_CHANGE_VERDICT;
         const struct raft_recording_failure failure = {
-            .node = is_event ? event->node : 0,
-            .term = is_event ? event->c : 0,
+            .node = is_its_event ? event->node : 0,
+            .term = is_its_event ? event->c : 0,
             .text = raft_json_string(verdict, "text", ""),
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
-            .time = end,
-            .found = end};
-        bool is_overdue = time / 1000 > found_ms + (is_proved ? EVENT_WITHIN_MS : 0);
-        bool is_due = end != 0 ? real > end : is_event || is_overdue;
+            .time = answered,
+            .found = answered};
+        bool is_overdue = time / 1000 > found_ms + (has_culprit ? EVENT_WITHIN_MS : 0);
+        bool is_due = answered != 0 ? real > answered : is_its_event || is_overdue;
         if (is_due) {
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
@@ -320,9 +327,8 @@ static void record_failures(struct raft_recording_table *table, const struct raf
     }
 }
 
-/* Ends the flights (messages under way) that are overdue. In a frozen cluster none is overdue, and
- * all are held. The time 0 keeps the time of the last record, so that no step gets the time of this
- * read. */
+/* Ends the overdue flights. In a frozen cluster none is overdue, and all are held. An ended flight
+ * leaves the list. The time 0 means that of the last record, not that of this read. */
 static void update_flights(struct raft_recording *recording, const struct raft_view *view,
                            uint64_t now)
 {
@@ -471,8 +477,8 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     /* The view was read before the events, so its members may be older than the recorded ones. */
     bool is_current = view->config_index > table->recording->config_index || view_has_all_events;
     if (view->leader != 0 && is_current && !has_pending_config(table)) {
-        bool is_untraced = view->config_index != table->recording->config_index;
-        for (uint32_t i = 0; is_untraced && i < RAFT_NODES_MAX; i++) {
+        bool lacks_config_event = view->config_index != table->recording->config_index;
+        for (uint32_t i = 0; lacks_config_event && i < RAFT_NODES_MAX; i++) {
             table->recording->infos[i].config.count = 0; /* It may be out of date. */
         }
         raft_recording_hide_majorities(table->recording, view->joint);

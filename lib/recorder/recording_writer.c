@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes a recording as JSON for the page in the browser. Each change becomes an "event", an array
- * [milliseconds, kind, values..]. What a, b, c and count of a change mean depends on its kind: see
- * enum raft_recording_kind in recording_internal.h.
+ * Writes a recording as JSON for the page in the browser.
+ *
+ * A recording is a list of changes to the scene, the state of all nodes. writer->scene already
+ * includes the change that is being written. A change becomes none, one or several "events" of the
+ * page. An event is an array [milliseconds, kind, values..], so the order of the values matters. It
+ * names a node by its position in the scene, counted from 1, and not by its id.
+ *
+ * The fields a, b, c and count of a change depend on its kind (recording_internal.h).
  */
 #include "recorder/recording_writer.h"
 
@@ -21,7 +26,7 @@ static struct raft_json *add_event(const struct raft_recording_writer *writer, u
     return event;
 }
 
-/* Adds a node as its place in the scene, counted from 1; 0 = none. */
+/* Adds the position of a node; 0 = none. */
 static void add_node(const struct raft_recording_writer *writer, struct raft_json *event,
                      raft_id id)
 {
@@ -29,11 +34,11 @@ static void add_node(const struct raft_recording_writer *writer, struct raft_jso
     raft_json_add_count(event, NULL, node != NULL ? raft_scene_place(writer->scene, node) + 1 : 0);
 }
 
-/* Adds the numbers of the nodes in a mask. */
-static void add_places(struct raft_json *to, uint64_t places)
+/* Adds the positions of the nodes in a mask, where bit 0 is position 1. */
+static void add_positions(struct raft_json *to, uint64_t mask)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        if ((places >> i & 1) != 0) {
+        if ((mask >> i & 1) != 0) {
             raft_json_add_count(to, NULL, i + 1);
         }
     }
@@ -50,6 +55,13 @@ static struct raft_json *add_node_event(const struct raft_recording_writer *writ
 
 /* -- changes ------------------------------------------------------------------------------------*/
 
+/* Only raftctl's own nodes report their timers. The others are seen through messages or probes. */
+static bool is_own_node(const struct raft_scene_node *node)
+{
+    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
+}
+
+/* Writes role, term and vote. Term 0 counts as unknown, except for raftctl's own nodes. */
 static void write_node(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
@@ -57,9 +69,8 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
     /* A running node whose role is unknown is stored as a follower. */
     bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
-    /* Term 0 counts as known only for our own nodes: those that show their timers. */
     bool has_term =
-        raft_scene_knows(node, RAFT_KNOWN_TERM | (node->term == 0 ? RAFT_KNOWN_TIMER : 0));
+        raft_scene_knows(node, RAFT_KNOWN_TERM) && (node->term != 0 || is_own_node(node));
     raft_json_add_known(event, NULL, has_term, (int64_t)node->term);
     add_node(writer, event, node->vote);
     if (node->is_pre) {
@@ -98,12 +109,13 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
     struct raft_json *event = add_node_event(writer, time, "commit", node->id);
     bool is_known = raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0;
     raft_json_add_known(event, NULL, is_known, (int64_t)node->commit);
-    if (!raft_scene_knows(node, RAFT_KNOWN_TIMER)) { /* Only our own nodes show their timers. */
+    if (!is_own_node(node)) { /* Adds where the index was read. */
         raft_json_add_string(event, NULL,
                              (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
     }
 }
 
+/* Writes whether the node's log may be longer than the scene shows. */
 static void write_late(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
@@ -114,7 +126,7 @@ static void write_votes(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
     struct raft_json *event = add_node_event(writer, change->time, "votes", change->node);
-    add_places(event, raft_scene_find(writer->scene, change->node)->counted_votes);
+    add_positions(event, raft_scene_find(writer->scene, change->node)->counted_votes);
 }
 
 static void write_timer(const struct raft_recording_writer *writer,
@@ -125,16 +137,19 @@ static void write_timer(const struct raft_recording_writer *writer,
     raft_json_add_number(event, NULL, (double)us / 1000);
 }
 
-/* a is the message's number, b its receiver. The entries in it begin at index c. */
+/* Writes a sent message. Later events refer to it by its number. */
 static void write_send(const struct raft_recording_writer *writer,
                        const struct raft_recording_change *change)
 {
     struct raft_json *event = add_event(writer, change->time, "send");
     const struct raft_scene_node *sender = raft_scene_find(writer->scene, change->node);
+    uint64_t number = change->a;
+    raft_id receiver = (raft_id)change->b;
+    raft_index first_entry = change->c;
     char text[32];
-    raft_json_add_count(event, NULL, change->a);
+    raft_json_add_count(event, NULL, number);
     add_node(writer, event, change->node);
-    add_node(writer, event, (raft_id)change->b);
+    add_node(writer, event, receiver);
     raft_json_add_count(event, NULL, change->term);
     struct raft_json *payload = raft_json_add_object(event, NULL);
     if (change->text != NULL) {
@@ -143,16 +158,17 @@ static void write_send(const struct raft_recording_writer *writer,
         (void)snprintf(text, sizeof text, "%u entries", change->count);
         raft_json_add_string(payload, "text", text);
     } else {
-        raft_json_add_count(payload, "from", change->c);
+        raft_json_add_count(payload, "from", first_entry);
         struct raft_json *terms = raft_json_add_array(payload, "terms");
         for (uint32_t i = 0; i < change->count; i++) {
-            raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, change->c + i));
+            raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, first_entry + i));
         }
     }
 }
 
-static void write_flight(const struct raft_recording_writer *writer,
-                         const struct raft_recording_change *change)
+/* Writes what has become of the message whose number is change->a. */
+static void write_message_fate(const struct raft_recording_writer *writer,
+                               const struct raft_recording_change *change)
 {
     static const char *const kinds[] = {[RAFT_RECORDING_GOT] = "got",
                                         [RAFT_RECORDING_WAITS] = "held",
@@ -163,7 +179,9 @@ static void write_flight(const struct raft_recording_writer *writer,
     raft_json_add_count(event, NULL, change->a);
 }
 
-/* Writes the sides of the network. An empty list means that all nodes reach each other. */
+/* Writes the sides of the network: the groups of nodes that reach each other, or an empty list if
+ * there is only one. Each node has its own change SIDE, so this runs once after a series of them.
+ * Until then writer->sides_at has their time; 0 = none waits. */
 static void write_sides(struct raft_recording_writer *writer)
 {
     const struct raft_scene *scene = writer->scene;
@@ -173,7 +191,7 @@ static void write_sides(struct raft_recording_writer *writer)
     for (uint32_t i = 0; i < scene->count && raft_scene_side(scene, 0) != all; i++) {
         uint64_t side = raft_scene_side(scene, i);
         if (side != 0) {
-            add_places(raft_json_add_array(sides, NULL), side);
+            add_positions(raft_json_add_array(sides, NULL), side);
         }
     }
     writer->sides_at = 0;
@@ -212,9 +230,10 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     raft_json_add(event, NULL, nodes);
 }
 
-/* Writes the events "fact" and "say". change->count is 1 + the fact's kind; 0 = a comment. */
-static void write_say(const struct raft_recording_writer *writer,
-                      const struct raft_recording_change *change)
+/* A change SAY is a sentence for the reader. It is a comment, or tells a "fact", such as a won
+ * election (fact.h). Writes the kind of that fact, and its node and term. */
+static void write_fact(const struct raft_recording_writer *writer,
+                       const struct raft_recording_change *change)
 {
     static const char *const kinds[] = {
         "comment",
@@ -222,16 +241,25 @@ static void write_say(const struct raft_recording_writer *writer,
         RAFT_FACT_KINDS(X)
 #undef X
     };
+    uint32_t kind_plus_1 = change->count;                                     /* 0 = a comment */
+    uint64_t broken_at = kind_plus_1 == RAFT_FACT_BROKEN + 1 ? change->b : 0; /* a check failed */
+    bool has_process_failed = kind_plus_1 == RAFT_FACT_PROCESS + 1 && change->c != 0;
     struct raft_json *event = add_event(writer, change->time, "fact");
-    raft_json_add_string(event, NULL, kinds[change->count]);
+    raft_json_add_string(event, NULL, kinds[kind_plus_1]);
     add_node(writer, event, change->node);
     raft_json_add_count(event, NULL, change->term);
-    if (change->count == 1 + RAFT_FACT_BROKEN && change->b != 0) { /* b: the time of the failure */
-        raft_json_add_number(event, NULL, (double)(int64_t)(change->b - writer->begin) / 1e6);
-    } else if (change->count == 1 + RAFT_FACT_PROCESS && change->c != 0) {
-        raft_json_add_bool(event, NULL, true); /* The process has ended with an error. */
+    if (broken_at != 0) {
+        raft_json_add_number(event, NULL, (double)(int64_t)(broken_at - writer->begin) / 1e6);
+    } else if (has_process_failed) {
+        raft_json_add_bool(event, NULL, true);
     }
-    event = add_event(writer, change->time, "say");
+}
+
+/* Writes the sentence of a change SAY, its reason, and the log entry that it is about. */
+static void write_sentence(const struct raft_recording_writer *writer,
+                           const struct raft_recording_change *change)
+{
+    struct raft_json *event = add_event(writer, change->time, "say");
     raft_json_add_string(event, NULL, change->text);
     if (change->why != NULL) {
         raft_json_add_string(event, NULL, change->why);
@@ -267,7 +295,7 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         write_votes(writer, change);
         break;
     case RAFT_RECORDING_LOG:
-    case RAFT_RECORDING_CUT: /* Its count is 0. */
+    case RAFT_RECORDING_CUT: /* The same as writing no entries at the first removed index. */
         write_log(writer, change->time, change->node, change->a, change->b, change->c);
         break;
     case RAFT_RECORDING_SNAPSHOT:
@@ -293,10 +321,10 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
     case RAFT_RECORDING_GOT:
     case RAFT_RECORDING_WAITS:
     case RAFT_RECORDING_GONE:
-        write_flight(writer, change);
+        write_message_fate(writer, change);
         break;
     case RAFT_RECORDING_SIDE:
-        writer->sides_at = change->time; /* The sides of all nodes are written together, later. */
+        writer->sides_at = change->time; /* for write_sides() */
         break;
     case RAFT_RECORDING_MEMBER:
         raft_recording_write_members(writer, change->time);
@@ -311,7 +339,8 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         raft_recording_write_part(writer, change->time, change->text);
         break;
     case RAFT_RECORDING_SAY:
-        write_say(writer, change);
+        write_fact(writer, change);
+        write_sentence(writer, change);
         break;
     }
 }

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds each node's list of spans from events and samples. A span is a time with one state and
- * term. A leader is stale if a later leader exists, or if no majority follows it. Term 0 = unknown.
- * Begin with raft_timeline_event(). shm/event.h explains the fields a to d of each event.
+ * Builds each node's list of spans. A span is a time with one state and one term; term 0 = unknown.
+ * raft_timeline_event() reads an event (shm/event.h explains its fields a to d), and
+ * raft_timeline_sample() the present state. A leader becomes "stale" in three ways:
+ * - another node leads a higher term: add_role().
+ * - the nodes show no terms, and another one became leader later: make_others_stale().
+ * - an event says that no majority follows it: handle_cluster().
+ * Only the last applies to "watched" nodes: they run elsewhere, and may be of different clusters.
  */
 #include "recorder/timeline.h"
 
@@ -43,8 +47,6 @@ enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
            : node->stale_leader                    ? RAFT_TIMELINE_STALE
                                                    : state_of_role(node->node.role, substate);
 }
-
-/* -- spans --------------------------------------------------------------------------------------*/
 
 static bool is_leader_state(enum raft_timeline_state state)
 {
@@ -139,8 +141,7 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
         (struct raft_timeline_span){.begin = time, .state = state, .term = term};
 }
 
-/* Returns the state for an event SUBSTATE. A candidate that has asked for votes keeps this state,
- * unless the event says that it asks for pre-votes. */
+/* For an event SUBSTATE. A candidate that asks for votes stays one, until a new pre-vote. */
 static enum raft_timeline_state state_of_substate(const struct raft_timeline_node *node,
                                                   uint64_t role, uint64_t substate)
 {
@@ -149,8 +150,8 @@ static enum raft_timeline_state state_of_substate(const struct raft_timeline_nod
     return keeps_state ? RAFT_TIMELINE_CANDIDATE : state_of_role(role, substate);
 }
 
-/* Adds a role. A leader of a higher term makes all others stale, unless the nodes are watched: it
- * may then belong to another cluster, and only an event makes a leader stale. */
+/* Adds a span, but shows a leader as stale or unknown if what is known of it demands that. A leader
+ * of a new highest term makes the leaders of lower terms stale. */
 static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *node, uint64_t time,
                      enum raft_timeline_state state, raft_term term)
 {
@@ -183,7 +184,7 @@ static void make_others_stale(struct raft_timeline *timeline, const struct raft_
     }
 }
 
-/* Without terms, the node that a majority names is the leader, even if another one came later. */
+/* Undoes make_others_stale() for a node that a majority still names as its leader. */
 static void restore_majority_leader(struct raft_timeline *timeline, uint64_t time)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -201,8 +202,6 @@ static void restore_majority_leader(struct raft_timeline *timeline, uint64_t tim
         }
     }
 }
-
-/* -- events and samples -------------------------------------------------------------------------*/
 
 /* The node has ended at an unknown time after its last event. */
 static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
@@ -263,7 +262,7 @@ void raft_timeline_note_lost(struct raft_timeline *timeline, uint64_t lost)
     timeline->lost = lost;
 }
 
-/* If the node's role is unknown, it follows from the leader that the node names (event->a). */
+/* An event LEADER names the node's leader (a), or says that its role is lost or known (b). */
 static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
                           const struct raft_shm_event *event, uint64_t time)
 {
@@ -310,7 +309,7 @@ static void handle_cluster(struct raft_timeline *timeline, struct raft_timeline_
     }
 }
 
-/* Is a node in one of the states from `first` to `last`? A paused node counts with its role. */
+/* Is any node in a state from `first` to `last` of the enum? A paused one counts as it was. */
 static bool has_node_in(const struct raft_timeline *timeline, enum raft_timeline_state first,
                         enum raft_timeline_state last)
 {
@@ -324,7 +323,7 @@ static bool has_node_in(const struct raft_timeline *timeline, enum raft_timeline
     return is_found;
 }
 
-/* Follows the elections after a change of role or process. */
+/* Keeps `contested`, the time since which there are candidates, and `won`, the last election. */
 static void update_election(struct raft_timeline *timeline, const struct raft_shm_event *event,
                             uint64_t time)
 {
@@ -349,7 +348,8 @@ struct raft_timeline_election raft_timeline_election(const struct raft_timeline 
     return goes_on ? (struct raft_timeline_election){.begin = timeline->contested} : timeline->won;
 }
 
-/* A new candidate counts as asking for votes, until its first substate shows what it asks for. */
+/* An event ROLE does not tell votes from pre-votes. So a new candidate is_undecided: its span says
+ * CANDIDATE, and the next event SUBSTATE may correct that span to PRE_VOTE. */
 static void handle_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
                         const struct raft_shm_event *event, uint64_t time)
 {

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds the sockets of other nodes that have a port of this node, or are connected to it without a
- * proxy. A "claim" is a node's note in the status table that it has opened a port. It stays after
- * the socket is closed, so only the kernel's lists in /proc/net show what is open.
+ * Finds two cases in which traffic between nodes bypasses the relay, so that faults miss it:
+ * - Another node has opened the same address and port as this one: raft_relay_find_sharer().
+ * - Another node had connected a UDP socket to a port before this node opened it:
+ *   raft_relay_check_connected().
+ *
+ * A node that opens a port notes this in the status table, as a "claim". A claim stays after the
+ * socket is closed. So both searches read the kernel's lists of open sockets in /proc/net.
  */
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -64,6 +68,7 @@ static bool read_row(FILE *file, uint16_t protocol, struct listed_socket *row)
     return false;
 }
 
+/* Returns the first match in the lists for IPv4 and IPv6; 0 = none. */
 static raft_id run_search(const struct socket_search *search)
 {
     static const char *const paths[][2] = {[RAFT_SHM_TCP] = {"/proc/net/tcp", "/proc/net/tcp6"},
@@ -87,6 +92,7 @@ static raft_id run_search(const struct socket_search *search)
     return found;
 }
 
+/* Matches a socket on our port that is not ours. The list names no owner: the claim does. */
 static raft_id find_bound(const struct socket_search *search, const struct listed_socket *row)
 {
     return row->inode != search->own_inode && raft_relay_is_same_port(&row->local, &search->port)
@@ -100,8 +106,8 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
     struct stat status = {.st_ino = 0};
     const struct raft_relay_target other = raft_relay_find_other(relay, port, relay->options.self);
     const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
-    /* If the other claim is older than our former one, it was checked then. A further socket on the
-     * port would be our own. */
+    /* If this process has opened the port before, and after the other node did, that node's
+     * socket was looked for then. A search would only find our own earlier socket. */
     bool was_checked = former->pid == getpid() && former->made > claim.made;
     if (other.node == 0 || claim.pid == 0 || was_checked) {
         return 0;
@@ -110,6 +116,7 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
     return run_search(&(struct socket_search){find_bound, relay, *port, other.node, status.st_ino});
 }
 
+/* Matches a socket of another node that is connected to our port. */
 static raft_id find_connected(const struct socket_search *search, const struct listed_socket *row)
 {
     if (!raft_relay_is_same_port(&row->remote, &search->port)) {

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sends the command of an HTTP request to the node, and answers with its outcome, a redirect to the
- * leader or a timeout.
+ * Sends the command of an HTTP request (a "call") to the node, and answers with its outcome, a
+ * redirect to the leader or a timeout.
+ *
+ * Three kinds of calls wait in the list http->waiting, which is sorted by deadline:
+ * - A command or query waits for raft_http_outcome(). At its deadline it gets the status 503.
+ * - A "probe", the test read of a health check, waits too. At its deadline call->probed gets false.
+ * - A paused call waits only for its deadline. It keeps its callback in call->probed too.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,8 +98,8 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
     raft_server_turn_end(server);
 }
 
-/* A probe is the test read of a health check. It bypasses the gate (gate/gate.h), so that it hits
- * no breakpoint. A frozen node passes without the test. */
+/* A probe bypasses the gate (gate/gate.h), so that it hits no breakpoint. A frozen node passes
+ * without the test. */
 void raft_http_probe(struct raft_http_call *call,
                      void (*probed)(struct raft_http_call *call, bool can_read))
 {
@@ -264,7 +269,6 @@ static void begin_waiting(struct raft_http_call *call)
     }
 }
 
-/* Calls `again` after `ms`. The list of waiting calls stays sorted by deadline. */
 void raft_http_pause(struct raft_http_call *call, uint32_t ms,
                      void (*again)(struct raft_http_call *call, bool can_read))
 {

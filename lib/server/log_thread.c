@@ -1,7 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Writes and reads the log on a thread, and passes the results to the event loop. An operation
- * moves through the queues gathered, requested and finished; if the loop writes it, from gathered
- * to written. A second thread, the worker, stores the bytes of snapshots (their images). */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes and reads the log for the event loop. The loop collects the operations of a turn in the
+ * queue `gathered`. From there an operation takes one of three ways to raft_server_log_deliver():
+ * - Usually: `requested`, the log's thread, `finished`.
+ * - A small write, if that thread is idle and the disk is quick: the loop itself, `written`.
+ * - A snapshot: `requested`, `images`, a second thread (the worker), and then the usual way.
+ */
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -16,8 +20,6 @@
 #include "log/worker.h"
 #include "server/internal.h"
 
-/* After a write of its own that took more than SLOW_NS, the loop leaves the next writes to the
- * log's thread. Their number grows with each slow write, up to BACKOFF_MAX. */
 enum { BATCH_MAX = 256, FULL_RETRY_MS = 100, SLOW_NS = 2000000, BACKOFF_MAX = 32 };
 
 enum { FOLDER_MS = 1000 };    /* between two checks of the data folder */
@@ -38,7 +40,7 @@ struct raft_server_log_thread {
     bool waits_for_space;            /* the disk is full, and it tries again */
     bool is_slow;                    /* the thread's last write took more than SLOW_NS */
     struct raft_operations images;   /* snapshots whose images the worker stores, one by one */
-    struct raft_worker *worker;      /* so that no write waits for an image */
+    struct raft_worker *worker;      /* stores a snapshot's bytes, so that no write waits */
     raft_index installed;            /* index of the newest snapshot from a leader */
     uint64_t folder_check_ms;        /* next check of the data folder, by raft_clock_ms() */
     struct timespec folder_check_at; /* the same time, for pthread_cond_timedwait() */
@@ -105,7 +107,7 @@ void raft_server_log_read(struct raft_server_log_thread *thread, uint64_t token,
 
 /* -- on the thread ------------------------------------------------------------------------------*/
 
-/* Hands an outcome to the loop. It ends `count` of the requested operations. */
+/* Hands an outcome to the loop. It ends `count` requested operations; 0 for a mere notice. */
 static void report_outcome(struct raft_server_log_thread *thread, struct raft_operation *operation,
                            uint32_t count)
 {
@@ -139,7 +141,7 @@ static void report_failure(struct raft_server_log_thread *thread, enum raft_erro
     report_outcome(thread, failed, 0);
 }
 
-/* Checks the data folder if that is due. The mutex is held, but not during the check. */
+/* If it is due, checks the data folder, and stops if it is lost. Unlocks the mutex meanwhile. */
 static void watch_folder(struct raft_server_log_thread *thread)
 {
     if (thread->is_stopping || raft_clock_ms() < thread->folder_check_ms) {
@@ -249,7 +251,7 @@ static void prepare_images(void *context)
     raft_unlock(&thread->mutex);
 }
 
-/* Gives the image to the worker. Returns false if the snapshot can be stored now. */
+/* Returns false if the worker has stored the image already, or the log has no prepare(). */
 static bool pass_image_to_worker(struct raft_server_log_thread *thread,
                                  struct raft_operation *operation)
 {
@@ -335,7 +337,7 @@ static void ask_thread_to_end(struct raft_server_log_thread *thread)
 }
 
 /* Takes the log for the loop if only small writes are gathered and the thread is idle: all its open
- * operations are with the worker. Then release_log() must follow. */
+ * operations are with the worker. Then give_log_back() must follow. */
 static bool acquire_log(struct raft_server_log_thread *thread)
 {
     if (thread->gathered.head == NULL || !thread->is_running || thread->sink.is_quick == NULL ||
@@ -354,8 +356,8 @@ static bool acquire_log(struct raft_server_log_thread *thread)
     return thread->is_loop_writing;
 }
 
-/* After the first slow write the loop skips none, because the next one is likely to be quick. Each
- * further slow write doubles the number that it skips; each quick one lowers it. */
+/* After a slow write of its own, the loop leaves `backoff` writes to the log's thread. This number
+ * begins at 0. Each slow write about doubles it, and each quick one lowers it. */
 static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_ns)
 {
     if (took_ns <= SLOW_NS) {
@@ -366,7 +368,7 @@ static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_
     thread->backoff = thread->backoff < BACKOFF_MAX / 2 ? 2 * thread->backoff + 1 : BACKOFF_MAX;
 }
 
-static void release_log(struct raft_server_log_thread *thread)
+static void give_log_back(struct raft_server_log_thread *thread)
 {
     raft_lock(&thread->mutex);
     thread->is_loop_writing = false;
@@ -396,7 +398,7 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
         ask_thread_to_end(thread); /* Nothing may be written after a failed write. */
         report_failure(thread, error);
     }
-    release_log(thread);
+    give_log_back(thread);
     if (error != RAFT_OK) {
         return false; /* If the disk is full, the thread tries again. */
     }

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a trial phase by phase. Faults take the first 4/6 of its time. Then a quorum is healed and
- * must settle (have one leader and equal logs) by 5/6. Then all nodes are healed and must settle by
- * the end.
+ * Runs a trial phase by phase; a "play" is a trial in progress. Its time has three parts:
+ * 1. Up to 4/6: faults happen.
+ * 2. Up to 5/6: a quorum is healed, and must "settle": have one leader and equal logs.
+ * 3. Up to the end: all nodes are healed, and must settle.
+ * Parts 2 and 3 each have the phases WORK (half of the part), REST (a quarter) and SETTLE (the
+ * rest, or less if the nodes settle early). The "swarm" is the settings and faults drawn for this
+ * trial.
  */
 #include "sim/play.h"
 
@@ -16,7 +20,6 @@
 enum { HANG_TIMEOUTS = 20 };
 enum { SETTLE_POLLS = 64 }; /* how often check_settled() runs in the time play->half */
 
-/* The phases of a trial. WORK, REST and SETTLE run for a quorum, then again for all nodes. */
 enum phase {
     PHASE_FAULTS, /* everything may go wrong */
     PHASE_WORK,   /* healed; clients work */
@@ -210,7 +213,7 @@ static bool check_settled(struct raft_sim_play *play)
         play->until = raft_sim_now(sim) + (play->half + SETTLE_POLLS - 1) / SETTLE_POLLS;
         return false;
     }
-    if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) { /* A shorter one may be unable to settle. */
+    if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) { /* A shorter trial may not settle. */
         raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
     }
     raft_time end = play->start + play->trial.time;
@@ -273,7 +276,7 @@ static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choic
                             raft_id excluded)
 {
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 1);
-    uint64_t left = find_nodes_with_disk(sim);
+    uint64_t with_disk = find_nodes_with_disk(sim);
     uint32_t nodes = raft_sim_nodes(sim);
     uint64_t avoided =
         (excluded != 0 ? UINT64_C(1) << (excluded - 1) : 0) | raft_sim_unregistered(sim);
@@ -281,7 +284,7 @@ static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choic
     uint32_t count = 0;
     uint64_t quorum = 0;
     for (uint32_t i = 0; i < nodes; i++) {
-        if (((left & ~avoided) >> i & 1) != 0) {
+        if (((with_disk & ~avoided) >> i & 1) != 0) {
             ids[count++] = i + 1;
         }
     }
@@ -294,5 +297,5 @@ static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choic
         ids[other] = ids[taken];
         quorum |= UINT64_C(1) << (id - 1);
     }
-    return count > nodes / 2 && raft_sim_can_elect(sim, quorum) ? quorum : left;
+    return count > nodes / 2 && raft_sim_can_elect(sim, quorum) ? quorum : with_disk;
 }

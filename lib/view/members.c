@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Chooses the node whose configuration the view uses, and decides whether the voters are known. A
- * third-party server is "polled" by probes. It may show no voters, or voters that are not our
- * nodes. These "doubts" are bits of its mask `unknown`. raft_view_knows(node, BIT) is true if the
- * bit is clear.
+ * Finds the members of the cluster, and decides whether its voters are known.
+ *
+ * Each node has its own configuration, and they may differ. The first half of this file chooses the
+ * one that the view uses.
+ *
+ * The second half is about third-party servers, which are "polled": probes ask them for their
+ * voters. Two "doubts" may remain about the answer. Both are bits in the node's mask `unknown`:
+ * - RAFT_SHM_NO_VOTERS: the server gives no usable list.
+ * - RAFT_SHM_OTHER_VOTERS: the list has voters that are no nodes of this cluster.
+ * The voters are unknown if there is a doubt, or if no node leads and the lists differ.
  */
 #include "view/members.h"
 
@@ -12,15 +18,19 @@
 
 /* -- whose configuration is used --------------------------------------------------------------- */
 
+static bool shows_voters(const struct raft_view_node *node)
+{
+    return raft_view_knows(node, RAFT_SHM_NO_VOTERS); /* True if this bit is clear. */
+}
+
 /* Probes give the voters without an index. Of two servers, prefers the one that shows voters; if
  * both do, the one that runs. */
 static bool has_better_list(const struct raft_view_node *a, const struct raft_view_node *b)
 {
-    if (!raft_view_is_polled(a) || !raft_view_knows(a, RAFT_SHM_NO_VOTERS)) {
+    if (!raft_view_is_polled(a) || !shows_voters(a)) {
         return false;
     }
-    return !raft_view_knows(b, RAFT_SHM_NO_VOTERS) ||
-           (!raft_view_is_down(a) && raft_view_is_down(b));
+    return !shows_voters(b) || (!raft_view_is_down(a) && raft_view_is_down(b));
 }
 
 /* True if a has a newer configuration than b. The later one in the log is more likely to stay. */
@@ -42,8 +52,8 @@ static bool is_ahead_of(const struct raft_view_node *node, const struct raft_vie
            node->node.config_index > leader->node.config_index;
 }
 
-/* Returns the node whose configuration counts: the leader, unless a node is ahead of it; else the
- * node with the newest valid one; NULL if no node has a valid one. */
+/* Returns the node whose configuration counts: the one that claims to lead, unless a node is ahead
+ * of it; else the one with the newest configuration. NULL = no configuration counts. */
 static const struct raft_view_node *find_config_node(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);
@@ -92,8 +102,7 @@ void raft_view_find_members(struct raft_view *view)
 bool raft_view_lists_other_voters(const struct raft_view *view, const struct raft_view_node *node)
 {
     return raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL) &&
-           raft_view_knows(node, RAFT_SHM_NO_VOTERS) &&
-           node->node.config_index == view->config_index &&
+           shows_voters(node) && node->node.config_index == view->config_index &&
            !raft_config_equals(&node->node.config, &view->config);
 }
 
@@ -104,8 +113,8 @@ bool raft_view_has_different_voters(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool has_left = raft_view_is_down(node) && !raft_view_is_voter(node);
-        is_found |= raft_view_lists_other_voters(view, node) &&
-                    raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS) && !has_left;
+        bool has_doubts = !raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS);
+        is_found |= raft_view_lists_other_voters(view, node) && !has_doubts && !has_left;
     }
     return is_found;
 }

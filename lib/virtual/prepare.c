@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds the real program of a command. Scripts, version managers, `go run` and npm start it as
- * another process, which raftshim refuses. Such a command is run once in real time, until one of
- * its processes reads stdin. That process gives the file, the arguments and the environment.
+ * Finds the real program of a command, and tests that it runs in virtual time. Begin with
+ * prepare().
+ *
+ * raftshim cannot run a "wrapper": a script, a version manager, `go run` or npm, which starts the
+ * program as another process. So the steps are:
+ * 1. Try the command in raftshim. If it runs, it is the program.
+ * 2. Else run it in real time, with one byte in its stdin, until that byte has been read.
+ * 3. Find the "reader": its last descendant that still has our stdin and stdout.
+ * 4. Take the reader's file, arguments and environment from /proc, and try these in raftshim.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +30,7 @@
 #include "spec/program.h"
 #include "virtual/parts.h"
 
-enum { CALLS_MAX = 3000000, SPIN_MS = 5000, TRIAL_NS = 100000000, TAIL_BYTES = 700 };
+enum { CALLS_MAX = 3000000, SPIN_MS = 5000, TRY_NS = 100000000, TAIL_BYTES = 700 };
 enum { POLL_MS = 5, SLEEP_MS = 30000, BUILD_MS = 600000, LIST_BYTES = 1 << 20, LIST_MAX = 8192 };
 enum { READER_TRIES = 100 };
 
@@ -109,7 +115,7 @@ static bool file_contains(const char *path, const char *text)
     return has;
 }
 
-/* Runs the program without input for TRIAL_NS of virtual time. Returns whether it still lives. */
+/* Runs the program without input for TRY_NS of virtual time. Returns whether it still lives. */
 static bool try_program(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
     /* C++'s std::random_device takes the instruction RDRAND if cpuid offers it. Only such programs
@@ -133,8 +139,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
             }
         }
         const struct raft_virtual_turn turn = {.now = raft_virtual_due(cluster, 0),
-                                               .horizon = TRIAL_NS};
-        if (turn.now > TRIAL_NS) {
+                                               .horizon = TRY_NS};
+        if (turn.now > TRY_NS) {
             break;
         }
         raft_virtual_run(cluster, 0, &turn);

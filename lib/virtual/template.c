@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * A template is the user's program, loaded once in raftshim and stopped. Each start of a node (a
- * life) is a fork of it. This file starts it, waits for replies, and says why a life has ended.
+ * Starts a template, waits for its replies, and says why the program has ended.
+ *
+ * A template is the user's program, loaded once in raftshim and stopped. Each start of a node, a
+ * "life", is a fork of it. We share a block of memory with both, the "channel" (channel.h). They
+ * reply by adding to its counter `replies`, whose lowest bit (RAFT_CHANNEL_ENDED) reports an end.
+ * While no reply comes, this file checks every POLL_MS whether the program hangs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -42,7 +46,8 @@ bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cau
     return false;
 }
 
-/* Starts raftshim in its own session: a ^C that reached it would look like a crash of the node. */
+/* Starts raftshim, with the channel's file `memory` as its stdin. It gets its own session: a ^C
+ * that reached it would look like a crash of the node. Returns 0 or an error number. */
 static int spawn(struct raft_template *template, const struct raft_virtual_program *program,
                  const struct raft_template_start *start, int memory)
 {
@@ -213,6 +218,8 @@ void raft_template_kill(struct raft_template *template)
     template->pid = 0;
 }
 
+/* Waits until the counter of the channel differs from `replies`. Returns false, with *end, if the
+ * program has ended or hangs. */
 bool raft_template_await(struct raft_template *template, const struct raft_virtual_program *program,
                          uint32_t replies, struct raft_virtual_end *end)
 {
