@@ -11,7 +11,9 @@
 
 enum { REPEATS_MAX = 4, RETRIES_MAX = 8 };
 
-/* What one leader has sent to one peer in its term, and what the peer has replied. */
+/* What one leader has sent to one peer in its term, and what the peer has replied. event->index is
+ * the entry before those of an append, also in its refusal. In a successful reply it is the last
+ * entry that the peer has. */
 struct link {
     raft_index acked;       /* the peer has the leader's log up to there */
     raft_index newest_prev; /* the newest append has the entries newest_prev + 1 .. newest_last */
@@ -96,7 +98,8 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
         }
         return;
     }
-    if (event->index < link->newest_last) {
+    bool repeats_entries = event->index < link->newest_last;
+    if (repeats_entries) {
         count_repeat(link, audit, event);
     }
     link->newest_prev = event->index;

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Wraps the node's comms: checks each message against the breakpoints, and holds it while the gate
- * is closed. A message gets an input.id when it is first held. A queue's `ready` counts the held
- * ones that only wait for their turn.
+ * Stands between a node and its comms: checks each message against the breakpoints, and holds it in
+ * a queue while the gate is closed (the node is frozen).
+ *
+ * A breakpoint can also lose, double or delay a message, or "keep" it until a user delivers it. A
+ * held message that is neither delayed nor kept is "ready". A new message must not overtake a ready
+ * one, so it is held too while its queue has any. input.id is 0 until a message is first held, and
+ * input.is_checked says that the breakpoints before it have seen it already.
  */
 #include <string.h>
 
@@ -172,8 +176,9 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
                         const struct raft_address *address)
 {
     struct raft_gate *gate = raft_gate_of(comms);
-    bool sends_at_once = gate->options.breaks->points == 0 && !gate->holds_output &&
-                         gate->queues[RAFT_GATE_OUTGOING].ready == 0;
+    bool has_breakpoints = gate->options.breaks->points != 0;
+    bool sends_at_once =
+        !has_breakpoints && !gate->holds_output && gate->queues[RAFT_GATE_OUTGOING].ready == 0;
     if (sends_at_once || gate->is_reading || packet->kind == RAFT_PACKET_STATE) {
         raft_comms_send(gate->inner_comms, packet, address);
         return;

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Fetches a leader's snapshot, checks it, and installs it as a whole when the writer has stored its
- * image and the app has loaded it. fetch_chunks.c gets the image. snapshot.h has the state:
- * node->fetch and node->install.
+ * Fetches a leader's snapshot and installs it. Its bytes are its "image". The state is in
+ * node->fetch, and from step 4 on in node->install (snapshot.h).
  *
- * The functions run in this order: offered, receive_chunk, run (verifies, stores and loads the
- * image), give_to_core, accept, install, restored, persisted.
+ * 1. offered(): the core passes on a leader's offer, and fetch_chunks.c requests the image.
+ * 2. receive_chunk(), run(): once the image is complete and checked (`whole`), the writer stores
+ *    it, and the app "loads" it: it reads the image, but does not use it yet.
+ * 3. give_to_core(), accept(): if the core can install the snapshot, the app takes its state.
+ * 4. install(), restored(): the core's effects replace the log and move the commit index.
+ * 5. persisted(): that write is durable. An app with its state on disk takes the new state only
+ *    now; until then install.is_awaited is set.
  *
  * The leader repeats its offer with each heartbeat. A fetch can continue from another leader,
  * because equal states have equal images.
@@ -172,11 +176,11 @@ void raft_node_fetch_install(struct raft_native *node, const struct raft_effect 
 void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect *effect)
 {
     node->commit = effect->restore.index;
-    node->apply_token = 0; /* Entries that are being read are older. */
+    node->apply_token = 0; /* Ignores an open read of entries to apply: they are older. */
     if (!node->install.is_awaited) {
         advance_to_snapshot(node);
     }
-    raft_node_answer_unknown(node, 0);
+    raft_node_answer_unknown(node, 0); /* The snapshot may or may not include pending commands. */
     raft_node_apply(node);
 }
 

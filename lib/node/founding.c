@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides when a node may "found" a cluster, which gives the cluster its id (folders.h). The
- * "founders" are the members of the first configuration. A node is "empty" if it has no entries.
+ * Decides when a node may "found" a cluster, which gives the cluster its random id. The "founders"
+ * are the members of the first configuration. A node is "empty" if it has no entries. Its "folder"
+ * is the id of its data directory, and its "label" stores both ids (folders.h). Folder 0 means that
+ * a peer's is not known, or that the node works without these ids.
  *
- * New cluster: an empty founder cannot know whether the cluster is new or its own data is lost. So
- * it queries the known nodes and "listens" for some time. It takes part in the first election only
- * if no node has shown entries, and enough founders have reported that they are empty.
+ * An empty founder cannot know whether the cluster is new or its own data is lost. So:
+ * 1. It "listens": for some time it queries the known nodes, and takes no part in elections.
+ * 2. A node that shows entries (a "witness") restarts that time. Committed entries make it endless.
+ * 3. Enough founders must report that they are empty: a majority, or with RAFT_FOUNDING_ALL all
+ *    known nodes. With a bare majority it waits once more for the rest (extend_listening()).
+ * 4. Then founding is allowed, and the empty founder with the lowest id campaigns at once.
  *
- * Restore: one node has a backup. All other members are empty, and name it as their only founder
- * (options.founder). This node then founds the cluster again. For an upgrade see upgrade.c.
+ * In a "restore", one node has a backup and founds the cluster again (consider_restore()). All
+ * other members are empty and name it as their only founder (options.founder). They report this in
+ * `awaits` of their state packets. For an upgrade see upgrade.c.
  *
- * A node's "folder" is the id of its data directory; 0 = it has none, or it is not known.
- * raft_native_wait() reports what a node waits for (wait.h), also in the cases of copies.c.
+ * raft_native_wait() tells users what a node waits for (wait.h), also in the cases of copies.c.
  */
 #include "base/hash.h"
 #include "log/origin.h"
@@ -128,6 +133,8 @@ void raft_native_await_search(struct raft_node *base, const struct raft_config *
     raft_native_of(base)->founding.searched = *nodes;
 }
 
+/* Step 1. It lasts beyond its time while the host still tries the addresses of a silent node
+ * (`searched`). */
 bool raft_node_founding_listens(const struct raft_native *node)
 {
     const struct raft_config *searched = &node->founding.searched;
@@ -135,19 +142,21 @@ bool raft_node_founding_listens(const struct raft_native *node)
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, searched->members[i].id);
         if (peer_info == NULL || (peer_info->folder == 0 && !peer_info->is_empty)) {
-            return true; /* It has not answered, and the host still tries its addresses. */
+            return true;
         }
     }
     return node->now < node->founding.listens_until;
 }
 
-/* A node with entries notes whether a peer has entries too (the "witness"), and which peers wait
- * for a restore. is_answer: a state packet of a peer that has a folder and has heard us. */
+/* Handles a peer's state packet or Raft message. A leader's message postpones the next query. A
+ * node with entries also notes a witness of its own founding, and which peers wait for a
+ * restore. */
 void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
                                     const struct raft_packet *packet)
 {
     struct raft_node_founding *founding = &node->founding;
     bool is_state = packet->kind == RAFT_PACKET_STATE;
+    /* An answer names this process in `known`, so it was sent after our start. */
     bool is_answer =
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
     bool from_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
@@ -170,8 +179,8 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
     }
 }
 
-/* An empty node notes which peers are empty. If a peer other than options.founder has entries, this
- * node listens longer. If they are committed, it listens for ever, so it never founds. */
+/* Steps 2 and 3 on an empty node: notes whether the peer is empty or a witness. The entries of
+ * options.founder do not count: they are the backup of a restore. */
 static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
                                    const struct raft_packet *packet, bool is_answer)
 {
@@ -237,7 +246,8 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    /* A registered voter (folders.h) needs no queries if it never founds and knows no copy. */
+    /* No queries are needed if the configuration names this node's folder, no voter runs on a copy,
+     * and neither this node nor another one may found a cluster by itself. */
     bool is_plain_voter = options->founding == RAFT_FOUNDING_NEVER &&
                           !node->folders.is_unregistered && node->copies.copied_voter == 0;
     bool others_may_found = options->others.count != 0 && !options->has_launcher;
@@ -261,11 +271,13 @@ void raft_node_founding_run(struct raft_native *node)
     raft_status(node->core, &status);
     bool has_election_timer = status.election_deadline != UINT64_MAX;
     if (status.leader != 0 && !has_election_timer) {
-        raft_node_campaign(&node->base); /* A non-voter does not campaign: it forgets its leader. */
+        /* A non-voter has no timeout. This call only makes it forget its silent leader. */
+        raft_node_campaign(&node->base);
     }
 }
 
-/* Several reasons may apply. Returns the first one in the order of the checks. */
+/* Returns what the node waits for, and the peer that this is about. If several reasons apply, the
+ * first one below counts. A "foreign" node belongs to another founding. */
 struct raft_node_wait raft_native_wait(struct raft_node *base)
 {
     struct raft_native *node = raft_native_of(base);
@@ -288,7 +300,7 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     if (node->founding.foreign_node != 0 && (!has_leader || is_foreign_recent)) {
         return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreign_node};
     }
-    if (has_leader) {
+    if (has_leader) { /* A leader may still wait for a voter that blocks the upgrade. */
         raft_id voter = node->leading ? node->founding.silent_voter : 0;
         return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
     }
@@ -310,9 +322,9 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
     return find_founder_wait(node);
 }
 
-/* Called when a peer first reports to be empty. The network or the name service may have only just
- * begun to work, so the earlier silence of the other nodes proves nothing. If this answer completes
- * a majority, the node waits for the others once more. */
+/* Called when a peer first reports to be empty. If that completes a majority, the node waits once
+ * more for the silent nodes: the network or the name service may have only just begun to work, so
+ * their silence proves nothing yet. The host then tries their addresses again. */
 static void extend_listening(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -323,7 +335,7 @@ static void extend_listening(struct raft_native *node)
     if (answers.missing != 0 && answers.empty == options->config.count / 2 + 1) {
         node->founding.awaits_until = node->now + listen_time(node);
         node->founding.due = node->now;
-        node->founding.reported.kind = RAFT_WAIT_NOTHING; /* A new report restarts the search. */
+        node->founding.reported.kind = RAFT_WAIT_NOTHING; /* The wait is reported again. */
     }
 }
 
@@ -346,7 +358,8 @@ static void query_members(struct raft_native *node)
     query_all(node, &node->options.others);
 }
 
-/* Asks the other founders. When founding becomes allowed, the lowest id campaigns at once. */
+/* Queries all known nodes, and tells the observers if the node waits for something else than
+ * before. Then does step 4. */
 static void query_founders(struct raft_native *node)
 {
     struct raft_node_founding *founding = &node->founding;
@@ -374,9 +387,10 @@ static void query_founders(struct raft_native *node)
 }
 
 /* Founds the cluster again from this node's backup. The new id locks out nodes with newer entries.
- * This node must be one of several voters, and must have listened without finding other entries.
- * Each other member must wait for it with a new folder. Does nothing if this node's own file names
- * it as the only founder: that may be a mistake. */
+ * All of this must hold:
+ * - This node is one of several voters, and has listened without finding a witness.
+ * - Each other member waits for this node, with another folder than the configuration gives it.
+ * - This node's own file does not name it as the only founder, which may be a mistake. */
 static void consider_restore(struct raft_native *node)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;

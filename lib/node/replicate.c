@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sends entries to peers. The core requests a batch; the node sends as many entries as fit into one
- * datagram, or a single larger one, and reports how many. The tail has the newest entries in
- * memory; older ones are read from the log. Meanwhile the batch waits, and a newer one replaces it.
+ * Sends entries to peers. The core requests a "batch": the entries after prev_index, up to
+ * last_max. The node sends as many as fit into one datagram, or a single larger one, and reports
+ * how many. A batch that cannot be sent at once waits in the slot of its peer (node->batches), and
+ * a newer one replaces it there. It waits for one of three things:
+ * - the end of a gathering (node->gathers), in which the host collects new entries;
+ * - a write of this node, replicate.after, to become durable;
+ * - a read from the log, if the tail (the newest entries, in memory) lacks its entries.
  */
 #include "base/assert.h"
 #include "node/internal.h"
@@ -45,9 +49,8 @@ void raft_node_replicate(struct raft_native *node, const struct raft_effect *eff
 {
     struct raft_node_batch *batch = find_batch(node, effect->replicate.peer);
     bool heartbeat = is_heartbeat(effect);
-    /* While node->gathers is set, batches are held back, and each replaces the former one. But a
-     * heartbeat must not replace waiting entries: it overtakes them. `after` is the write that must
-     * be durable before the batch is sent. */
+    /* A heartbeat must not replace waiting entries, so it overtakes them even during a
+     * gathering. */
     bool overtakes =
         heartbeat && batch->waiting && (batch->reading || !is_heartbeat(&batch->effect));
     bool is_held_back = node->gathers && !overtakes;
@@ -94,6 +97,7 @@ void raft_node_replicate_retry(struct raft_native *node)
     }
 }
 
+/* Gets the result of start_read(). Returns false if the token belongs to no batch. */
 bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
                                  const struct raft_entry *entries, uint32_t count)
 {

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Updates the facts from the messages that the program receives. A request is only remembered,
- * because the program may not have read it yet; facts.c uses it when the program answers. A reply
- * updates the program's votes, or the progress of a follower.
+ * Updates the facts from the messages that a user's program receives. The "facts" are its Raft
+ * state, as far as its messages show it. `meaning` is the Raft message that was read from one.
+ *
+ * A request (for a vote, or an append) is remembered, because the program may not have read it yet;
+ * facts.c uses it when the program answers. A reply updates the program's votes, or the progress of
+ * a follower. The rules (rules.h) see both.
  */
 #include <sys/param.h>
 
@@ -11,6 +14,23 @@
 /* The memory for entries that were delivered but not yet acknowledged. Beyond this limit a request
  * is remembered without its entries. */
 enum { OPEN_BYTES_MAX = 32 << 20 };
+
+/* Some programs do not answer heartbeats. So if an append arrives while the one before has no
+ * reply, the program counts as a follower of the sender. facts->following is its substate. */
+static void follow_without_reply(struct raft_facts *facts, const struct raft_message *meaning)
+{
+    facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
+    facts->may_campaign = false;
+    facts->leader = meaning->from;
+    raft_facts_report_leader(facts);
+    if (!facts->accepts_heartbeats) { /* No reply will show that it took this commit index. */
+        raft_facts_follow_commit(facts, meaning->append.commit, 0);
+    }
+    if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
+        meaning->append.commit <= raft_program_log_last(&facts->log)) {
+        facts->is_commit_doubted = true; /* Its commit index may have risen unseen. */
+    }
+}
 
 static void receive_request(struct raft_facts *facts, const struct raft_program_message *message,
                             struct raft_program_peer *peer, bool is_snapshot)
@@ -29,20 +49,9 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
         facts->heard = facts->now;
     }
     raft_rules_note_leader(facts, peer, meaning->term);
-    /* Some programs do not answer heartbeats. So a second append without an answer to the first one
-     * (is_waiting) also shows whom the program follows. */
-    if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && peer->is_waiting) {
-        facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
-        facts->may_campaign = false;
-        facts->leader = meaning->from;
-        raft_facts_report_leader(facts);
-        if (!facts->accepts_heartbeats) { /* No reply will show that it took this commit index. */
-            raft_facts_follow_commit(facts, meaning->append.commit, 0);
-        }
-        if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
-            meaning->append.commit <= raft_program_log_last(&facts->log)) {
-            facts->is_commit_doubted = true; /* Its commit index may have risen unseen. */
-        }
+    bool lacks_last_reply = peer->is_waiting;
+    if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && lacks_last_reply) {
+        follow_without_reply(facts, meaning);
     }
     peer->is_waiting = true;
     if (facts->open_bytes < OPEN_BYTES_MAX) {
@@ -64,7 +73,7 @@ static void receive_vote_reply(struct raft_facts *facts, const struct raft_progr
                raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM) ? 0 : meaning->term, 0);
         return;
     }
-    if (term != facts->term && meaning->term != facts->term) {
+    if (term != facts->term && meaning->term != facts->term) { /* a vote of another term */
         return;
     }
     facts->votes |= raft_facts_bit(facts, meaning->from);
@@ -74,9 +83,12 @@ static void receive_vote_reply(struct raft_facts *facts, const struct raft_progr
     }
 }
 
-/* Updates a follower's progress from its reply. claimed: the match index in the reply, 0 = none.
- * peer->acked gets the highest index that the leader could read from the reply, even from a
- * refusal. */
+/* Updates two views of a follower's log from its reply:
+ * - peer->match is what the follower has really acknowledged.
+ * - peer->acked is the most that a leader could read from any number in the reply, even in a
+ *   refusal. The rules judge commits by it, to avoid blaming a leader wrongly.
+ * `claimed` is the index that the reply itself has named; 0 = none. reply->index has been corrected
+ * from the request since: it is the last stored entry, or after a refusal the previous index. */
 static void receive_append_reply(struct raft_facts *facts,
                                  const struct raft_program_message *message,
                                  struct raft_program_peer *peer,
@@ -95,10 +107,11 @@ static void receive_append_reply(struct raft_facts *facts,
         peer->next = MAX(peer->next, peer->match + 1);
     } else if (meaning->term <= facts->term && reply->index > peer->match) {
         peer->next = reply->index;
-        peer->refused = request->last.index > reply->index ? request->last.index : peer->refused;
+        bool had_entries = request->last.index > reply->index;
+        peer->refused = had_entries ? request->last.index : peer->refused;
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
     }
-    claimed = MAX(claimed, message->claimed);
+    claimed = MAX(claimed, message->claimed); /* the highest number in a field that was not read */
     peer->acked = MAX(peer->acked, MAX(claimed, peer->match));
     raft_rules_acknowledged(facts);
 }
@@ -132,6 +145,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
         NOTIFY(facts, message, false, &shown);
         return;
     }
+    /* It is a reply. Saves its index, which raft_facts_complete_reply() overwrites. */
     raft_index claimed =
         meaning->type == RAFT_MESSAGE_APPEND_REPLY ? meaning->append_reply.index : 0;
     const struct raft_program_request *request = raft_program_requests_find(&peer->sent, message);

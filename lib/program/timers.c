@@ -112,7 +112,8 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     return *left > 0 || *ticks > 0;
 }
 
-/* Returns the next expiration of a timer on the former clock. left: from read_timer(). */
+/* Returns the next expiration of a timer on the former clock. timer->next is not updated while a
+ * periodic timer runs, so this adds the intervals that have passed. left: from read_timer(). */
 static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_inside *former,
                           uint64_t left)
 {
@@ -140,13 +141,16 @@ static bool adjust_to_clock(struct raft_timer_fd *timer, uint64_t shown, uint64_
         uint64_t intervals = (shown - timer->next) / timer->interval + 1;
         timer->next += intervals * timer->interval;
         *ticks += intervals;
-    } else if (left == 0 && timer->next > shown + timer->interval) { /* It fired too early. */
+    } else if (left == 0 && timer->next > shown + timer->interval) {
+        /* It has fired before its time on the new clock: takes that expiration back. */
         timer->next -= (timer->next - shown - 1) / timer->interval * timer->interval;
         --*ticks;
     }
     return true;
 }
 
+/* Reads the timer's state from the kernel, converts it to the new clock, and lets `thread` make the
+ * system calls that set it again. `data` is memory of that process for their arguments. */
 void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_tracee *thread,
                         size_t place, const struct raft_inside *former,
                         const struct raft_inside *clock)

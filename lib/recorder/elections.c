@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the list of candidacies from events. Each take_*() function handles one kind of event. A
- * request for votes begins a candidacy; a win, another role or the end of the process ends it. Both
- * the voter and the candidate report an answer, and store_answer() merges the two reports.
+ * Builds the list of candidacies (elections.h) from the events of a run. Each take_*() function
+ * handles one kind of event. raftctl's own nodes and users' programs report their acts as "traces".
+ * Of a server that is only probed, just the role and the term are seen.
+ *
+ * 1. A timeout, a command or a transfer is stored as the node's "trigger".
+ * 2. Its request for votes or pre-votes begins a candidacy with that trigger.
+ * 3. Each answer is reported twice: by the voter (GRANTED or REFUSED), and on arrival by the
+ *    candidate (COUNTED or REFUSED). store_answer() merges the two reports.
+ * 4. A win, another role or the end of the process ends the candidacy. After a win, `ending` and
+ *    `until` of the same record describe the end of its time as a leader.
+ *
+ * The numbers a and b of a trace (raft/effect.h) are in the fields c and d of its event.
  */
 #include "recorder/elections.h"
 
@@ -166,13 +175,15 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     bool has_failed_pre_vote =
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
     /* A new attempt after a failed pre-vote replaces the old one: removes that from the list. */
-    if (has_failed_pre_vote && node->trigger.kind != RAFT_TRIGGER_UNSEEN) {
+    bool has_new_trigger = node->trigger.kind != RAFT_TRIGGER_UNSEEN;
+    if (has_failed_pre_vote && has_new_trigger) {
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
         candidacy = NULL;
         is_same = false;
     }
     if (!is_same) {
+        /* A candidate begins AGAIN. A leader that asks for votes has stepped down UNSEEN. */
         const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
                                                        ? RAFT_ENDING_UNSEEN
                                                        : RAFT_ENDING_AGAIN};
@@ -205,7 +216,7 @@ const struct raft_answered *raft_elections_answer(const struct raft_candidacy *c
     return i < candidacy->answers_count ? &candidacy->answers[i] : NULL;
 }
 
-/* Stores an answer. The voter reports it first, then the candidate. It may come twice. */
+/* Step 3. A later report replaces an earlier one, except where it would lose what is known. */
 static void store_answer(struct raft_candidacy *candidacy, const struct raft_answered *answer)
 {
     struct raft_answered *stored =
@@ -248,7 +259,9 @@ static void take_arrived_answer(struct raft_candidacy *own, const struct raft_sh
     }
 }
 
-/* A refusal does not name the term of its request. Can it be meant for this candidacy? */
+/* A refusal with a reason does not name the term of its request. Can it be meant for this
+ * candidacy? It must be of the same round (votes or pre-votes), and its reason must fit the voter's
+ * term (0 = unknown). */
 static bool can_answer(const struct raft_candidacy *candidacy, const struct raft_answered *refusal,
                        raft_term voter_term)
 {
@@ -293,13 +306,14 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     }
     answer.answer = RAFT_ANSWER_REFUSED;
     if (!raft_refusal_has_reason(event->c)) {
-        uint32_t request_term = (uint32_t)(event->c >> 32);
+        uint32_t request_term = (uint32_t)(event->c >> 32); /* in place of the reason */
         store_answer_in_term(elections, raft_shm_peer_of(event), request_term, &answer);
         return;
     }
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
-    /* The end of a pause may be reported after the first answers. */
+    /* A paused leader counts too (is_open): its answer may be reported before the end of its
+     * pause. */
     answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
@@ -328,6 +342,8 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     bool is_command = node->commanded != 0 && time - node->commanded < RAFT_FACT_COMMAND_NS;
+    /* The event names the node whose timer would have fired next, and the time that it had left.
+     * That matters only for the first timeout after the loss of a leader. */
     node->trigger = (struct raft_trigger){
         .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
         .silence_ms = event->c,
@@ -345,6 +361,7 @@ static struct raft_candidacy *find_present(struct raft_elections *elections, raf
     return last != NULL && last->term >= find_or_add_node(elections, id)->term ? last : NULL;
 }
 
+/* `own` is the winner's candidacy; NULL = its beginning was not seen. */
 static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
                      const struct raft_shm_event *event, uint64_t time)
 {
@@ -353,7 +370,8 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
     elections->voters = elections->has_changed ? elections->voters : voters;
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
-    if (raft_shm_peer_of(event) != 0) { /* Its election was not seen. */
+    /* A win names a peer only if a program acts as leader without an election that was seen. */
+    if (raft_shm_peer_of(event) != 0) {
         end_or_pause(elections, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
     } else if (own != NULL) {

@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Groups facts into steps. A fact is one act of a node, such as a vote. The open step collects
- * facts while one sentence fits them all. Another fact ends the step: describe.c writes its
- * sentence, which is inserted among the changes. A `place` is an index into these changes. Those
- * before `told` have their sentence, and are applied to the scene `past`.
+ * Groups the facts of a recording into steps. A "fact" is one act of a node, such as a vote. A
+ * "step" is one or more facts that a single sentence describes. A "change" is one edit of the
+ * scene; recording->changes lists them, and a `place` is an index into this list.
  *
- * Routine facts are those of log replication. When `routine_left` is used up, they are merged into
- * one BUSY step. recording_internal.h describes the public functions.
+ * 1. The "open" step (recording->facts) collects facts while one sentence fits them all.
+ * 2. A fact that does not fit ends that step, and opens the next one.
+ * 3. The ended step is "told": its changes are applied to the scene `past`, describe.c writes its
+ *    sentence, and the sentence is inserted after these changes. recording->told is the next place.
+ *
+ * "Routine" facts are those of log replication. Only recording->routine_left more of their steps
+ * are told singly. After that, a write opens one BUSY step that absorbs all routine facts.
+ *
+ * recording_internal.h describes the public functions.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -46,7 +52,8 @@ bool raft_facts_are_busy(const struct raft_recording *recording)
     return recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_BUSY;
 }
 
-/* Returns the place of the message or timeout that has led to a fact: its step begins there. */
+/* Returns the place at which the step of this fact begins. That is the node's last input (a message
+ * or timeout) if no earlier step includes it, else the end of the changes. */
 static size_t find_step_begin(struct raft_recording *recording, const struct raft_fact *fact)
 {
     const struct raft_recording_info *info =
@@ -78,6 +85,7 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     facts->count++;
 }
 
+/* Adds a BROKEN step for a failed check. Its sentence is the first line of the failure's text. */
 void raft_recording_fail(struct raft_recording *recording,
                          const struct raft_recording_failure *failure)
 {
@@ -103,7 +111,7 @@ void raft_recording_fail(struct raft_recording *recording,
     }
     (void)snprintf(out->why.text, sizeof out->why.text, "Broken rule: %s.", failure->rule);
     raft_facts_mark_end(recording);
-    if (failure->time != 0) { /* No act of a node follows. */
+    if (failure->time != 0) { /* Else the step stays open for the act that broke the rule. */
         raft_facts_end_step(recording, recording->count);
     }
 }
@@ -151,7 +159,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
 {
     const struct raft_fact *last = &recording->facts.list[recording->facts.count - 1];
     uint64_t age = recording->now - recording->facts_begin;
-    /* `way`, `number` and `first` are unions: they compare the details of any kind. */
+    /* `way`, `number` and `first` share their memory with the details of each kind (fact.h). */
     if (last->kind != fact->kind || last->way != fact->way || last->is_pre != fact->is_pre ||
         last->term != fact->term || recording->facts.count == RAFT_FACTS_MAX) {
         return false;
@@ -169,7 +177,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
                (recording->is_simulated || age <= TOGETHER_NS) &&
                last->has_other_members == fact->has_other_members;
     case RAFT_FACT_MEMBERS:
-        return last->member != 0 && fact->member != 0;
+        return last->member != 0 && fact->member != 0; /* 0 = a whole configuration */
     case RAFT_FACT_PROBED:
     case RAFT_FACT_ROLE:
         return fact->role != RAFT_SCENE_LEADER && age <= ROLES_TOGETHER_NS;
@@ -187,7 +195,8 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
     }
 }
 
-/* Merges the fact into one of the same node that it continues. Returns whether it did. */
+/* Returns true if the open step covers the fact already, or after extending one of its facts: a
+ * routine fact may continue the range of entries (`first` to `last`) of the same node. */
 static bool merge_into_open_step(struct raft_recording *recording, const struct raft_fact *fact)
 {
     const struct raft_fact *first = &recording->facts.list[0];
@@ -199,19 +208,20 @@ static bool merge_into_open_step(struct raft_recording *recording, const struct 
                recording->now - recording->facts_begin <= TOGETHER_NS;
     }
     for (uint32_t i = 0; i < recording->facts.count && is_routine(fact); i++) {
-        struct raft_fact *own = &recording->facts.list[i];
-        bool writes_its_config = own->kind == RAFT_FACT_MEMBERS && fact->kind == RAFT_FACT_WRITE &&
-                                 own->first == fact->first;
-        bool is_next =
-            own->kind == fact->kind && own->last + 1 == fact->first && own->number == fact->number;
-        if (own->node == fact->node && (writes_its_config || is_next)) {
-            own->last = fact->last;
+        struct raft_fact *open_fact = &recording->facts.list[i];
+        bool writes_its_config = open_fact->kind == RAFT_FACT_MEMBERS &&
+                                 fact->kind == RAFT_FACT_WRITE && open_fact->first == fact->first;
+        bool is_next = open_fact->kind == fact->kind && open_fact->last + 1 == fact->first &&
+                       open_fact->number == fact->number;
+        if (open_fact->node == fact->node && (writes_its_config || is_next)) {
+            open_fact->last = fact->last;
             return true;
         }
     }
     return false;
 }
 
+/* Is the open step about a node whose state comes from probes, and not from its messages? */
 static bool is_probed(const struct raft_recording *recording)
 {
     const struct raft_scene_node *node =
@@ -224,7 +234,7 @@ void raft_facts_end_step(struct raft_recording *recording, size_t place)
     if (recording->facts.count == 0) {
         return;
     }
-    if (raft_facts_are_busy(recording)) {
+    if (raft_facts_are_busy(recording)) { /* The step ends with the net change of each log. */
         for (uint32_t i = 0; i < recording->present.count; i++) {
             raft_recording_add_log_diff(recording, &recording->past.nodes[i],
                                         &recording->present.nodes[i], true);
@@ -276,7 +286,7 @@ static char *copy_trimmed(const char *text)
     return copy;
 }
 
-/* Inserts the sentence of the present step at this place, if there is one. */
+/* Inserts the sentence of the open step at this place, unless there is nothing to tell. */
 static void insert_sentence(struct raft_recording *recording, size_t place)
 {
     struct raft_describe out;
@@ -294,7 +304,9 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
         is_error |= recording->facts.list[i].text[0] != '\0';
     }
     place = add_timers(recording, place, time);
-    /* RAFT_RECORDING_SAY in recording_internal.h explains a, b, c and count. */
+    /* `focus` is the entry that the sentence is about. b and c have a second meaning for a
+     * failed check and for a process that ends with an error. `count` holds no number, but 1 +
+     * the kind. */
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
                                                    .node = fact->node,

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Opens a TCP connection. The program connects to its relay. The relay connects to ("dials") the
- * other program, and hands the sockets to the other relay. It dials later if the link is cut, or if
- * that relay has not read its notes yet. `near` is the relay's socket to its own program, and `far`
- * its socket to the other program.
+ * Opens a TCP connection between two programs. Each program has a relay, and the relay of the one
+ * that calls connect() does this:
+ * 1. It connects a socket of its own, `far`, to the other program: it "dials".
+ * 2. It connects the program's socket to itself. Its own end of that is `near`.
+ * 3. It hands `far` to the other relay, with a socket from which that reads our program's bytes.
+ * If the link is cut, or the other relay has not read our earlier notes (peers.c), only step 2 is
+ * done at once. raft_relay_dial_late() does the others.
+ *
+ * In a connection (streams.c), `local` leads to the relay's own program: it is `near` here, and
+ * `far` in the other relay. The bytes of the other program come from `remote`.
  */
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -77,8 +83,9 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
     return error != 0 ? -error : fd;
 }
 
-/* Gives the other relay its two sockets (streams.c): `far`, and one with our program's bytes. With
- * a decoder, that is one end of a socket pair. Takes over `far`, the result of dial(). */
+/* Step 3. Without a decoder, the other relay gets a copy of `near`, and `far` is our `remote`. With
+ * one, a socket pair connects the relays instead. Takes over `far`, the result of dial(). Sets
+ * connection->is_reset if anything fails. */
 static void hand_over(struct raft_relay_connection *connection, int far)
 {
     struct raft_relay *relay = connection->relay;

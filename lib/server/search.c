@@ -1,11 +1,19 @@
 /* SPDX-License-Identifier: MIT
- * Searches for silent nodes (discovery.h). A node may have two endpoints, one "given" by the
- * options and one "logged" in a configuration, and a host name may have several addresses. search()
- * moves a silent node to the next one. A name goes to the resolver, and its answer comes to
- * use_answer() in a later turn. set_address() gives the result to the transport (comms).
  *
- * A node "delays the bootstrap" while it may run at an untried address: it may have data, so no new
- * cluster is founded. keyless_peers is set if this node must look up its own name too. */
+ * Searches for peers that are silent, by trying their other addresses (discovery.h). A peer has up
+ * to two endpoints: one "given" by the options, and one "logged" in a configuration. An endpoint
+ * with a host name may have several addresses, and `attempt` selects one.
+ *
+ * 1. When a peer has been silent for its retry time, search() selects the next endpoint or address.
+ * 2. A name goes to the resolver. Its answer comes to use_answer() in a later turn.
+ * 3. set_address() gives the address to the transport.
+ *
+ * A peer that was never heard "delays the bootstrap" until all its addresses were tried: it may run
+ * there and have data, so this node must not found a new cluster yet.
+ *
+ * discovery->nodes includes this node. Without a key, peers recognize it by the address that it
+ * sends from. So if it is bound to all addresses, it looks up its own name to choose that one.
+ */
 #include "server/search.h"
 
 #include <stdio.h>
@@ -15,6 +23,11 @@
 #include "server/discovery.h"
 
 #define FIRST_TRY_NS_MAX UINT64_C(3000000000) /* the longest retry_ns with delays_bootstrap */
+
+static bool needs_own_name(const struct raft_discovery *discovery)
+{
+    return discovery->keyless_peers != NULL;
+}
 
 static const struct raft_endpoint *choose_endpoint(const struct known_node *node)
 {
@@ -73,7 +86,7 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
     const struct raft_endpoint *endpoint = choose_endpoint(node);
     union raft_socket_address address;
     bool is_numeric = raft_endpoint_parse(endpoint, &address) == RAFT_OK;
-    bool needs_own_address = !is_numeric && discovery->keyless_peers != NULL; /* to send from it */
+    bool needs_own_address = !is_numeric && needs_own_name(discovery);
     if (endpoint->port == 0 || (is_self(discovery, node) && !needs_own_address)) {
         return;
     }
@@ -90,14 +103,15 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
     raft_resolver_ask(discovery->resolver, endpoint->host, wants_all);
 }
 
-/* Uses the result of a look-up for a node whose chosen endpoint has this name. */
+/* Uses the result of a look-up for a node whose chosen endpoint has this name. For a peer that
+ * delays the bootstrap, it first moves `attempt` on to an untried address. */
 static void use_answer(struct raft_discovery *discovery, struct known_node *node,
                        const struct raft_resolved *answer)
 {
-    bool is_awaited = node->delays_bootstrap && !is_self(discovery, node) &&
-                      strcmp(node->given.host, answer->name) == 0;
-    if (is_awaited && !raft_resolver_skip_tried(&node->tried, answer, &node->attempt)) {
-        /* All addresses were tried. But an incomplete answer lacks those of IPv6. */
+    bool seeks_untried = node->delays_bootstrap && !is_self(discovery, node) &&
+                         strcmp(node->given.host, answer->name) == 0;
+    if (seeks_untried && !raft_resolver_skip_tried(&node->tried, answer, &node->attempt)) {
+        /* All were tried, so the delay ends, unless the answer still lacks the IPv6 addresses. */
         raft_search_delay_bootstrap(discovery, node, !answer->is_complete);
     }
     bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
@@ -131,7 +145,7 @@ static void use_all_answers(struct raft_discovery *discovery)
     while (discovery->resolver != NULL && raft_resolver_take(discovery->resolver, &answer)) {
         for (uint32_t i = 0; i < discovery->nodes_end; i++) {
             struct known_node *node = &discovery->nodes[i];
-            bool needs_address = !is_self(discovery, node) || discovery->keyless_peers != NULL;
+            bool needs_address = !is_self(discovery, node) || needs_own_name(discovery);
             if (node->id != 0 && needs_address &&
                 strcmp(choose_endpoint(node)->host, answer.name) == 0) {
                 use_answer(discovery, node, &answer);
@@ -156,13 +170,13 @@ static bool can_move(const struct known_node *node)
            (has_two_endpoints(node) || raft_endpoint_parse(endpoint, &address) != RAFT_OK);
 }
 
-/* A follower searches no peer (search_start is 0). But it needs its own address to reply. */
+/* A node searches peers only while it leads or has no leader; else search_start is 0. It looks up
+ * its own name again while it has no leader, or while that name has no address. */
 static bool needs_search(const struct raft_discovery *discovery, const struct known_node *node)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     if (is_self(discovery, node)) {
-        return discovery->keyless_peers != NULL &&
-               (record->leader == 0 || node->unresolved[0] != '\0');
+        return needs_own_name(discovery) && (record->leader == 0 || node->unresolved[0] != '\0');
     }
     return discovery->search_start != 0 && can_move(node) &&
            (record->leader == 0 || may_be_member(discovery, node));
@@ -181,8 +195,9 @@ static bool has_moved(const struct raft_discovery *discovery, const struct known
     return counters.moved == node->id;
 }
 
-/* Tries the next endpoint or address of a silent node; returns when to try again. At the start of a
- * search, and when the node has moved, its name is only looked up again. */
+/* Step 1; returns when to call it again. Before the retry time is over, it looks the name up again
+ * in two cases: a search starts (with the address of the last reply), or the peer has moved (with
+ * the first address). */
 static uint64_t search(struct raft_discovery *discovery, struct known_node *node, uint64_t now,
                        bool is_search_start)
 {
@@ -190,7 +205,7 @@ static uint64_t search(struct raft_discovery *discovery, struct known_node *node
         node->silent_since > discovery->search_start ? node->silent_since : discovery->search_start;
     if (now - silent_since >= retry_time_of(node)) {
         if (discovery->peers != NULL) {
-            raft_peers_seek(discovery->peers, node->id);
+            raft_peers_seek(discovery->peers, node->id); /* accepts it from any address */
         }
         raft_resolver_add_tried(&node->tried, &node->current);
         node->uses_given = !node->uses_given;
@@ -216,7 +231,9 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     use_all_answers(discovery);
     if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
-        discovery->alone_until = 0; /* No timer is set: the node's own queries cause turns. */
+        /* A node without peers (nodes[0]) has waited long enough to be found by a cluster. This
+         * needs no timer, because the node's own queries cause turns. */
+        discovery->alone_until = 0;
         raft_search_delay_bootstrap(discovery, &discovery->nodes[0], false);
     }
     if (discovery->peers != NULL) {
@@ -225,7 +242,7 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
     if (is_following) {
         discovery->search_start = 0;
-        if (discovery->keyless_peers == NULL) {
+        if (!needs_own_name(discovery)) {
             return sleep;
         }
     }
@@ -254,8 +271,8 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
     return NULL;
 }
 
-/* A message from a peer shows that this node reaches it. A vote request does not show that: a peer
- * that has moved hears no leader, and then sends vote requests. */
+/* Ends the silence of a peer that has sent a message. A vote request does not count: a peer that
+ * has moved sends those just because this node does not reach it. */
 static void on_message(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_discovery *discovery = context;
