@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns put, get and cas of raftctl's clients into the requests of the recipe, and runs `setup`.
+ * Turns put, get and cas of raftctl's clients into the requests of the recipe, and runs `setup`. A
+ * "step" is the recipe's description of one such request. Its "rules", such as `ok`, test the
+ * answer. A request goes through begin_request(), send_command(), take_answer() and finish(). For a
+ * server that runs elsewhere, confirm_cluster() comes before and after the command.
  *
- * A write goes to the server once. It is done if the answer matches `ok`. It is not done if no
- * connection was made, or the answer matches `refused`, `missing` or `differs`. In all other cases
- * its outcome is unknown.
+ * A write goes to the server once, and has one of three outcomes:
+ * - RAFT_REPLY_OK: the answer matches `ok`, `missing` or `differs`; the result says which.
+ * - RAFT_REPLY_NO_LEADER: it was not sent, or matches `refused`. Here this status means "not done,
+ *   try again", whatever the cause.
+ * - RAFT_REPLY_UNKNOWN in all other cases.
+ * A request that can never succeed gets RAFT_REPLY_OK too, with the result RAFT_KV_BAD.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -179,7 +185,7 @@ void clients_set_up(void)
 
 /* -- answers ----------------------------------------------------------------------------------- */
 
-/* Answers the client. NO_LEADER means "not done"; it names the leader if this node knows one. */
+/* Answers the client. NO_LEADER becomes NOT_LEADER if this node knows another leader. */
 static void finish(struct kv_request *request, enum raft_reply_status status,
                    struct raft_span result)
 {
@@ -202,9 +208,9 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     reply->seq = may_have_run && request->step != RAFT_KV_GET ? reply->seq : 0;
 }
 
-/* Asks a watched server for its cluster, and keeps a copy of `kept` for `done`. This runs before a
- * request and after its answer, because another server may take over the address at any time.
- * Returns false if the recipe has no such probe. */
+/* Asks a server that runs elsewhere for its cluster, because another server may take over its
+ * address at any time (identity.c). `done` gets the answer, and a copy of `kept` in request->kept.
+ * Returns false, and does nothing, if no such check applies. */
 static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
                             void (*done)(void *context, struct raft_probe_answer *answer))
 {
@@ -228,6 +234,7 @@ static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
     return true;
 }
 
+/* Passes the kept result on if the server is still the right one. */
 static void on_cluster_after(void *context, struct raft_probe_answer *answer)
 {
     struct kv_request *request = context;
@@ -247,7 +254,8 @@ static void on_cluster_after(void *context, struct raft_probe_answer *answer)
     free((void *)result.data);
 }
 
-/* The result of the key-value app is a status byte and a value. */
+/* Answers with a result of the key-value app: a status byte and a value. A result that comes from
+ * the server must first pass confirm_cluster(). */
 static void finish_with_result(struct kv_request *request, enum raft_kv_status status,
                                struct raft_span value)
 {
@@ -337,6 +345,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (step != RAFT_KV_GET) {
         finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
     } else if (!finish_get(request, answer)) {
+        /* NULL = try again. A too large answer is final, and its text says so itself. */
         const char *why = answer->is_too_large ? "" : find_lasting_failure(answer->text.status);
         if (why != NULL) {
             describe_answer(step, answer, true, text);

@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides whether an answer comes from the right server. The address of a watched node (one that
- * runs elsewhere) may lead to another node, or to a server of another cluster.
+ * Decides whether an answer comes from the right server. This process stands for one node. If that
+ * node is watched (it runs elsewhere), its address may lead to another node, or to a server of
+ * another cluster.
  *
- * A raftnode checks the cluster itself. For other servers, the recipe has the rule `cluster`. The
- * first value that a majority of the nodes shows is "pinned" as the right one. It changes only if a
- * majority of the same servers shows another one, as after a change of the members. The rule `self`
- * identifies these servers. The nodes exchange the values through notes in the status table.
+ * A "probe" is a request that is repeated to learn the server's state, and a "rule" reads one value
+ * from its answer. The rule `self` reads who the server is. The rule `cluster` reads a value that
+ * all servers of the cluster share, such as its id or its members. The processes of all nodes tell
+ * each other these values in "notes" in the status table.
  *
- * identity_check() and its parts return NULL for the right server, "" while that is undecided, or
- * else the reason. As the index of a probe, RAFT_RECIPE_STEPS_MAX means that there is none.
+ * A raftnode rejects requests for another cluster, so it must only name the right node. For other
+ * servers:
+ * 1. The first value of `cluster` that a majority shows is "pinned" as the right one.
+ * 2. A server that shows another value is wrong. But the value may change with the members. So it
+ *    is pinned anew if a majority shows it, each with the same `self` as before.
+ * 3. Two nodes must not show the same `self`.
+ *
+ * A "doubt" is a text that says why the server may be wrong. NULL means that there is no doubt, and
+ * "" that it is not decided yet. The probe index RAFT_RECIPE_STEPS_MAX means "no such probe".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +30,7 @@
 #include "shm/notes.h"
 #include "view/contact.h"
 
-enum { CHANGE_MS = 1000 }; /* The nodes show a new value at different moments. */
+enum { CHANGE_MS = 1000 }; /* time for the other nodes to show a changed value too */
 
 /* Values of `cluster` and `self` are hashes, because they may be long. 0 = none. */
 struct values {
@@ -33,7 +41,7 @@ struct values {
 static struct values shown;     /* in the last answer of the probe for `cluster` */
 static struct values pinned;    /* in the last answer with the right cluster */
 static uint64_t shown_ms;       /* since when the server shows shown.cluster */
-static bool is_still_confirmed; /* it has shown the right cluster, and has always answered since */
+static bool is_still_confirmed; /* it has shown the pinned value, and has not failed since */
 static bool is_asked;           /* the probe for `cluster` has answered or failed */
 static bool has_failed;         /* the last request of that probe has failed */
 static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
@@ -75,11 +83,13 @@ static bool has_former_self(void)
     return shown.self != 0 && shown.self == pinned.self;
 }
 
+/* Adds this node's values to its note. The first call takes over the pinned values from the note of
+ * the node's former process. */
 void identity_add_to_note(struct raft_json *note)
 {
-    static bool is_written;
-    if (!is_written) { /* A former process may have left a note. */
-        is_written = true;
+    static bool has_read_former;
+    if (!has_read_former) {
+        has_read_former = true;
         struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_PROBED, adapter.slot);
         pinned.cluster = (uint64_t)raft_json_integer(former, "cluster_pinned", 0);
         pinned.self = (uint64_t)raft_json_integer(former, "self_pinned", 0);
@@ -93,8 +103,8 @@ void identity_add_to_note(struct raft_json *note)
     raft_json_add_count(note, "cluster_pinned", pinned.cluster);
 }
 
-/* Pins the value of the last answer if a majority confirms it: at first by showing it, later by
- * having pinned it or by showing it with an unchanged `self`. */
+/* Steps 1 and 2: returns the doubt about shown.cluster. If a majority confirms that value, pins it.
+ * A node that has pinned a changed value already confirms it too. */
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
@@ -124,9 +134,11 @@ static const char *compare_with_others(void)
         pinned = shown;
         return NULL;
     }
-    if (is_first_pin ? asked < spec->nodes_count
-                     : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS) {
-        return ""; /* The other nodes may still confirm it. */
+    bool may_get_majority = is_first_pin
+                                ? asked < spec->nodes_count
+                                : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS;
+    if (may_get_majority) {
+        return "";
     }
     return is_first_pin
                ? "it answers, but no majority has shown the same value for cluster yet"
@@ -138,18 +150,20 @@ static void store_cluster_answer(struct raft_probe_answer *answer)
 {
     uint64_t value = hash_rule(RAFT_RECIPE_CLUSTER, answer);
     bool is_new = value != shown.cluster || !is_asked;
-    is_still_confirmed &= value != 0 || shown.cluster == 0 || shown.cluster == pinned.cluster;
+    bool was_other_value = shown.cluster != 0 && shown.cluster != pinned.cluster;
+    if (answer->failure != NULL || (value == 0 && was_other_value)) {
+        is_still_confirmed = false;
+    }
     shown = (struct values){value, hash_rule(RAFT_RECIPE_SELF, answer)};
     has_failed = answer->failure != NULL;
     is_asked = true;
-    is_still_confirmed &= !has_failed;
     if (is_new) {
         shown_ms = raft_clock_ms();
         probes_write_note(); /* for the other nodes */
     }
 }
 
-/* Judges an answer by the last value of `cluster`. */
+/* Returns the doubt about an answer of probe `index`, by the last value of `cluster`. */
 static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *answer)
 {
     if (shown.cluster != 0) {
@@ -166,9 +180,10 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
     return may_lack_value ? NULL : "it answers, but shows no value for cluster";
 }
 
-/* The part of identity_check() for the rule `cluster`. Another server may have taken the address
- * since that rule was read. So news from another probe (a changed state or a doubt) is "early" at
- * first. It counts when that probe shows it again, after the probe for `cluster` was repeated. */
+/* Returns the doubt that the rule `cluster` raises about an answer of probe `index`. Another server
+ * may have taken the address since that rule was read. So "news" from another probe, which is a
+ * changed state or a doubt, must come twice. The first time (is_early) the result is "", and the
+ * caller repeats the probe for `cluster`. If the same news comes again after that, it counts. */
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
 {
     static uint64_t last_news[RAFT_RECIPE_STEPS_MAX]; /* a hash for each probe; 0 = none */
@@ -183,19 +198,22 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     const char *why = find_cluster_doubt(index, answer);
     uint64_t news = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
     bool is_early = index != cluster_probe && news != 0 && news != last_news[index];
-    last_news[index] = why != NULL && !is_early ? 0 : news;
+    last_news[index] = why != NULL && !is_early ? 0 : news; /* The next doubt is early again. */
     if (is_early || !is_asked) {
         return "";
     }
-    is_still_confirmed &= shown.cluster != 0 || why == NULL;
+    if (shown.cluster == 0 && why != NULL) {
+        is_still_confirmed = false;
+    }
     return why;
 }
 
-/* Publishes the `self` of an answer ("" = none). Returns another node with the same one, or 0.
- * Each node writes its note before it reads the others, so at least one of two sees the other. */
+/* Step 3: publishes the `self` of an answer ("" = none). Returns another node with the same
+ * one, or 0. Each node writes its note before it reads the others, so at least one of two sees
+ * the other. */
 static raft_id find_same_self(const char *self)
 {
-    static uint64_t same; /* a bit for each such slot; it stays if the note cannot be read */
+    static uint64_t same; /* slots with this `self`; an unreadable note keeps its bit */
     const struct raft_spec *spec = &server.parts->spec;
     raft_id other = 0;
     if (strncmp(self, answers_as, sizeof answers_as - 1) != 0) {
@@ -224,7 +242,8 @@ static const char *check_raftnode(const char *self, const struct raft_probe_answ
     if (self != NULL && raft_text_node(self) != adapter.common.id) {
         return "another node answers at its HTTP address";
     }
-    return self == NULL && answer->failure == NULL && status != 401 && status != 403
+    bool rejects_token = status == 401 || status == 403;
+    return self == NULL && answer->failure == NULL && !rejects_token
                ? "the answer at its HTTP address names no node"
                : NULL;
 }
@@ -233,11 +252,12 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
 {
     static char text[96];
     const char *why = check_cluster(index, answer);
-    if (index != raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) ||
-        (why != NULL && why[0] == 0)) {
+    bool is_undecided = why != NULL && why[0] == 0;
+    if (index != raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) || is_undecided) {
         return why;
     }
     char *self = why == NULL ? read_rule(index, RAFT_RECIPE_SELF, answer) : NULL;
+    /* has_rest means that the servers are raftnodes. */
     raft_id other = probes.recipe.has_rest ? 0 : find_same_self(self != NULL ? self : "");
     if (other != 0) {
         (void)snprintf(
@@ -277,9 +297,10 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
            (raft_view_follows(leader, node) || !raft_view_knows(node, RAFT_KNOWN_ROLE));
 }
 
-/* If `cluster` reads an id, a server with a copy of the data shows the right value too. So a
- * majority must follow the leader. They must have its term, because they may still name a dead
- * leader that had this address. */
+/* A server outside the cluster with a copy of its data may show the right `cluster` too. So a
+ * server gets requests only if it is the leader and a quorum follows it. With may_follow, a
+ * follower of that leader gets them too. The followers must have the leader's term: else they may
+ * mean a dead leader that had the same address. */
 const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;

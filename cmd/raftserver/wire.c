@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns etcd's messages into packets and back (wire.h), and gives them to the facts
- * (program/facts.h), which derive the node's state and check the rules of Raft. If the messages
- * cannot be trusted any more, a marker file makes all nodes fall back to asking etcd (the probes).
+ * Turns etcd's messages into packets and back (wire.h), and gives them to the "facts"
+ * (program/facts.h). These derive the node's state from its messages, and check the rules of Raft.
+ * A "link" is the state of one TCP connection between our etcd and a peer.
+ *
+ * The state has a second source: the "probes", which ask etcd for it. They only correct or complete
+ * it (wire_poll(), wire_status()), until the messages cannot be trusted any more. Then stop_rules()
+ * creates a "marker" file. Each node that sees it stops checking, and takes its state from the
+ * probes alone: probes.has_wire_facts becomes false.
  *
  * The text of a packet has the name of its type (program/message.h) and a NUL byte. Four numbers of
  * 8 bytes follow: the id of the connection, reply_to + 1, and the offset and length of the protocol
@@ -26,8 +31,8 @@
 #include "raft/known.h"
 #include "shm/cause.h"
 
-/* The probes overrule the messages after differing for LATE_MS, because a reading may be old. A
- * higher term cannot be old: HIGHER_TERM_MS only lets the messages of the former term arrive. */
+/* A probe's answer may be older than the messages, so it overrules them only after differing for
+ * LATE_MS. A higher term cannot be old: HIGHER_TERM_MS only lets earlier messages arrive. */
 enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
 enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
 
@@ -37,7 +42,7 @@ struct wire_link {
     raft_id peer;
     bool is_opener;    /* This node has opened the connection. */
     bool is_uploading; /* a snapshot arrives, as bytes */
-    uint64_t tail;     /* the last bytes that have arrived */
+    uint64_t tail;     /* the last 7 bytes that have arrived */
     uint64_t proposal; /* the packet id of the newest proposal that was received */
 };
 
@@ -51,7 +56,7 @@ static struct {
     uint64_t closed_ms;  /* when a connection ended, if no message was sent since; else 0 */
     uint64_t looked_ms;  /* when a poll last looked for the marker */
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
-    uint32_t unknown;    /* the mask of the last record that messages gave, or 0 */
+    uint32_t unknown;    /* the fields that messages did not show (raft/known.h), or 0 */
 } wire;
 
 /* Returns the path of a file that stops the rules of all nodes, also after a restart. */
@@ -86,7 +91,8 @@ static void read_unknown_mask(void)
     }
 }
 
-/* From here on the probes give the facts. The event tells readers where the earlier ones end. */
+/* Switches this node to the probes. If messages have given its state so far, an event tells readers
+ * of the run where that ends. */
 static void fall_back_to_probes(void)
 {
     read_unknown_mask();
@@ -136,7 +142,8 @@ static void tell_broken(void *context, const struct raft_program_verdict *verdic
     }
 }
 
-/* Keeps a message as a proof, and gives it to the facts. */
+/* Gives a message to the facts, and remembers its text as evidence for a broken rule. A change of
+ * the members stops the rules. */
 static void give_to_facts(struct raft_etcd_message *message)
 {
     struct raft_program_message proof = message->common;
@@ -156,7 +163,8 @@ static void give_to_facts(struct raft_etcd_message *message)
     raft_etcd_tell(adapter.common.facts, message, probes.has_wire_facts, adapter.common.now);
 }
 
-/* Gets the output of the decoder. A message leaves as a packet; other bytes stay in the relay. */
+/* Gets the next bytes that our etcd sends. If they are a message, they leave as a packet; `buffer`
+ * is its protocol buffer within `bytes`. Other bytes (message NULL) go through the relay. */
 static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_message *message,
                        struct raft_span buffer)
 {
@@ -233,8 +241,8 @@ void wire_receive(const struct raft_packet *packet)
      * again. */
     struct wire_link *link = connection != NULL ? raft_relay_state(connection) : NULL;
     bool is_proposal = message.common.meaning.type == 0;
-    bool is_open =
-        link != NULL && !link->is_uploading && (!link->is_opener || link->flow.request[0] != 0);
+    bool awaits_head = link != NULL && link->is_opener && link->flow.request[0] == 0;
+    bool is_open = link != NULL && !link->is_uploading && !awaits_head;
     bool is_old_proposal = is_open && is_proposal && packet->id <= link->proposal;
     if (bytes.bytes > 0 && is_open && !is_old_proposal && raft_relay_answer(connection, bytes)) {
         link->proposal = is_proposal ? packet->id : link->proposal;
@@ -352,8 +360,9 @@ uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index la
     return probes.has_wire_facts ? raft_adapter_tail(node, first, last, entries, entries_max) : 0;
 }
 
-/* Returns the ms for which this reading must differ from the facts before it overrules them. 0 for
- * the log of a frozen program: it has finished its step, and all of its output is read. */
+/* Returns how long the probed state must differ from the facts before it overrules them. It is 0 if
+ * the role is read from the log file of a frozen etcd: that has finished its step, and all of its
+ * output is read. */
 static uint64_t overrule_delay_ms(const struct raft_node_status *probed)
 {
     struct raft_node_status shown;
@@ -365,7 +374,8 @@ static uint64_t overrule_delay_ms(const struct raft_node_status *probed)
     return probed->core.term > shown.core.term ? HIGHER_TERM_MS : LATE_MS;
 }
 
-/* A leader that has lost all connections appends entries that no message shows. */
+/* A leader that has lost all connections appends entries that no message shows. So if nothing was
+ * sent for LATE_MS after a connection ended, a leader's log counts as unknown. */
 static void check_silence(uint64_t now)
 {
     if (wire.closed_ms == 0 || adapter_is_frozen()) {
@@ -396,6 +406,7 @@ void wire_poll(void)
     bool is_read =
         probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
     struct raft_facts *facts = adapter.common.facts;
+    /* raft_etcd_follow() returns whether both sources agree. With `true`, the probe overrules. */
     if (!is_read || raft_etcd_follow(facts, probed.core.role, probed.core.term, false)) {
         wire.differs_ms = 0;
         return;

@@ -157,8 +157,11 @@ static bool copy_log(const struct raft_view *view, uint32_t node_index, struct n
     return count == 0;
 }
 
-/* Fills in the terms of entries that a snapshot has replaced. These are committed, so it takes each
- * from a log that has the committed entry. If no log has it, it takes the next entry's term. */
+/* Fills in the terms that are still 0, because a snapshot has replaced their entries. Such entries
+ * are committed. So it goes down from the commit index, and at each index:
+ * 1. takes the term from a log that is known to have the committed entry (`matches`). If none has
+ *    it, the term of the entry above stays, as a guess.
+ * 2. writes that term into the gaps. A log with that term matches from there down. */
 static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
 {
     bool matches[RAFT_NODES_MAX] = {false}; /* This log has the committed entries up to `index`. */
