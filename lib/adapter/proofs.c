@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Explains a program's mistakes to its user, in four parts. It notes which fields could not be
- * read, and so which checks cannot be made. It keeps the newest RING messages, to quote those
- * that prove a verdict. It passes the log entries in them to the host. And it finds the line of
- * stderr that says why the program has ended.
+ * Explains a program's mistakes to its user. A "verdict" says that the program has broken a rule of
+ * Raft, and a "proof" names a request that shows it. A field is "unread" if it was not understood.
+ * The "host" is the code that runs the program (adapter.h). There are four jobs:
+ * 1. Note which fields are unread, and so which checks cannot be made.
+ * 2. Keep the newest RING messages, to quote the proofs of a verdict with their answers.
+ * 3. Pass the log entries in these messages to the host.
+ * 4. Find the line of stderr that says why the program has ended.
  */
 #include <inttypes.h>
 #include <signal.h>
@@ -23,11 +26,11 @@ enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 }; /* 1 to 4: vote, append, and the
 enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
 enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
 enum { ANSWERS_MAX = 4 };   /* the most answers to one request that it quotes */
-enum { TOLD = 1024 };       /* entries whose hash is kept, so that the host gets each only once */
+enum { HASHES = 1024 };     /* entries whose hash is kept, so that the host gets each only once */
 enum { ENTRY_BYTES = 150 }; /* of a quoted command */
 enum { SPARE_BYTES = 4 };   /* the status table cuts so many bytes off a full text */
 
-struct seen { /* A message in the ring. An id or reply_to of -1 means that it has none. */
+struct kept_message { /* A message in the ring. An id or reply_to of -1 means that it has none. */
     raft_id from;
     raft_id to;
     int64_t id;
@@ -38,30 +41,31 @@ struct seen { /* A message in the ring. An id or reply_to of -1 means that it ha
 };
 
 struct raft_adapter_proofs {
-    uint64_t count;
+    uint64_t count;        /* of all messages so far; message i is ring[i % RING] */
     uint32_t unread;       /* fields that no message of their kind has had so far */
-    uint32_t found[TYPES]; /* fields that were read, by type of message */
+    uint32_t found[TYPES]; /* by type: fields that some message did not lack; 0 = no message */
     bool has_entries;      /* a list of entries was read */
     bool has_granted;      /* this node has granted a vote */
     uint64_t granted_hash; /* unread_hash of the newest vote that it has granted */
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
-    const char *vote_message; /* the kind of message with vote_keys; NULL = none */
-    bool doubts_commits;      /* as last told to the host */
-    bool ignores_replies;     /* the same */
-    bool ignores_heartbeats;  /* the same */
-    uint64_t told[TOLD];      /* hashes of the entries that the host has got, by index */
-    struct seen seen[RING];   /* only `count` of them are set */
+    const char *vote_message;       /* the kind of message with vote_keys; NULL = none */
+    bool doubts_commits;            /* as last told to the host */
+    bool ignores_replies;           /* the same */
+    bool ignores_heartbeats;        /* the same */
+    uint64_t entry_hashes[HASHES];  /* hashes of the entries that the host has got, by index */
+    struct kept_message ring[RING]; /* only `count` of them are set */
 };
 
 struct raft_adapter_proofs *raft_adapter_proofs_create(void)
 {
     struct raft_adapter_proofs *proofs = raft_malloc(sizeof *proofs);
-    memset(proofs, 0, offsetof(struct raft_adapter_proofs, seen));
+    memset(proofs, 0, offsetof(struct raft_adapter_proofs, ring));
     return proofs;
 }
 
-/* The rules excuse a second vote if a request has a field that is not understood, or if the votes
- * differ in one. Returns true for the first message that shows such a field. */
+/* A node may grant many pre-votes in a term, and an unread field may be what marks one. So two
+ * votes are excused if a request has unread fields, or if the granted replies differ in them.
+ * Stores the keys of the first such message in vote_keys, and returns true only for it. */
 static bool note_vote_keys(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_proofs *proofs = adapter->proofs;
@@ -82,7 +86,8 @@ static bool note_vote_keys(struct raft_adapter *adapter, const struct raft_progr
     return true;
 }
 
-/* Notes which fields of a message were read, and tells the host if that changes a check. */
+/* Updates `found`, `unread` and the three doubts from a message, and tells the host if there is
+ * news. A field stays unread until one message of its type has had it. */
 static void note_unread(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_proofs *proofs = adapter->proofs;
@@ -124,15 +129,15 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
     if (message->dest[0] == 'c' || message->src[0] == 'c') {
         return; /* from or to a client */
     }
-    struct seen *kept = &proofs->seen[proofs->count++ % RING];
+    struct kept_message *kept = &proofs->ring[proofs->count++ % RING];
     const char *text = line.data;
     bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
-    *kept = (struct seen){.from = message->from,
-                          .to = message->to,
-                          .id = message->id,
-                          .reply_to = message->reply_to,
-                          .term = message->meaning.term,
-                          .type = message->meaning.type};
+    *kept = (struct kept_message){.from = message->from,
+                                  .to = message->to,
+                                  .id = message->id,
+                                  .reply_to = message->reply_to,
+                                  .term = message->meaning.term,
+                                  .type = message->meaning.type};
     (void)snprintf(kept->text, sizeof kept->text, "%.*s%s%.*s",
                    is_long ? HEAD_BYTES : (int)line.bytes, text, is_long ? " ... " : "",
                    is_long ? TAIL_BYTES : 0, is_long ? text + line.bytes - TAIL_BYTES : "");
@@ -208,7 +213,7 @@ const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule)
     return &rules[rule];
 }
 
-static bool is_request_of(const struct seen *kept, struct raft_program_proof proof)
+static bool is_request_of(const struct kept_message *kept, struct raft_program_proof proof)
 {
     return kept->from == proof.from && kept->id == proof.id && kept->reply_to < 0;
 }
@@ -221,17 +226,17 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
     uint64_t first = proofs->count > RING ? proofs->count - RING : 0;
     uint64_t at = UINT64_MAX; /* of the request; if none is found, the second loop does not run */
     for (uint64_t i = first; i < proofs->count && proof.from != 0 && proof.id >= 0; i++) {
-        const struct seen *kept = &proofs->seen[i % RING];
+        const struct kept_message *kept = &proofs->ring[i % RING];
         if (is_request_of(kept, proof) &&
-            (at == UINT64_MAX || proofs->seen[at % RING].term != term)) {
+            (at == UINT64_MAX || proofs->ring[at % RING].term != term)) {
             at = i;
         }
     }
     for (uint64_t i = at, answers = 0; i < proofs->count && answers < ANSWERS_MAX; i++) {
-        const struct seen *kept = &proofs->seen[i % RING];
+        const struct kept_message *kept = &proofs->ring[i % RING];
         bool is_answer = kept->to == proof.from && kept->reply_to == proof.id;
         if (answers > 0 && is_request_of(kept, proof) &&
-            strcmp(kept->text, proofs->seen[at % RING].text) != 0) {
+            strcmp(kept->text, proofs->ring[at % RING].text) != 0) {
             return; /* The id is used again. */
         }
         is_shown[i % RING] |= i == at || is_answer;
@@ -239,18 +244,19 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
     }
 }
 
-/* Marks what the node had to count: the answers in its election, or the newest answer of each
- * follower. */
-static void mark_counted(const struct raft_adapter *adapter,
-                         const struct raft_program_verdict *verdict, bool is_shown[RING])
+/* For a verdict about a majority, marks the messages of that term from which the node had to count
+ * it: its requests for votes and their answers, or the newest reply of each follower to an append.
+ * Searches from the newest message backwards. */
+static void mark_votes_or_acks(const struct raft_adapter *adapter,
+                               const struct raft_program_verdict *verdict, bool is_shown[RING])
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
     enum raft_program_rule rule = verdict->rule;
     bool is_election = rule == RAFT_PROGRAM_RULE_MAJORITY || rule == RAFT_PROGRAM_RULE_ONE_LEADER;
-    uint64_t followers = 0;
+    uint64_t followers = 0; /* those whose newest reply is marked */
     uint32_t count = 0;
     for (uint64_t i = proofs->count; i > 0 && i + RING > proofs->count; i--) {
-        const struct seen *kept = &proofs->seen[(i - 1) % RING];
+        const struct kept_message *kept = &proofs->ring[(i - 1) % RING];
         bool is_own = kept->from == adapter->id;
         const struct raft_program_proof request = {adapter->id, is_own ? kept->id : kept->reply_to};
         uint64_t bit = UINT64_C(1) << kept->from % 64;
@@ -273,13 +279,13 @@ static void add_messages(const struct raft_adapter *adapter, struct raft_json *m
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
     bool is_shown[RING] = {false};
-    mark_counted(adapter, verdict, is_shown);
+    mark_votes_or_acks(adapter, verdict, is_shown);
     for (size_t i = 0; i < sizeof verdict->proofs / sizeof verdict->proofs[0]; i++) {
         mark_proof(proofs, verdict->proofs[i], verdict->term, is_shown);
     }
     for (uint64_t i = proofs->count > RING ? proofs->count - RING : 0; i < proofs->count; i++) {
         char safe[4 * TEXT_BYTES];
-        const char *text = proofs->seen[i % RING].text;
+        const char *text = proofs->ring[i % RING].text;
         if (is_shown[i % RING] || i + 1 == proofs->count) {
             raft_text_escape((struct raft_span){text, strcspn(text, "\r\n")}, safe, sizeof safe);
             raft_json_add_string(messages, NULL, safe);
@@ -308,7 +314,7 @@ struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
 void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t bytes)
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
-    const char *line = proofs->count > 0 ? proofs->seen[(proofs->count - 1) % RING].text : "";
+    const char *line = proofs->count > 0 ? proofs->ring[(proofs->count - 1) % RING].text : "";
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
 }
 
@@ -325,10 +331,10 @@ void raft_adapter_tell_entries(struct raft_adapter *adapter,
         char data[ENTRY_BYTES];
         uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->index), entry->term);
         hash = raft_hash_words(hash, entry->data, entry->bytes);
-        if (proofs->told[entry->index % TOLD] == hash) {
+        if (proofs->entry_hashes[entry->index % HASHES] == hash) {
             continue;
         }
-        proofs->told[entry->index % TOLD] = hash;
+        proofs->entry_hashes[entry->index % HASHES] = hash;
         int used =
             snprintf(note, sizeof note, "%" PRIu64 " %" PRIu64 " ", entry->index, entry->term);
         raft_adapter_newest(adapter, note + used, sizeof note - (size_t)used);
@@ -355,8 +361,9 @@ static bool is_cause(const char *line)
     return false;
 }
 
-/* Takes the line that names a cause, or else the last one that is no part of a stack trace or of
- * the help text that follows a wrong option. */
+/* Appends `before` and one line of `errors` to the text, if there is such a line. It is the first
+ * line that names a cause. Otherwise it is the last one that is no part of a stack trace, or of the
+ * help text that follows a wrong option. */
 void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes)
 {
     char cause[CAUSE_BYTES];

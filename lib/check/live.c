@@ -23,7 +23,7 @@ enum { TERMS = 1024, MARKS = 16384 };
 typedef unsigned long long ull;
 
 /* What is known of one term. */
-struct term {
+struct term_record {
     raft_term term;
     raft_id leader;
     raft_id votes[RAFT_NODES_MAX]; /* by the voter's index in raft_live.nodes */
@@ -39,7 +39,7 @@ struct mark {
 
 struct raft_live {
     struct raft_live_result results[RAFT_LIVE_COUNT];
-    struct term terms[TERMS];
+    struct term_record terms[TERMS];
     struct mark entries[MARKS];
     struct raft_live_applied applied[MARKS];        /* the first report of each */
     struct raft_live_node nodes[RAFT_NODES_MAX];    /* as last seen; id 0 = free */
@@ -51,7 +51,7 @@ struct raft_live {
     char unchecked_reasons[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
     uint64_t chaos_judged[RAFT_LIVE_COUNT]; /* comparisons in the last `raftctl chaos` */
     uint64_t lost;                          /* events that were overwritten */
-    bool has_applied;                       /* the adapters compare the applied commands */
+    bool adapters_compare;                  /* the adapters compare the applied commands */
     bool is_edited;                         /* a person has changed the state of a node */
     bool is_remote; /* the nodes run elsewhere, and may be restored unseen */
 };
@@ -70,7 +70,7 @@ static const uint32_t needed_fields[RAFT_LIVE_COUNT] = {
     [RAFT_LIVE_SELF] = RAFT_KNOWN_INVARIANTS};
 
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id);
-static struct term *find_term(struct raft_live *live, raft_term term);
+static struct term_record *find_term(struct raft_live *live, raft_term term);
 static void fail(struct raft_live *live, enum raft_live_check check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -91,7 +91,7 @@ void raft_live_destroy(struct raft_live **live)
 
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 {
-    struct term *known = find_term(live, term);
+    struct term_record *known = find_term(live, term);
     if (known == NULL) {
         return;
     }
@@ -124,7 +124,7 @@ void raft_live_anew(struct raft_live *live)
 
 void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_term term)
 {
-    struct term *known = find_term(live, term);
+    struct term_record *known = find_term(live, term);
     const struct raft_live_node *node = find_node(live, id);
     if (known == NULL || node == NULL || candidate == 0) {
         return;
@@ -175,7 +175,7 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
     }
 }
 
-/* A restarted node must keep its promises, unless it has a new store. */
+/* A restarted node must keep its promises, unless its count of starts shows a new store. */
 static void judge_promises(struct raft_live *live, const struct raft_live_node *before,
                            const struct raft_live_node *node)
 {
@@ -212,7 +212,7 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         /* A field that was known before a restart does not make a check "not checked" after it. */
         live->fields_before_restart[place] = ~live->missing_fields[place];
         live->awaits_promises[place] = (node->unknown & needed_fields[RAFT_LIVE_PROMISES]) != 0;
-    } else if (live->awaits_promises[place]) { /* Counts the adapter's check of its promises. */
+    } else if (live->awaits_promises[place]) { /* The adapter judges them: only count it. */
         live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
     }
     if (is_first_report || shows_a_field) {
@@ -231,7 +231,7 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     live->has_node = true;
 }
 
-/* Counts a comparison of two entries. Keeps their index and terms, unless the check is broken. */
+/* Counts a comparison. Stores its index and terms for raft_live_proof(), until one has failed. */
 static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
                        raft_term other)
 {
@@ -300,7 +300,7 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
         return;
     }
     count_pair(&live->results[RAFT_LIVE_STATE_MACHINE], known->index, known->term, applied->term);
-    if (live->has_applied) {
+    if (live->adapters_compare) {
         return; /* The programs report what they really apply, and that is compared. */
     }
     if (known->term != applied->term) {
@@ -334,8 +334,8 @@ void raft_live_unread(struct raft_live *live, enum raft_live_check check, const 
 
 void raft_live_program(struct raft_live *live, bool has_applied)
 {
-    live->results[RAFT_LIVE_STATE_MACHINE].judged += has_applied && !live->has_applied ? 1 : 0;
-    live->has_applied |= has_applied;
+    live->results[RAFT_LIVE_STATE_MACHINE].judged += has_applied && !live->adapters_compare ? 1 : 0;
+    live->adapters_compare |= has_applied;
     live->is_inferred = true;
 }
 
@@ -375,7 +375,7 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
     }
     for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
         uint32_t missing = live->missing_fields[i] & needed_fields[check];
-        missing &= live->has_applied ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
+        missing &= live->adapters_compare ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
         if (missing != 0) {
             result->state = RAFT_LIVE_UNCHECKED;
             (void)snprintf(result->text, sizeof result->text, "the %s of n%u is not known",
@@ -403,7 +403,7 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
     } else if (result->state == RAFT_LIVE_OK && check == RAFT_LIVE_STATE_MACHINE &&
-               live->has_applied && result->judged == 1) {
+               live->adapters_compare && result->judged == 1) {
         (void)snprintf(result->text, sizeof result->text,
                        "the commands that the nodes applied match; together they count as 1");
     }
@@ -472,14 +472,14 @@ static struct raft_live_node *find_node(struct raft_live *live, raft_id id)
 }
 
 /* Returns NULL for a term that is too old to be remembered, and for term 0. */
-static struct term *find_term(struct raft_live *live, raft_term term)
+static struct term_record *find_term(struct raft_live *live, raft_term term)
 {
-    struct term *known = &live->terms[term % TERMS];
+    struct term_record *known = &live->terms[term % TERMS];
     if (term == 0 || known->term > term) {
         return NULL;
     }
     if (known->term < term) {
-        *known = (struct term){.term = term};
+        *known = (struct term_record){.term = term};
     }
     return known;
 }

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Passes etcd's messages to program/facts.h, which derives the state of a node ("facts") from its
- * messages and checks the rules of Raft. Replies, pre-votes and snapshots need special handling.
+ * Passes etcd's messages to program/facts.h. It derives the state of one node (its "facts") from
+ * its messages, and checks the rules of Raft. It was made for a user's program, and etcd differs:
+ * - A reply does not name its request, so raft_etcd_find_request() searches for it.
+ * - Pre-votes are no real votes, and snapshots are not decoded. handle_special() keeps such
+ *   messages from program/facts.h, and updates the facts itself.
+ * - Probes show role and term too, which raft_etcd_follow() merges into the facts.
  */
 #include <sys/param.h>
 
 #include "etcd/etcd.h"
 #include "program/facts_state.h"
 
-/* Can the message be the reply to this request? An acknowledgement matches each append of its term
- * that ends at its index. A refusal has the index before the entries of the append, or index 0 if
- * the term of the leader is old. A request is a heartbeat if it has `missing` fields. */
+/* Can the message be the reply to this request? For an append, the reply's index tells:
+ * - An acknowledgement has the last index of the append.
+ * - A refusal has the index before its entries, or 0 if the leader's term is old. */
 static bool is_reply_to(const struct raft_etcd_message *message,
                         const struct raft_program_request *request)
 {
@@ -26,7 +30,8 @@ static bool is_reply_to(const struct raft_etcd_message *message,
     if (!reply->ok && reply->index == 0) {
         return request->term < meaning->term;
     }
-    return request->term == meaning->term && message->is_heartbeat == (request->missing != 0) &&
+    bool is_request_heartbeat = request->missing != 0; /* It lacks the previous entry. */
+    return request->term == meaning->term && message->is_heartbeat == is_request_heartbeat &&
            reply->index == (reply->ok ? request->last.index : request->prev.index);
 }
 
@@ -64,6 +69,7 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     if (term > facts->term) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_VOTE;
     }
+    /* Reports the start or the win of an election; 0 votes = we have not seen a majority. */
     if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* We may see no vote request. */
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
     } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
@@ -96,8 +102,9 @@ void raft_etcd_note_silence(struct raft_facts *facts)
 static bool handle_sent_append(struct raft_facts *facts, const struct raft_etcd_message *message)
 {
     const struct raft_message *meaning = &message->common.meaning;
-    /* A new leader's commit index may come from its disk, or from the founding entries. Its first
-     * append has it; a heartbeat has at most the follower's match index. */
+    /* The commit index in a leader's first append needs no acknowledgements (rules.explained): it
+     * may come from its disk, or from the founding entries. A heartbeat does not show this index,
+     * because it has at most the follower's match index. */
     if (meaning->term > facts->rules.led_term && !message->is_heartbeat) {
         facts->rules.led_term = meaning->term;
         facts->rules.explained = MAX(facts->rules.explained, meaning->append.commit);
@@ -107,7 +114,8 @@ static bool handle_sent_append(struct raft_facts *facts, const struct raft_etcd_
     return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
 }
 
-/* Handles the messages that program/facts.h would misread. Returns false for all others. */
+/* Updates the facts from a message that program/facts.h would misread, and returns true: it must
+ * not see this message. reply_to is negative for a reply whose request was not found. */
 static bool handle_special(struct raft_facts *facts, const struct raft_etcd_message *message,
                            struct raft_program_peer *peer, bool is_sent)
 {
@@ -129,8 +137,9 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         return meaning->vote.pre;
     }
-    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) { /* Only a matched vote reply goes on. */
-        return meaning->type != RAFT_MESSAGE_VOTE_REPLY || lacks_request;
+    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
+        bool is_vote_with_request = meaning->type == RAFT_MESSAGE_VOTE_REPLY && !lacks_request;
+        return !is_vote_with_request;
     }
     if (is_sent) { /* An acknowledgement without a request follows a snapshot (not decoded). */
         if (lacks_request && reply->ok && reply->index > facts->commit) {
@@ -138,6 +147,7 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
         }
         return lacks_request;
     }
+    /* The node has received a reply to an append. Only a refusal with a request is passed on. */
     peer->heard = facts->now;
     if (reply->ok && meaning->term == facts->term) { /* It counts also without its request. */
         peer->match = MAX(peer->match, reply->index);

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node (node/kind.h) that is a user's program in virtual time. Lines for the program
- * wait in a queue. Each turn (virtual/virtual.h) passes at most one of them, and then gives the
- * program's output to the adapter. The first line is `init`; the others wait for its answer.
+ * The kind of node (node/kind.h) that is a user's program in virtual time. The program runs only
+ * when it gets a "turn" (virtual/virtual.h). Lines for its stdin wait in a queue, and a turn passes
+ * at most one of them. Afterwards its output goes to the adapter, which reads its state from it.
+ *
+ * A life begins in three steps: start() queues the line `init`; at the time node->begin, run()
+ * passes it; the other lines wait for its answer, which must come before node->init_end.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +120,7 @@ static void read_output(struct raft_guest_node *node)
     }
 }
 
+/* Gives the program a turn, with this line or with none. Stops the world if the program ends. */
 static void run_turn(struct raft_guest_node *node, struct raft_span line)
 {
     raft_time now = node->adapter.now;
@@ -124,9 +128,9 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
                                            .horizon = (now + HORIZON_US) * NS_PER_US,
                                            .line = line,
                                            .stops_at_line = true};
-    bool lives = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
+    bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
     read_output(node);
-    if (!lives) {
+    if (!is_alive) {
         report_end(node);
     } else if (raft_guest_is_interrupted) {
         raft_guest_stop(node->guest, RAFT_GUEST_OVERWORKED, "program", "interrupted");
@@ -147,9 +151,11 @@ static bool awaits_init(const struct raft_guest_node *node)
 
 static bool has_input(const struct raft_guest_node *node)
 {
-    return node->waiting_from < node->waiting_bytes && node->init_end == 0;
+    bool has_answered_init = node->init_end == 0;
+    return node->waiting_from < node->waiting_bytes && has_answered_init;
 }
 
+/* Takes the oldest line from the queue, and runs a turn with it. */
 static void pass_line(struct raft_guest_node *node)
 {
     const char *line = node->waiting + node->waiting_from;
@@ -261,7 +267,7 @@ static void run(struct raft_node *base)
     struct raft_guest_node *node = as_guest_node(base);
     char text[160];
     if (awaits_init(node)) {
-        node->begin = UINT64_MAX;
+        node->begin = UINT64_MAX; /* ends awaits_init() */
         pass_line(node);
     } else if (has_input(node)) {
         pass_input(node);

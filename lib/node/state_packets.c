@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
- * Exchanges state packets, which are not part of Raft. In them a node reports its features, digests
- * of its state (compare.c), and what it knows of the receiver. This file also keeps the records of
- * the peers (peer_info.h). An "incarnation" is the id of one process of a node.
+ * Exchanges state packets, which are not part of Raft, and keeps the records of the peers
+ * (peer_info.h). In such a packet a node reports its features, digests of its state machine
+ * (compare.c), and what it knows of the receiver. An "incarnation" is the id of one process.
  *
  * A follower sends a state packet right after a reply to the leader, which saves a wake-up. It does
  * so until the leader has answered, and after it has applied new entries. Older versions drop these
  * packets, so the interval grows while there is no answer.
  *
- * Data loss: a cluster with a member of an older version has no folder ids (folders.h). There an
- * empty node asks the others which entries it had. Until it has these again, it does not vote for a
- * node without them. Its former votes stay unknown, so the loss is reported, also after a restart,
- * until the cluster has folder ids.
+ * The packets also reveal lost data in a cluster that has no folder ids (folders.h), because a
+ * member has an older version:
+ * 1. Each node notes how far the log of each peer has reached, as its messages prove (`proofs`).
+ * 2. A node that starts empty asks the members. Each "reports" that index for the node's earlier
+ *    process, in state->former.
+ * 3. The node stores the highest one in data_loss.lost. Until it has these entries again, it helps
+ *    to elect no node without them (must_ignore()).
+ * Its former votes stay unknown. So the user is told of the loss, also after a restart, until the
+ * cluster has folder ids.
  */
 #include "node/internal.h"
 
@@ -81,8 +86,8 @@ const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *
     return NULL;
 }
 
-/* Reports a data loss or a divergence that an earlier process has found. If the log was empty at
- * the start, these belong to former data and are cleared (.node = 0). */
+/* If the log was empty at the start, a stored data loss or divergence belongs to former data, and
+ * is cleared (.node = 0). The callback `differs` tells the observers of both kinds. */
 void raft_node_state_begin(struct raft_native *node)
 {
     (void)ask_members(node);
@@ -114,6 +119,8 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
         raft_node_compare_decide(node);
         peer_info->decide_at = node->now + node->options.core.election_timeout;
     }
+    /* Repeats a packet to this peer, in case it was lost. node->resends_left, further down, counts
+     * the repetitions to the leader. */
     if (peer_info->resends_left > 0 && node->now >= peer_info->send_at) {
         peer_info->send_at = node->now + PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
         peer_info->resends_left--;
@@ -180,7 +187,8 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
     return awaits_reports(node);
 }
 
-/* Whether this empty node may have lost a log, and still waits for the members' answers. */
+/* Whether this empty node may have lost a log, and still waits for the members' reports. The first
+ * such call starts the time limit, and each call within it asks the silent members again. */
 static bool awaits_reports(struct raft_native *node)
 {
     if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
@@ -194,7 +202,8 @@ static bool awaits_reports(struct raft_native *node)
     return node->now < node->reports_deadline && ask_members(node) > 0;
 }
 
-/* Asks the members that have not yet reported what they know of this node. Returns their number. */
+/* Sends a packet to each member that has not reported yet, and returns their number. `asks` is not
+ * needed: a member answers if it does not know this process, or this node does not know it. */
 static uint32_t ask_members(struct raft_native *node)
 {
     struct raft_status status;
@@ -259,7 +268,8 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
     send_state(node, peer_info, asks);
 }
 
-/* Handles a report about this node: it has lost data, its state differs, or it is equal again. */
+/* Handles what a peer says about this node: it has lost data, its state differs, or it is equal
+ * again. `differs` and `equal` are the log indexes at which the peer has found that. */
 static void handle_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
@@ -278,7 +288,7 @@ static void handle_report(struct raft_native *node, raft_id from, const struct r
     } else if (state->equal > node->divergence.differs ||
                (state->equal == node->divergence.differs && node->verdicts.is_from_disk)) {
         /* The divergence is over. After a restart, even the same entry may give an equal state. */
-        node->divergence.node = 0;
+        node->divergence.node = 0; /* 0 = none */
     }
 }
 

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps facts->log, our copy of the program's log, and its commit index, and tells the observers.
- * Messages show only parts of the log, so the copy has only the entries after log->base. Its
- * base_term is 0 if it is unknown. facts_state.h describes the public functions.
+ * Keeps facts->log, our copy of a program's log, and its commit index, and tells the observers. The
+ * copy is built from messages, which show only parts of the log. So it has only the entries after
+ * log->base, and base_term is 0 if it is unknown. Three fields say what is uncertain:
+ * - claimed_last: a request for votes has "claimed" this end of the log, beyond the entries that we
+ *   have seen. It may be an index or a length. 0 = there is no such claim.
+ * - assumed_last: the end that a restarted program had promised; 0 once it has shown its real end.
+ * - is_commit_doubted: messages contradict facts->commit, so it is shown as unknown.
  */
 #include "base/hash.h"
 #include "program/facts_state.h"
@@ -13,7 +17,8 @@ static void append(struct raft_facts *facts, const struct raft_entry *entry)
     NOTIFY(facts, appended, copy);
 }
 
-/* Removes the entries from `first` on, because an entry of `term` replaces that one. */
+/* Removes the entries from `first` on, because an entry of `term` replaces the one at `first`. The
+ * rules judge whether that is allowed. */
 static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
 {
     raft_index last = raft_program_log_last(&facts->log);
@@ -21,7 +26,8 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
     facts->is_commit_doubted |= first <= facts->commit;
     facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
-    /* No trace for a leader: it may keep its entry, and only send it with another term. */
+    /* facts->present is the message that the program is sending. If that is an append, there is no
+     * trace: a leader may keep its entry, and only send it with another term. */
     bool sends_append =
         facts->present != NULL && facts->present->meaning.type == RAFT_MESSAGE_APPEND;
     if (!sends_append) {
@@ -65,7 +71,7 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
                              const struct raft_entry *entries, uint32_t count)
 {
     struct raft_program_log *log = &facts->log;
-    /* claimed_last is an end that only a vote request has shown. Entries up to it clear it. */
+    /* A claim is settled once the entries reach it. */
     facts->claimed_last = prev.index + count < facts->claimed_last ? facts->claimed_last : 0;
     ensure_entry(facts, prev);
     for (uint32_t i = 0; i < count; i++) {
@@ -101,8 +107,8 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
 void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
 {
     raft_index seen_last = raft_program_log_last(&facts->log);
-    facts->claimed_last =
-        last.index > seen_last || last.index == facts->claimed_last ? last.index : 0;
+    bool is_unconfirmed = last.index > seen_last || last.index == facts->claimed_last;
+    facts->claimed_last = is_unconfirmed ? last.index : 0;
     const struct raft_entry *newest = raft_program_log_at(&facts->log, seen_last);
     /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
     bool may_be_replaced = newest != NULL && seen_last > facts->commit && newest->term != last.term;
@@ -143,8 +149,8 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
         return;
     }
     commit = commit < last ? commit : last;
-    /* A commit index that reaches the known one confirms it. A log that ends below it adds
-     * doubt. */
+    /* The doubt ends if the new commit index reaches the former one. It begins if the log ends
+     * below the former one. */
     facts->is_commit_doubted = commit < former && (facts->is_commit_doubted || last < former);
     if (commit <= former) {
         return;

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Translates the JSON of a message into a struct raft_message. types.c finds the type and keys.c
- * finds the key of each field; this file reads the values: single fields, then entries, then whole
- * messages. A field that cannot be read is marked in message->missing, and also in `unnamed` if no
- * key was found for it. program_fields is the user's setting that names keys.
+ * Translates the JSON of a user's program into a struct raft_message. A "field" is a value that
+ * Raft needs, such as prev_log_index; a "key" is the program's name for it. types.c finds the type
+ * and keys.c the key of each field. This file reads the values: single fields, then entries, then
+ * whole messages. A field that cannot be read is marked in message->missing, and also in `unnamed`
+ * if no usable key was found.
+ *
+ * `names` has the user's setting program_fields, and what earlier messages have taught. Its list
+ * from_zero names each index that was -1 for an empty log. If prev_log_index is in it, the
+ * program's log counts from 0. If it has "unknown", no index can be read.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +53,7 @@ static int64_t read_number(struct reader *reader, enum raft_program_field field)
     return number;
 }
 
+/* A term that is missing or -1 reads as 0. A -1 is noted in message->negative. */
 static raft_term read_term(struct reader *reader, enum raft_program_field field)
 {
     int64_t number = read_number(reader, field);
@@ -55,9 +61,11 @@ static raft_term read_term(struct reader *reader, enum raft_program_field field)
     return number < 0 ? 0 : (raft_term)number;
 }
 
-/* Reads an index and makes it 1-based. Only prev_log_index shows whether a log counts from 0.
- * Programs mix indexes with lengths, so the commit index and a candidate's last index are shifted
- * only if they have been seen as -1 too. */
+/* Reads an index, and adds 1 if the program's log counts from 0. Such a program may send lengths in
+ * two fields, and these need no shift:
+ * - leader_commit is shifted only if it has been -1 too.
+ * - last_log_index counts as missing if only one of it and prev_log_index has been -1.
+ * A first -1 is noted in message->from_zero, from which facts_study.c learns. */
 static raft_index read_index(struct reader *reader, enum raft_program_field field)
 {
     static const uint32_t may_show_base =
@@ -78,7 +86,7 @@ static raft_index read_index(struct reader *reader, enum raft_program_field fiel
 }
 
 /* Writes the value of a key as program_fields names it: a string has no quotes. */
-static void write_value(const struct raft_program_key *key, char *text, size_t bytes)
+static void format_value(const struct raft_program_key *key, char *text, size_t bytes)
 {
     char *json = raft_json_text(raft_json_get(key->object, key->name));
     (void)snprintf(text, bytes, "%s", raft_json_string(key->object, key->name, json));
@@ -98,7 +106,7 @@ static bool read_result(struct reader *reader, enum raft_program_field field)
     if (key == NULL) {
         return false;
     }
-    write_value(key, value, sizeof value);
+    format_value(key, value, sizeof value);
     for (const char *list = reader->names->list[field];
          raft_program_names_next(&list, name, yes);) {
         if (yes[0] != '\0' && (strcmp(name, key->simple) == 0 || strcmp(name, key->path) == 0)) {
@@ -130,7 +138,7 @@ static void list_unread_keys(struct reader *reader)
             continue;
         }
         if (lacks_result) {
-            write_value(key, value, sizeof value);
+            format_value(key, value, sizeof value);
         }
         raft_text_append(message->others, sizeof message->others, "%s%s%s%s",
                          message->others[0] != '\0' ? ", " : "", key->name, lacks_result ? ":" : "",
@@ -187,10 +195,11 @@ static void add_payload(struct payloads *payloads, struct raft_entry *entry, cha
     free(text);
 }
 
-/* Reads an entry that is an array. Returns false if the term's place is not known (SIZE_MAX). The
- * command is its first object or array, else its first string or number. The rest may be notes that
- * differ from node to node. The first number that equals the term is never the command, so that the
- * command stays the same when the term's place is learnt. */
+/* Reads an entry that is an array, such as [term, command]. term_place is the position of the term;
+ * if it is not known (SIZE_MAX), returns false. The command is the first object or array, else the
+ * first string or null, else the first number. The rest may differ from node to node, and is left
+ * out. An earlier number that equals the term is taken for the term, so that the command stays the
+ * same when term_place is learnt. */
 static bool read_array_entry(const struct raft_json *json, size_t term_place,
                              struct raft_entry *entry, struct payloads *payloads)
 {
@@ -213,8 +222,9 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
     return term_place != SIZE_MAX;
 }
 
-/* Reads an entry that is an object, without the `local_keys`, which may differ from node to node.
- * Returns false if the entry has no term, or names another index than its place gives. */
+/* Reads an entry that is an object. First deletes the `local_keys` from the JSON, because they may
+ * differ from node to node. Returns false if the entry has no term, or if its own index does not
+ * fit its position in the list. */
 static bool read_object_entry(const struct reader *outer, struct raft_json *json,
                               struct raft_entry *entry, struct payloads *payloads)
 {
@@ -251,6 +261,7 @@ static void forget_prev(struct raft_program_message *message)
     message->missing |= BIT(PREV_LOG_INDEX);
 }
 
+/* Reads all entries of an append, or none: one bad entry makes the whole list missing. */
 static void read_entries(struct reader *reader, const struct raft_json *list)
 {
     struct raft_program_message *message = reader->message;
@@ -325,19 +336,19 @@ static void read_append(struct reader *reader)
             message->missing |= is_heartbeat ? 0 : BIT(ENTRIES);
             message->unnamed |= is_heartbeat ? 0 : BIT(ENTRIES);
         }
-        message->others[0] = '\0';
+        message->others[0] = '\0'; /* The list was needed only for the test above. */
     } else if (key->kind != RAFT_JSON_ARRAY && key->kind != RAFT_JSON_NULL) {
         message->missing |= BIT(ENTRIES);
         forget_prev(message);
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
     }
-    /* Only empty entries at the start of a log have the term 0. A heartbeat of a log that counts
-     * from 0 names none of them. */
-    bool has_no_empty_entries =
+    /* prev_term can be 0 only near the start of the log, where many programs keep a few empty
+     * entries. In a heartbeat of a log that counts from 0, it can be 0 only at index 0. */
+    bool is_zero_based_heartbeat =
         append->count == 0 && raft_program_from_zero(reader->names, "prev_log_index");
     if (append->prev_term == 0 &&
-        append->prev_index > (has_no_empty_entries ? 0 : RAFT_PROGRAM_EMPTY_ENTRIES)) {
+        append->prev_index > (is_zero_based_heartbeat ? 0 : RAFT_PROGRAM_EMPTY_ENTRIES)) {
         message->missing |= BIT(PREV_LOG_TERM); /* The program has not filled it in. */
     }
 }
@@ -389,6 +400,7 @@ void raft_program_find_meaning(struct raft_program_message *message,
     const struct raft_json *body = raft_json_get(message->json, "body");
     const char *leader =
         raft_json_string(body, "leader_id", raft_json_string(body, "leaderId", ""));
+    /* An append whose leader is not its sender gets no meaning. */
     bool names_other_leader =
         raft_program_matches("n[1-9]*", leader) && strcmp(leader, message->src) != 0;
     raft_program_list_body(message, names, &reader.keys);
@@ -398,14 +410,14 @@ void raft_program_find_meaning(struct raft_program_message *message,
     if (type == TYPE_UNKNOWN || (type == RAFT_PROGRAM_APPEND_ENTRIES && names_other_leader)) {
         return;
     }
-    bool is_answer = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
-    message->reply_to = is_answer ? message->reply_to : -1;
-    int64_t id = is_answer ? message->reply_to : message->id;
+    bool is_reply = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
+    message->reply_to = is_reply ? message->reply_to : -1;
+    int64_t id = is_reply ? message->reply_to : message->id;
     *meaning = (struct raft_message){.from = message->from,
                                      .to = message->to,
                                      .term = read_term(&reader, RAFT_PROGRAM_TERM),
                                      .id = id < 0 ? 0 : (uint64_t)id};
-    if (is_answer) {
+    if (is_reply) {
         read_reply(&reader, type);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE) {
         read_vote(&reader);
@@ -420,7 +432,7 @@ void raft_program_find_meaning(struct raft_program_message *message,
     if (message->unnamed != 0 && message->others[0] == '\0') {
         list_unread_keys(&reader);
     }
-    if (!is_answer && (message->missing & BIT(TERM)) != 0) { /* no request of Raft */
+    if (!is_reply && (message->missing & BIT(TERM)) != 0) { /* no request of Raft */
         *meaning = (struct raft_message){.from = 0};
     }
 }

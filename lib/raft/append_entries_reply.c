@@ -33,7 +33,7 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
     peer->full = reply->full;
     peer->last = reply->last;
     if (is_only_slow(r, peer, reply)) {
-        peer->moved = r->now;
+        peer->moved = r->now; /* counts as progress, so that nothing is sent again */
     }
     if (!reply->ok) {
         step_back(r, peer, message);
@@ -72,7 +72,7 @@ static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number)
     peer->heard = r->now;
     peer->replied = true;
     if (number >= peer->answered) {
-        peer->answered = number + 1;
+        peer->answered = number + 1; /* + 1, because 0 means none */
     }
     raft_peer_answered(r, peer, number);
     raft_lease_extend(r, peer, number);
@@ -80,8 +80,8 @@ static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number)
 
 /* Whether the peer has lost entries that it once acknowledged: its log is in memory, its disk was
  * damaged or does not sync, or a person has removed them. A rejection proves this only if its
- * request was sent after the acknowledgement had arrived. An older request may have overtaken the
- * entries. */
+ * request was sent after the acknowledgement had arrived: peer->matched is the number of the first
+ * such request. An older request may have overtaken the entries. */
 static bool has_lost(const struct raft *r, const struct raft_peer *peer,
                      const struct raft_message *message, raft_index hint)
 {
@@ -94,6 +94,7 @@ static bool has_lost(const struct raft *r, const struct raft_peer *peer,
 static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_message *message)
 {
     const struct raft_append_reply *reply = &message->append_reply;
+    /* reply->index is the entry that did not match; `hint` is the last one that still may. */
     raft_index hint = reply->hint_index < reply->index ? reply->hint_index : reply->index;
     if (reply->hint_term != 0) {
         hint = raft_terms_find(&r->log_terms, hint, reply->hint_term);

@@ -10,8 +10,9 @@
  * bytes. In snapshot, the peer gets an offer of the newest snapshot with each heartbeat until a
  * reply shows that the log can serve it again.
  *
- * The "number" of a request is its id minus as_leader.first_id. A peer's `flight` is the ring of
- * its appends that are sent and not acknowledged.
+ * A "probe" is the one append that tests where the logs match; peer->probed is its last index. The
+ * "number" of a request is its id minus as_leader.first_id. A peer's `flight` is the ring of its
+ * appends that are sent and not acknowledged. peer->moved is the time of its last progress.
  */
 #include <string.h>
 
@@ -82,7 +83,7 @@ void raft_peer_reset(struct raft *r, struct raft_peer *peer)
     raft_peer_update_all(r);
 }
 
-/* Returns to one append at a time, from next on. */
+/* Enters the state probe, from next on. */
 void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next)
 {
     ASSERT(next > peer->match && next <= r->log_terms.last + 1);
@@ -130,13 +131,13 @@ void raft_peer_snapshot(struct raft *r, struct raft_peer *peer)
 }
 
 /* The peer has all entries up to index, according to its reply to request `number`. Returns whether
- * match moved. An old reply does not repeat the probe. */
+ * match has grown. May change the state: from snapshot to probe, and from probe to replicate. */
 bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, uint64_t number)
 {
     bool moved = index > peer->match;
     if (moved) {
         peer->match = index;
-        peer->matched = r->next_id - r->as_leader.first_id;
+        peer->matched = r->next_id - r->as_leader.first_id; /* the number of the next request */
         peer->moved = r->now;
     }
     if (peer->next <= peer->match) {
@@ -188,6 +189,7 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
     if (last >= peer->next) {
         peer->next = last + 1;
     }
+    /* `behind` lasts from a snapshot until all entries after it are sent. */
     peer->behind = peer->behind && peer->next <= r->log_terms.last;
 }
 
@@ -208,7 +210,7 @@ bool raft_peer_can_append(const struct raft *r, raft_index next)
 void raft_peer_start_timing(const struct raft *r, struct raft_peer *peer, uint64_t number)
 {
     if (peer->timed == 0) {
-        peer->timed = number + 1;
+        peer->timed = number + 1; /* + 1, because 0 means none */
         peer->timed_at = r->now;
     }
 }

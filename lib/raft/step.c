@@ -23,6 +23,7 @@ static void report_deadline(struct raft *r);
 void raft_step(struct raft *r, const struct raft_event *event, struct raft_effects *effects)
 {
     uint64_t issued = r->persists.issued;
+    /* START is the first event, and comes only once. */
     ASSERT(r->started == (event->type != RAFT_EVENT_START));
     if (event->now > r->now) {
         r->now = event->now;
@@ -44,7 +45,9 @@ void raft_step(struct raft *r, const struct raft_event *event, struct raft_effec
     effects->count = r->effects_count;
 }
 
-/* Applies what the host allows in this step (event.h), before the event is handled. */
+/* Applies the "standing", what the host allows in an election (event.h), before the event is
+ * handled. UNANIMOUS means that the host does not trust a majority, because disks may be old copies
+ * (node/copies.c). Then a candidate needs the votes of all members, and a leader steps down. */
 static void apply_standing(struct raft *r)
 {
     if (r->role == RAFT_ROLE_CANDIDATE && r->standing == RAFT_STANDING_ABSTAINS) {
@@ -201,6 +204,7 @@ static void note_disk_space(struct raft *r)
     raft_role_report_substate(r);
 }
 
+/* Tells the host when the next timer is due, if that has changed. */
 static void report_deadline(struct raft *r)
 {
     raft_time at = raft_timers_next(r);

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores a recording as an array of changes, and applies them to three scenes: `base` is the state
- * before the first change, `past` the state after the last step that has its sentence, and
- * `present` the state after all changes. recording_internal.h explains a, b and c of each change,
- * and the words step and told. `told`, `facts_end` and each `input` are indexes into the changes.
+ * Stores a recording as an array of "changes". A change is one edit of a scene, such as a new role;
+ * recording_internal.h explains its numbers a, b and c. A "step" is a series of changes that the
+ * reader sees at once. It is "told" when it has its sentence, a change of the kind SAY.
+ *
+ * The array has the told steps first, changes[0 .. told - 1], and then the changes that await their
+ * sentence. There are three scenes: `base` is the state before the first change, `past` after the
+ * told steps, and `present` after all changes.
+ *
+ * `told`, `facts_end` and each node's `input` are indexes into the array. Whatever inserts or drops
+ * changes must move them.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +69,8 @@ static bool counts_votes(enum raft_scene_role role)
 static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
                        const struct raft_recording_change *change)
 {
-    bool is_new_candidacy = node->term != change->b || !counts_votes(node->role);
+    raft_term term = change->b;
+    bool is_new_candidacy = node->term != term || !counts_votes(node->role);
     enum raft_scene_role role = (enum raft_scene_role)change->a;
     if (!counts_votes(role)) {
         node->counted_votes = 0;
@@ -71,8 +78,8 @@ static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
         node->counted_votes = UINT64_C(1) << raft_scene_place(scene, node); /* its own vote */
     }
     node->role = role;
-    node->is_pre = change->count != 0;
-    node->term = change->b;
+    node->is_pre = change->count != 0; /* Here `count` is a flag: it asks for pre-votes. */
+    node->term = term;
     node->vote = (raft_id)change->c;
 }
 
@@ -175,6 +182,7 @@ void raft_recording_set(struct raft_recording *recording, enum raft_recording_ki
     raft_recording_change(recording, &change);
 }
 
+/* `infos` has the order of the nodes in the scene, so a new node moves the later ones up. */
 struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
@@ -213,6 +221,7 @@ struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info
     return peer;
 }
 
+/* Drops the older half of the told steps. Their changes go into `base`. */
 static void drop_older_half(struct raft_recording *recording)
 {
     size_t dropped = 0;
@@ -248,7 +257,6 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 
 /* -- what the nodes do --------------------------------------------------------------------------*/
 
-/* is_applied: the present scene has the change already, so it is only stored. */
 static void add_change(struct raft_recording *recording, struct raft_recording_change *change,
                        bool is_applied)
 {
@@ -260,6 +268,8 @@ static void add_change(struct raft_recording *recording, struct raft_recording_c
     }
 }
 
+/* Goes back to the part that both logs share, by a SNAPSHOT (a: index, b: term) or a CUT (a: first
+ * removed index). Then adds a LOG for each further run (a: first index, b: term, c: count). */
 void raft_recording_add_log_diff(struct raft_recording *recording,
                                  const struct raft_scene_node *from,
                                  const struct raft_scene_node *to, bool is_applied)
@@ -314,7 +324,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
     /* The step of the node's start begins here. */
     raft_recording_info(recording, node->id)->input = recording->count;
     raft_recording_add_log_diff(recording, present, node, false);
-    if (is_new) {
+    if (is_new) { /* It is not known when it stored these entries. */
         raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
     }
     if (present->role != node->role || present->term != node->term || present->vote != node->vote) {
@@ -322,6 +332,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
     }
 }
 
+/* Uses the flag is_joint of the scene, which keeps its sentences from counting majorities. */
 void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
 {
     hide |= recording->has_other_voters;
@@ -340,6 +351,7 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (node != NULL) {
         const struct raft_recording_info *info = raft_recording_info(recording, id);
+        /* Events overrule the record about the role. Probes show neither the vote nor the log. */
         unknown &= info->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
         unknown |= info->lacks_role ? RAFT_KNOWN_ROLE : 0;
         unknown |= info->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records messages. Heartbeats without news, their replies and repeated requests are left out.
- * A "flight" is a recorded message that is not yet received or lost. The meaning of the fields a, b
- * and c of a change depends on its kind (recording_internal.h).
+ * Records messages. Heartbeats without news, their replies and repeated requests are left out. A
+ * "flight" is a recorded message that is not yet received or lost. It has a number, which is the
+ * field `a` of its changes: SEND, perhaps WAITS, and then GOT or GONE (recording_internal.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,7 +36,7 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
                                            .a = recording->flights_last,
                                            .b = message->to,
                                            .term = message->term};
-    if (has_entries) {
+    if (has_entries) { /* c is the index of the first one. */
         change.c = message->append.prev_index + 1;
         change.count = message->append.count;
     } else {
@@ -71,14 +71,15 @@ static void record_receive(struct raft_recording *recording, const struct raft_m
     }
 }
 
-/* Corrects the log of a user's program from a request that it sends. The request names an entry of
- * its log, which no earlier message may have carried. A request for votes also shows that the log
- * ends there, or one entry earlier: some programs send the length of the log. */
+/* The log of a user's program is known only from messages. A request that it sends names one of its
+ * entries, which no earlier message may have carried: this adds that entry to the scene. A request
+ * for votes also shows that the log ends there, and so may cut it. But some programs send the
+ * length of the log, and then it ends one entry earlier. */
 static void infer_log(struct raft_recording *recording, const struct raft_message *message)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
     bool shows_end = message->type == RAFT_MESSAGE_VOTE;
-    struct raft_last shown = {0, RAFT_UNREAD};
+    struct raft_last shown = {0, RAFT_UNREAD}; /* stays so if the message names no entry */
     if (shows_end && !message->vote.pre) {
         shown = (struct raft_last){message->vote.last_index, message->vote.last_term};
     } else if (message->type == RAFT_MESSAGE_APPEND) {
@@ -86,7 +87,7 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
     } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
         shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
     }
-    /* Only raftctl's own nodes show their timer, and only probed servers are polled. */
+    /* A program is neither an own node (only these show their timer) nor a probed server. */
     bool is_program = node != NULL && !raft_scene_knows(node, RAFT_KNOWN_TIMER) &&
                       (node->unknown & RAFT_SHM_POLLED) == 0;
     if (!is_program || shown.term == RAFT_UNREAD || message->term < node->term ||

@@ -28,9 +28,9 @@ struct message {
     struct message *next;
     struct raft_server_mailbox *mailbox;
     enum kind kind;
-    uint64_t number; /* in the order in which they came */
-    uint32_t slot;   /* of the thread that sent it, see struct thread_slot */
-    bool is_refused; /* its thread was blocked when it was posted */
+    uint64_t number;  /* in the order in which they came */
+    uint32_t slot;    /* of the thread that sent it, see struct thread_slot */
+    bool was_blocked; /* its thread, when it was posted */
     raft_server_done done;
     raft_server_task task;
     void *context;
@@ -38,8 +38,9 @@ struct message {
     uint8_t command[];
 };
 
-/* The commands of one thread must run in order. So when one is refused, the later ones are refused
- * too, until the program has been told. Two threads may share a slot. */
+/* The commands of one thread must run in order. So a refusal "blocks" the thread until the program
+ * has been told of it: its queued commands (up to refused_up_to) and its new ones are refused too.
+ * Threads are hashed to slots, and two may share one. */
 struct thread_slot {
     uint64_t refused_up_to; /* number of a message; only the loop's thread uses it */
     uint32_t blocks;        /* new commands are refused if above 0. Guarded by the lock */
@@ -220,12 +221,12 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
     struct message *message = context;
     struct raft_server *server = message->mailbox->server;
     uint32_t slot = message->slot;
-    bool is_refused = blocks_later_commands(message, status);
-    if (is_refused) {
+    bool blocks = blocks_later_commands(message, status);
+    if (blocks) {
         raft_mailbox_block_thread(server, slot);
     }
     reply_to(message, status, index, result);
-    if (is_refused) {
+    if (blocks) {
         raft_mailbox_unblock_thread(server, slot);
     }
 }
@@ -234,7 +235,7 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
 static bool follows_refusal(const struct message *message)
 {
     uint64_t refused_up_to = message->mailbox->slots[message->slot].refused_up_to;
-    return message->is_refused || (message->kind == SUBMIT && message->number <= refused_up_to);
+    return message->was_blocked || (message->kind == SUBMIT && message->number <= refused_up_to);
 }
 
 /* Runs a message. With node NULL the server is ending: a command is then refused as busy. */
@@ -414,8 +415,8 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     bool is_closed = mailbox->is_closed;
     if (!is_closed) {
         message->number = ++mailbox->newest_number;
-        message->is_refused = fields->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
-                              !runs_on_loop(mailbox); /* Its callbacks know of the refusal. */
+        message->was_blocked = fields->kind == SUBMIT && mailbox->slots[message->slot].blocks > 0 &&
+                               !runs_on_loop(mailbox); /* A callback knows of the refusal. */
         *mailbox->last = message;
         mailbox->last = &message->next;
         mailbox->is_closed = fields->kind == QUIT;

@@ -136,8 +136,8 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
     uint64_t from = event->a;
     uint64_t to = event->b;
     raft_term term = event->c;
-    bool has_term = event->d == 0;
-    if (from == to) { /* A probe has read the same role again. */
+    bool has_term = event->d == 0; /* 1 = the term is not known */
+    if (from == to) {              /* A probe has read the same role again. */
         SAY("%s", name_role(to));
         has_term = has_term && term != 0;
     } else {
@@ -153,10 +153,11 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
 static void describe_leader(const struct raft_shm_event *event, char *text, size_t bytes)
 {
     uint64_t leader = event->a;
+    uint64_t role_news = event->b; /* 0 = none; else ROLE_UNKNOWN, or ROLE_BASE + a role */
     bool leads = leader != 0 && leader == event->node;
-    if (event->b != 0) { /* The event only says that its role is unknown, or known again. */
-        bool is_known = event->b != RAFT_SHM_ROLE_UNKNOWN;
-        SAY("its role is %s", is_known ? name_role(event->b - RAFT_SHM_ROLE_BASE) : "not known");
+    if (role_news != 0) { /* Then the event says nothing about a leader. */
+        bool is_known = role_news != RAFT_SHM_ROLE_UNKNOWN;
+        SAY("its role is %s", is_known ? name_role(role_news - RAFT_SHM_ROLE_BASE) : "not known");
         return;
     }
     if (leader == 0 || leads) {
@@ -178,7 +179,7 @@ void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t 
         describe_leader(event, text, bytes);
     } else if (event->type == RAFT_SHM_EVENT_SUBSTATE && event->a < RAFT_SUBSTATE_COUNT) {
         SAY("%s", raft_substate_name((enum raft_substate)event->a));
-        if (event->d > 0) {
+        if (event->d > 0) { /* how often this event was omitted before */
             SAY(" (%" PRIu64 " more before it)", event->d);
         }
     } else if (event->data.change != 0 && event->data.change < RAFT_SHM_CHANGE_COUNT) {

@@ -1,8 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Evaluates a parsed condition (condition_term.h). Here a `term` is one part of a condition, such
- * as `leader=n3`. Events update what a term has seen. raft_condition_holds() asks for each term
- * whether its value is known, evaluates it on the view, and joins the results.
+ * Evaluates a parsed condition. A `term` is one part of a condition, such as `leader=n3`. Only
+ * values of the type raft_term, such as view->term and role_term, are terms of Raft.
+ *
+ * There are two inputs:
+ * 1. raft_condition_event() gets each event. It notes what a later view may not show: a breakpoint
+ *    hit, a matching line, a substate, the time of an election.
+ * 2. raft_condition_holds() gets the present view. It asks for each term whether its value is
+ *    known, evaluates the known ones, and joins the results.
+ *
+ * `stable` holds when one node has led for the "hold" time. Both inputs say since when it leads:
+ * events in the fields role_*, the view in `leader`, `term` and `since`.
  */
 #include "view/condition.h"
 
@@ -26,7 +34,8 @@ static bool has_seen(const struct raft_condition_term *term, raft_id id)
     return i < term->seen_count;
 }
 
-/* A hit counts until the next thaw, also if it was before condition->after. */
+/* A breakpoint hit counts until the next thaw, also if it came before the event condition->after.
+ * In a hit, event->a is the id of the breakpoint. */
 static void update_break_terms(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     bool is_thaw = event->type == RAFT_SHM_EVENT_FREEZE && event->a == 0;
@@ -40,18 +49,19 @@ static void update_break_terms(struct raft_condition *condition, const struct ra
     }
 }
 
-/* Notes the last leader and since when it leads. The event of its election may be overwritten, or a
- * server may be a leader at its first probe. The first event that shows it as the leader then gives
- * the time, and is_role_older says that it may have led before. */
+/* Notes the last leader and since when it leads (event.h explains a, b and c). Its election may be
+ * missing: the event was overwritten, or a server led at its first probe. Then the first event that
+ * shows it as the leader gives the time, and is_role_older says that it may have led before. */
 static void update_leader_from_event(struct raft_condition *condition,
                                      const struct raft_shm_event *event)
 {
+    raft_term event_term = event->c;
     bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
     bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->b == RAFT_ROLE_LEADER;
     bool follows = event->type == RAFT_SHM_EVENT_LEADER && event->a != 0;
-    if (is_election || ((leads || follows) && event->c > condition->role_term)) {
+    if (is_election || ((leads || follows) && event_term > condition->role_term)) {
         condition->role_leader = follows ? (raft_id)event->a : event->node;
-        condition->role_term = event->c;
+        condition->role_term = event_term;
         condition->role_since = event->time;
         bool keeps_role = event->a == event->b; /* ROLE: from a to b */
         condition->is_role_older = !is_election || keeps_role;
@@ -123,13 +133,14 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
     return condition->deadline;
 }
 
-/* All clauses must hold. A clause is runs joined by |, and a run is terms joined by &.
+/* Joins the values of the terms: `a & b | c` is one clause of two groups. All clauses must hold,
+ * and a clause holds if all terms of one group do.
  * skips_hold: any leader counts as `stable`. counts_unknown: an unknown term counts as true. */
 static bool join_terms(const struct raft_condition *condition, bool skips_hold, bool counts_unknown)
 {
-    bool all = true;  /* the clauses before this one */
-    bool any = false; /* the runs of this clause before this one */
-    bool run = true;  /* the terms of this run so far */
+    bool all = true;   /* the clauses before this one */
+    bool any = false;  /* the groups of this clause before this one */
+    bool group = true; /* the terms of this group so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
         bool has_leader =
@@ -137,17 +148,17 @@ static bool join_terms(const struct raft_condition *condition, bool skips_hold, 
         bool value =
             term->holds || (skips_hold && has_leader) || (counts_unknown && term->is_unknown);
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
-            run = run && value;
+            group = group && value;
         } else if (term->join == RAFT_CONDITION_OR) {
-            any = any || run;
-            run = value;
+            any = any || group;
+            group = value;
         } else {
-            all = all && (any || run);
+            all = all && (any || group);
             any = false;
-            run = value;
+            group = value;
         }
     }
-    return all && (any || run);
+    return all && (any || group);
 }
 
 /* Was the leader seen for less time than `stable` needs, although it may have led longer?
@@ -284,6 +295,7 @@ static bool is_converged(const struct raft_view *view)
     return raft_view_is_polled(leader) || leader->node.last == leader->node.commit;
 }
 
+/* Has the leader led for the hold time? If not yet, sets the deadline to the end of that time. */
 static bool is_stable(struct raft_condition *condition, const struct raft_view *view)
 {
     if (view->leader == 0) {
@@ -349,16 +361,17 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
     return true;
 }
 
-/* Returns the number of a comparison. A sum that is too large cannot be reached. */
+/* Returns the right side of a comparison: N, or base + N for `commit+N`; at most UINT64_MAX. */
 static uint64_t find_compared_number(const struct raft_condition_term *term)
 {
     return term->number > UINT64_MAX - term->base ? UINT64_MAX : term->base + term->number;
 }
 
-/* Without a leader, a server whose number is old or unknown may have a higher one than all others.
- * Then a comparison is known only if every higher number gives the same result. */
-static bool is_decided(const struct raft_condition_term *term, const struct raft_view *view,
-                       uint32_t field)
+/* `field` is the term or the commit index, of which the view has the highest value shown. Without a
+ * leader, a node that is silent or whose probes lack the field may have a higher one. Then a
+ * comparison is known only if every higher value gives the same result. */
+static bool is_comparison_known(const struct raft_condition_term *term,
+                                const struct raft_view *view, uint32_t field)
 {
     uint64_t highest = field == RAFT_KNOWN_TERM ? view->term : view->commit;
     uint64_t wanted = find_compared_number(term);
@@ -368,13 +381,13 @@ static bool is_decided(const struct raft_condition_term *term, const struct raft
         may_be_higher |= node->is_silent || (raft_view_is_up(node) && raft_view_is_polled(node) &&
                                              !raft_view_knows(node, field));
     }
-    bool has_base = term->seen || !term->is_relative; /* of commit+N */
+    bool has_base = term->seen || !term->is_relative; /* see evaluate() */
     return !may_be_higher || (has_base && highest >= wanted &&
                               raft_compare(highest, term->test, wanted) ==
                                   raft_compare(UINT64_MAX, term->test, wanted));
 }
 
-/* A term about an unknown field does not hold, and neither does its negation. */
+/* Does the view have all that this term needs? If not, neither the term nor its negation holds. */
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
 {
     static const struct {
@@ -421,12 +434,15 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
         }
     }
     bool is_comparison = (cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) != 0;
+    /* A quorum is unknown if it depends on nodes that do not answer. */
     bool is_quorum_known = view->has_quorum == view->has_seen_quorum;
     return (view->unknown & cluster) == 0 &&
            (term->kind != RAFT_CONDITION_QUORUM || is_quorum_known) &&
-           (!is_comparison || is_decided(term, view, cluster));
+           (!is_comparison || is_comparison_known(term, view, cluster));
 }
 
+/* Returns the value of a known term, before its negation. The first call for `commit+N` stores the
+ * present commit index as its base, and sets `seen`. */
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view)
 {

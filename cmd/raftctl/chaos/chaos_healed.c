@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tests that the cluster works after `chaos` has healed its faults. It also forces nodes to lead in
- * turn, so that the data of each one is read.
- *
- * A set of nodes is a mask here: bit i is chaos->before.nodes.ids[i]. "Clients" are the threads of
+ * Tests that the cluster works after `chaos` has healed its faults. "Clients" are the threads of
  * chaos_clients.h; only a user's program, or a server with put and get, has them.
+ * - chaos_demand_work(): the clients must get a write and their reads answered. Without clients,
+ *   the cluster must show a leader.
+ * - chaos_try_leaders() forces one node after the other to lead, and reads all keys under each.
+ *   chaos->readers is the set of the leaders that have passed this test.
+ *
+ * A set of nodes is a mask here: bit i is chaos->before.nodes.ids[i].
  */
 #include "chaos/chaos_healed.h"
 
@@ -267,8 +270,8 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
     while (can_continue(chaos, code) && !is_done) {
         code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
         pthread_mutex_lock(&chaos->clients->lock);
-        is_done = (leader_bit(chaos) & ~absent) != 0 &&
-                  (!needs_write || chaos->clients->answers.write_after == 0);
+        bool has_written = chaos->clients->answers.write_after == 0; /* No put is still due. */
+        is_done = (leader_bit(chaos) & ~absent) != 0 && (!needs_write || has_written);
         pthread_mutex_unlock(&chaos->clients->lock);
     }
     return code;
@@ -309,10 +312,12 @@ static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_
     return nodes;
 }
 
-/* Tries to make `wanted` the leader. First a minority is taken out and misses a write. Then it
- * returns, and another minority with the leader is taken out. With an odd number of nodes, only
- * `wanted` is left with the newest log, so only it can win (Raft paper 5.4.1). `undo` gets the
- * command that ends the present fault. */
+/* Tries to make `wanted` the leader:
+ * 1. A minority, `behind`, is taken out and misses a write.
+ * 2. Another minority with the leader, `absent`, is taken out, and `behind` returns.
+ * 3. With an odd number of nodes, only `wanted` is left with the newest log, so only it can win
+ *    (Raft paper 5.4.1).
+ * `undo` gets the command that ends the present fault. */
 static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms, char *undo)
 {
     char undo_behind[TEXT_BYTES];
@@ -331,7 +336,7 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
 }
 
 /* Returns the position of the oldest process that is still to be tried, or the count of nodes. */
-static uint32_t find_oldest(const struct chaos *chaos, const uint8_t *tries)
+static uint32_t find_next_to_try(const struct chaos *chaos, const uint8_t *tries)
 {
     uint32_t found = chaos->before.nodes.count;
     uint64_t oldest = UINT64_MAX;
@@ -382,7 +387,7 @@ int chaos_try_leaders(struct chaos *chaos)
     for (uint32_t i = 0;
          i < ATTEMPTS_MAX && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms; i++) {
         char undo[TEXT_BYTES] = "";
-        uint32_t node_index = find_oldest(chaos, tries);
+        uint32_t node_index = find_next_to_try(chaos, tries);
         if (node_index == chaos->before.nodes.count) {
             break;
         }
