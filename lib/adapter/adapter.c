@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Passes messages between the network and the program. Each message between nodes also goes to the
- * probe (probe.c: does a restart lose a vote?), the proofs (proofs.c: the messages that a verdict
- * quotes) and the facts (program/facts.h: the node's state). message->to is 0 if it is for no node.
+ * Passes messages between the network and a user's program. For the program, a message is a line of
+ * JSON on its stdin or stdout. message->to is the id of the receiving node, or 0 if the message is
+ * for no node, but for a client or for raftctl.
+ *
+ * Each message between nodes is also shown to three observers:
+ * - the "facts" (program/facts.h) infer the node's state from it, and judge it;
+ * - the "proofs" (proofs.c) keep it, so that a verdict can quote it;
+ * - the "probe" (probe.c) keeps requests for votes, to test after a restart whether a vote is lost.
+ *
+ * The "host" is the code that runs the program's process (adapter.h). If it runs all nodes in one
+ * process, the sender leaves each parsed message in adapter->parsed, a cache by the hash of the
+ * line. The receiver takes it from there, and need not parse the line again.
  */
 #include "adapter/adapter.h"
 
@@ -20,6 +29,8 @@ enum { WHY_BYTES = 512 };
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
+/* Called by the facts when the program has promised something that a restart must not lose: a term,
+ * a vote, or entries up to `acked`. */
 static void store_promise(void *context, raft_term term, raft_id vote, raft_index acked)
 {
     struct raft_adapter *adapter = context;
@@ -50,7 +61,7 @@ struct raft_node *raft_adapter_open(struct raft_adapter *adapter,
     return &adapter->base;
 }
 
-/* A node without others sends no message, and leads from the start. Its term is not known. */
+/* A node without others sends no message, and leads from the start. Its real term is not known. */
 static bool is_alone(const struct raft_adapter *adapter)
 {
     return adapter->options.config.count == 1;
@@ -64,6 +75,7 @@ enum raft_error raft_adapter_start(struct raft_adapter *adapter,
     raft_facts_restart(adapter->facts, promised, now);
     enum raft_error error = raft_comms_start(adapter->comms, raft_node_receive, node);
     raft_adapter_probe_begin(adapter, promised->term, promised->vote);
+    /* No message will show that a lone node leads, so the observers are told here, with term 1. */
     for (struct raft_node_observer *o = node->observers; o != NULL; o = o->next) {
         if (o->role != NULL && is_alone(adapter)) {
             o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 1);
@@ -130,8 +142,9 @@ static void keep_parsed(struct raft_adapter_parsed *parsed, struct raft_program_
     parsed->messages[place] = *message;
 }
 
-/* Learns the program's names of fields from a message between nodes. Returns whether the parsed
- * message is still valid for its receiver; after new names it must be parsed again. */
+/* Learns from a message between nodes how the program names its fields, and may change the
+ * message's meaning. Returns whether the message, as it was parsed, may go into the cache: it was
+ * understood, and has taught nothing new. New names empty the cache. */
 static bool learn_names(struct raft_adapter *adapter, struct raft_program_message *message)
 {
     struct raft_program_lesson lesson;
@@ -181,16 +194,17 @@ struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *
     return body;
 }
 
-/* The clients of n2 are c2, c102, c202 and so on. The step is a power of ten above all node ids. */
-static uint64_t find_client_step(const struct raft_adapter *adapter)
+/* Returns the distance between the numbers of a node's clients: a power of ten above all node ids.
+ * With 100, the clients of n2 are c2, c102, c202 and so on. */
+static uint64_t find_client_spacing(const struct raft_adapter *adapter)
 {
-    uint64_t step = 100;
+    uint64_t spacing = 100;
     for (uint32_t i = 0; i < adapter->options.config.count; i++) {
-        while (step <= adapter->options.config.members[i].id) {
-            step *= 10;
+        while (spacing <= adapter->options.config.members[i].id) {
+            spacing *= 10;
         }
     }
-    return step;
+    return spacing;
 }
 
 bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raft_json **body)
@@ -198,7 +212,7 @@ bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raf
     char src[RAFT_PROGRAM_NAME_BYTES];
     struct raft_json *message = raft_json_object();
     raft_text_format(src, sizeof src, "c%" PRIu64,
-                     adapter->id + client * find_client_step(adapter));
+                     adapter->id + client * find_client_spacing(adapter));
     raft_json_add_string(message, "src", src);
     raft_json_add_id(message, "dest", 'n', adapter->id);
     raft_json_add(message, "body", *body);
@@ -271,35 +285,41 @@ void raft_adapter_receive(void *node, const struct raft_packet *packet,
 
 /* -- from the program -------------------------------------------------------------------------- */
 
-/* Returns the node whose adapter has this client; 0 = none. */
-static raft_id find_client(const struct raft_adapter *adapter, const char *name)
+/* Returns the node whose adapter has the client of this name; 0 = none. */
+static raft_id find_node_of_client(const struct raft_adapter *adapter, const char *name)
 {
     uint64_t number = 0;
     bool is_client = name[0] == 'c' && raft_text_number(name + 1, &number);
-    return is_client ? (raft_id)(number % find_client_step(adapter)) : 0;
+    return is_client ? (raft_id)(number % find_client_spacing(adapter)) : 0;
 }
 
-/* Sends a message of the program to its destination. Returns whether it went to another node that
- * can reuse the parsed message. */
+/* Passes a message for "raftctl" to the host. With those, a program says what it has applied. */
+static void pass_report(struct raft_adapter *adapter, const struct raft_program_message *message)
+{
+    if (strcmp(message->type, "applied") == 0 && !raft_rules_can_read_applied(message)) {
+        notice_once(adapter, RAFT_ADAPTER_BAD_REPORT,
+                    "a report of the type applied is not compared: it needs an index that is "
+                    "an integer from 0 on, and a command or a digest");
+    }
+    adapter->host->applied(adapter, message);
+}
+
+/* Sends a message of the program to its destination: a node, a client, or raftctl. Returns whether
+ * the parsed message may go into the cache for another node. */
 static bool send_line(struct raft_adapter *adapter, struct raft_program_message *message,
                       struct raft_span line)
 {
     static const struct raft_address none;
-    raft_id to = message->to != 0 ? message->to : find_client(adapter, message->dest);
+    raft_id to = message->to != 0 ? message->to : find_node_of_client(adapter, message->dest);
     bool is_reusable = false;
-    if (message->to == 0 && to == adapter->id) {
+    if (message->to == 0 && to == adapter->id) { /* for a client of this node */
         raft_adapter_requests_answer(adapter, message);
         return false;
     }
     raft_adapter_probe_link(adapter, message);
     raft_adapter_remember(adapter, message, line);
     if (strcmp(message->dest, "raftctl") == 0) {
-        if (strcmp(message->type, "applied") == 0 && !raft_rules_can_read_applied(message)) {
-            notice_once(adapter, RAFT_ADAPTER_BAD_REPORT,
-                        "a report of the type applied is not compared: it needs an index that is "
-                        "an integer from 0 on, and a command or a digest");
-        }
-        adapter->host->applied(adapter, message);
+        pass_report(adapter, message);
     }
     if (raft_adapter_probe_take(adapter, message)) { /* It answers our probe, not a node. */
         return false;
@@ -311,8 +331,9 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_adapter_tell_entries(adapter, message);
         raft_facts_sent(adapter->facts, message, adapter->now);
     }
-    if (message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led &&
-        message->from == adapter->id && message->to != 0) {
+    bool is_first_append_of_term =
+        message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led;
+    if (is_first_append_of_term && message->from == adapter->id && message->to != 0) {
         adapter->led = message->meaning.term;
         adapter->host->leads(adapter, message->id);
     }
@@ -337,7 +358,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
     char why[WHY_BYTES];
     enum raft_error error =
         raft_program_read(line.data, line.bytes, adapter->names, &message, why, sizeof why);
-    struct raft_program_message unchanged = message; /* send_line() may change `message`. */
+    struct raft_program_message unchanged = message; /* for the cache; send_line() may edit */
     if (error != RAFT_OK) {
         bool is_object = *(const char *)line.data == '{';
         uint32_t kind = is_object ? RAFT_ADAPTER_BAD_MESSAGE : RAFT_ADAPTER_DEBUG_OUTPUT;

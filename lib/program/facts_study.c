@@ -1,12 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Learns from the sequence of a program's messages which types are replies, whether its log counts
- * from 0, and which fields cannot be trusted. raft_facts_study() at the end of this file runs these
- * checks on each message. Its result is a "lesson": the names that were learnt (names.h), and the
- * types and fields that the user must name.
+ * Learns the dialect of a user's program from the sequence of its messages.
  *
- * A message whose meaning.type is 0 is not understood. message->missing is the mask of its unknown
- * fields; `unnamed` are those of them for which no key was found.
+ * The "names" (names.h) say how to read the program's types and fields. With them a message gets a
+ * `meaning`, a message of Raft; meaning.type 0 = it is not understood. message->missing is the mask
+ * of its unknown fields; `unnamed` are those of them for which no key was found.
+ *
+ * raft_facts_study(), at the end of this file, does this with each message:
+ * 1. Learns whether the program's log counts from 0, and where an entry has its term.
+ * 2. Reads a message of an unknown type as a reply, if it answers a request of Raft.
+ * 3. Learns to ignore heartbeats that followers may send, and replies whose "success" may be a
+ *    refusal.
+ * 4. Finds the types and fields that the user must name.
+ *
+ * It may change the message's meaning. What it learns is added to the names, as text such as
+ * "from_zero=prev_log_index". That text and the result of step 4 are the "lesson" for the caller.
  */
 #include <string.h>
 
@@ -40,6 +48,7 @@ static void read_as_reply(struct raft_program_message *message,
         raft_program_find_meaning(message, names, RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY);
     }
     bool is_yes = is_vote ? meaning->vote_reply.granted : meaning->append_reply.ok;
+    /* A reply has the term of its request; only a refusal may have a higher one. */
     if (request == NULL || (message->missing & BIT(TERM)) != 0 || meaning->term < request->term ||
         (is_yes && meaning->term > request->term)) {
         message->meaning = (struct raft_message){.from = 0}; /* It is not understood after all. */
@@ -67,6 +76,7 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
     }
 }
 
+/* Appends " PREFIXname" to the text for each field in the mask. */
 static void list_fields(uint32_t mask, const char *prefix, char *text, size_t bytes)
 {
     for (int i = 0; i < RAFT_PROGRAM_FIELD_COUNT; i++) {
@@ -93,7 +103,8 @@ static void report_unread(struct raft_facts *facts, const struct raft_program_me
     bool is_snapshot = type == 0 && raft_program_matches("*[Ss]nap*", message->type);
     bool has_appends = has_seen(facts, RAFT_MESSAGE_APPEND);
     bool has_replication = has_appends && has_seen(facts, RAFT_MESSAGE_APPEND_REPLY);
-    if (type == 0 && message->reply_to < 0 && !is_snapshot && message->unnamed == 0) {
+    bool is_unknown_request = type == 0 && message->reply_to < 0;
+    if (is_unknown_request && !is_snapshot && message->unnamed == 0) {
         memcpy(study->type, message->type, sizeof study->type);
     }
     if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
@@ -129,11 +140,11 @@ static void report_unread(struct raft_facts *facts, const struct raft_program_me
     study->told |= lesson->unread;
 }
 
-/* An index of -1 usually shows that the log counts from 0. Clears message->from_zero in three cases
- * where it does not:
- * - The program has counted from 1 before. It may have lowered nextIndex too often.
- * - No entries follow. Then -1 may only mark a heartbeat.
- * - Only the commit index is -1. It may begin there in any log. */
+/* message->from_zero is the mask of the indexes that are -1, which usually shows that the log
+ * counts from 0. Clears that mask in an append if there is another explanation: (1) Only the commit
+ * index is -1. It may begin there in any log. (2) The program has counted from 1 before, and may
+ * have lowered nextIndex too often. (3) No entries follow, so -1 may only mark a heartbeat. With 2
+ * and 3 the previous index and the entries become unknown. */
 static void reject_false_from_zero(struct raft_facts *facts, const struct raft_program_names *names,
                                    struct raft_program_message *message)
 {
@@ -151,10 +162,12 @@ static void reject_false_from_zero(struct raft_facts *facts, const struct raft_p
     }
 }
 
-/* Returns whether this append shows that the assumed first index (0 or 1) is wrong. A program may
- * use the previous index of its first entry only to say "none": -1 in a log from 1, or 0 in a log
- * from 0. Then a leader's next entries do not begin where its first ones ended. is_shifted: the log
- * is taken to count from 0, so 1 was added to its indexes. */
+/* Returns whether an append that the program sends shows that the assumed first index of its log, 0
+ * or 1, is wrong. is_shifted: 0 is assumed, so 1 was added to all its indexes. The assumption comes
+ * from the previous index of a "first append", one that begins at the start of the log. But a
+ * program may use that index only to say "none": -1 in a log from 1, or 0 in a log from 0. Then its
+ * next append does not begin where a first append ended, but one index beside it. To see that, this
+ * function keeps the ends of the first appends as bits in peer->ends. */
 static bool contradicts_index_base(const struct raft_facts *facts, struct raft_program_peer *peer,
                                    const struct raft_append *append, bool is_shifted)
 {
@@ -171,7 +184,7 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     if (append->count == 0) {
         return false;
     }
-    if (append->prev_term == 0) { /* a "first append": it begins at the start of the log */
+    if (append->prev_term == 0) { /* a first append */
         peer->ends |= prev + append->count < ENDS_MAX ? UINT64_C(1) << (prev + append->count) : 0;
         /* The very first entry follows index 0, shifted to 1. The user may have changed the
          * program, so that it counts from 1. */
@@ -204,13 +217,15 @@ static bool discard_doubtful_append(const struct raft_facts *facts,
     return message->meaning.type == 0;
 }
 
+/* Names are compared without case and punctuation, so this finds ignore=unelected_heartbeat. */
 bool raft_facts_ignores_heartbeats(const struct raft_program_names *names)
 {
     return raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "unelectedheartbeat");
 }
 
-/* Does a reply to an append say yes, and also something that only a refusal can say? A match
- * index between the request's ends acknowledges a part. */
+/* For a reply that says yes to an append: does another of its fields say no, or name an index too
+ * low for an acceptance? message->rest has those fields. A match index between the request's ends
+ * is not too low: it acknowledges a part. */
 static bool contradicts_itself(const struct raft_program_message *message,
                                const struct raft_program_request *request)
 {
@@ -223,8 +238,9 @@ static bool contradicts_itself(const struct raft_program_message *message,
     return message->rest.says_no || (is_short && raft_facts_has_prev(request->missing));
 }
 
-/* Does a leader send earlier entries than all that it has sent in this term, although each answer
- * was read as yes? The ids are compared to exclude an old message that comes late. */
+/* Does the leader go back to entries before the earliest request that the program has accepted in
+ * this term? It does that only after a refusal, so a reply that was read as yes has meant no. The
+ * ids are compared to exclude an old message that comes late. */
 static bool resends_earlier_entries(const struct raft_facts *facts,
                                     const struct raft_program_peer *peer,
                                     const struct raft_program_message *message)
@@ -234,6 +250,18 @@ static bool resends_earlier_entries(const struct raft_facts *facts,
     return accepted->term == message->meaning.term && accepted->term > facts->rules.restart_term &&
            append->count > 0 && append->prev_index < accepted->prev && message->id > accepted->id &&
            raft_facts_has_prev(message->missing);
+}
+
+/* Keeps the earliest request of the newest term that the program has accepted. A refusal sets
+ * `prev` to 0, because the leader then has a reason to go back. */
+static void note_answered(struct raft_program_accepted *accepted,
+                          const struct raft_program_request *request, bool is_yes)
+{
+    raft_index prev = is_yes ? request->prev.index : 0;
+    if (request->term > accepted->term ||
+        (request->term == accepted->term && prev < accepted->prev)) {
+        *accepted = (struct raft_program_accepted){request->term, prev, request->id};
+    }
 }
 
 /* Returns whether this message shows that "success" does not mean what it means in the paper. Also
@@ -256,12 +284,8 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
         return false;
     }
     bool is_yes = meaning->append_reply.ok && meaning->term <= request->term;
-    struct raft_program_accepted *accepted = &peer->accepted;
-    if (is_sent && request->term >= accepted->term) {
-        raft_index prev = is_yes ? request->prev.index : 0;
-        if (request->term > accepted->term || prev < accepted->prev) {
-            *accepted = (struct raft_program_accepted){request->term, prev, request->id};
-        }
+    if (is_sent) {
+        note_answered(&peer->accepted, request, is_yes);
     }
     return is_yes && contradicts_itself(message, request);
 }
@@ -316,12 +340,21 @@ static void learn_log_format(struct raft_facts *facts, struct raft_program_names
     }
 }
 
+/* Adds a word to the names and, if that works, to the lesson. */
+static void learn_word(struct raft_program_names *names, struct raft_program_lesson *lesson,
+                       const char *word)
+{
+    char why[128];
+    if (raft_program_names_add(names, word, why, sizeof why)) {
+        raft_text_append(lesson->learnt, sizeof lesson->learnt, " %s", word);
+    }
+}
+
 void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names,
                       struct raft_program_message *message, struct raft_program_lesson *lesson)
 {
     bool is_sent = message->from == facts->options.self;
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? message->to : message->from);
-    char why[128];
     *lesson = (struct raft_program_lesson){.unread = 0};
     if (peer == NULL) {
         return;
@@ -331,13 +364,11 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
         read_as_reply(message, names, is_sent ? &peer->received : &peer->sent);
     }
     if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
-        discard_doubtful_append(facts, message) && !raft_facts_ignores_heartbeats(names) &&
-        raft_program_names_add(names, "ignore=unelected_heartbeat", why, sizeof why)) {
-        raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=unelected_heartbeat");
+        discard_doubtful_append(facts, message) && !raft_facts_ignores_heartbeats(names)) {
+        learn_word(names, lesson, "ignore=unelected_heartbeat");
     }
-    if (!raft_facts_ignores_replies(names) && disproves_success(facts, peer, message, is_sent) &&
-        raft_program_names_add(names, "ignore=append_entries_reply", why, sizeof why)) {
-        raft_text_append(lesson->learnt, sizeof lesson->learnt, " ignore=append_entries_reply");
+    if (!raft_facts_ignores_replies(names) && disproves_success(facts, peer, message, is_sent)) {
+        learn_word(names, lesson, "ignore=append_entries_reply");
     }
     if (raft_facts_ignores_replies(names)) {
         ignore_replies(facts, message);

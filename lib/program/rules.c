@@ -1,12 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rules for voters, followers and restarts. The functions remember the program's votes and the
- * newest entry that it certainly had (rules.had). They report a later message that contradicts one
- * of these. A "process" is one run of the program, so a restart begins the next one. rules.h says
- * what the rules may assume, and rules_leader.c has those for leaders.
+ * Judges a user's program as a voter and a follower, and across restarts. rules_leader.c judges it
+ * as a leader. Only its messages are seen; rules.h says what may be concluded from them.
  *
- * An "unread" field is one that raftctl does not understand; unread_hash is the hash of those of a
- * message, or 0. A message id of -1 means none.
+ * A "process" is one run of the program, so a restart begins the next one. This file remembers
+ * three things, and reports a later message that contradicts one of them:
+ * - rules.votes: the first vote of each recent term. There must be none for another candidate.
+ * - rules.restart_term: the term in which an earlier process has promised something. The program
+ *   must not act in a lower one.
+ * - rules.had: the newest entry that the program certainly had, because it has acknowledged it or
+ *   sent it as leader. It must not lose it, or vote for a candidate that lacks it.
+ *
+ * A report must be certain, so most conditions here exclude an innocent explanation. The commonest
+ * is an "unread" field, one that raftctl does not understand: it may turn a vote into a pre-vote
+ * ("pre"), or a "success" into a refusal. message->unread_hash is the hash of such fields; 0 =
+ * none.
+ *
+ * An `id` of a message is its msg_id; -1 = none. A `seq` orders the messages of this node.
  */
 #include "program/rules.h"
 
@@ -19,12 +29,13 @@ typedef unsigned long long ull;
 
 enum { PHRASE_BYTES = 96 };
 
-/* Reports a rule once for each term: a wrong program repeats its mistake. */
+/* Reports a rule once for each term: a wrong program repeats its mistake. rules.reported has the
+ * term + 1, so that 0 can mean "never". */
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
                        const char *format, ...)
 {
     char text[400];
-    bool is_reported = facts->rules.reported[verdict->rule] == verdict->term + 1; /* 0 = never */
+    bool is_reported = facts->rules.reported[verdict->rule] == verdict->term + 1;
     if (is_reported || facts->options.broken == NULL) {
         return;
     }
@@ -63,8 +74,9 @@ static const char *describe_vote(const struct raft_facts *facts,
     return words;
 }
 
-/* Remembers the first vote of a term, and reports a second one for another candidate. Returns false
- * without a report if an unread field may mark one of the two as a pre-vote. */
+/* Remembers the first vote of a term, and reports a second one for another candidate. Returns
+ * whether the vote counts as a real one, also if it was reported. It does not if an unread field
+ * may mark one of the two as a pre-vote. */
 static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
 {
     const raft_id self = facts->options.self;
@@ -83,8 +95,8 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
         *first = vote;
     } else if (first->candidate != vote.candidate) {
         bool are_replies = first->id >= 0 && first->candidate != self && vote.candidate != self;
-        if (first->may_be_pre || vote.may_be_pre ||
-            (are_replies && first->reply_hash != vote.reply_hash)) {
+        bool differ_in_unread_fields = are_replies && first->reply_hash != vote.reply_hash;
+        if (first->may_be_pre || vote.may_be_pre || differ_in_unread_fields) {
             rules->has_unread_votes = true;
             return false;
         }
@@ -123,9 +135,10 @@ static bool report_if_term_forgotten(struct raft_facts *facts, raft_term term, c
     return true;
 }
 
-/* Returns whether a log that ends with `last` certainly lacks the entry rules->had, which the
- * program still had when `term` began. Returns false if a leader of a term in between may have
- * removed the entry. After a restart such a leader may be unknown. */
+/* Returns whether a candidate of `term`, whose log ends with `last`, certainly lacks an entry that
+ * the program must still have (rules->had). `missing` is the mask of the unknown fields of its
+ * request. The program need not have the entry any more if a leader of a term in between may have
+ * removed it. After a restart such a leader may be unknown, so no term may lie in between. */
 static bool lacks_certain_entry(const struct raft_program_rules *rules, raft_term term,
                                 struct raft_last last, uint32_t missing)
 {
@@ -156,9 +169,11 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
     bool is_leader_already =
         vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
     if (is_leader_already) { /* A late vote changes no election, so it is not judged. */
-        return facts->term == vote.term && (facts->vote == 0 || facts->vote == vote.candidate);
+        bool fits_known_vote = facts->vote == 0 || facts->vote == vote.candidate;
+        return facts->term == vote.term && fits_known_vote;
     }
-    if (vote.may_be_pre && facts->rules.campaign == vote.term) { /* It has its own vote too. */
+    bool is_candidate_itself = facts->rules.campaign == vote.term;
+    if (vote.may_be_pre && is_candidate_itself) {
         facts->rules.has_unread_votes = true;
         return false;
     }
@@ -236,6 +251,30 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
         is_same_process ? "" : "after a restart ", proof, late);
 }
 
+/* Remembers that the program asks for votes, and how far its log certainly reaches in that term. */
+static void note_campaign(struct raft_program_rules *rules,
+                          const struct raft_program_message *message)
+{
+    const struct raft_program_had *had = &rules->had;
+    const struct raft_message *meaning = &message->meaning;
+    raft_index claimed_last = meaning->vote.last_index;
+    bool has_unseen_past = rules->process == 1 && rules->restart_term > 0;
+    if (rules->campaign == 0 && has_unseen_past) {
+        rules->unread_term = meaning->term; /* An earlier process may have got votes. */
+    }
+    bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
+    /* The program may count the end of its log one higher. */
+    raft_index certain_last = claimed_last - (claimed_last > 0 && !still_has_entry ? 1 : 0);
+    certain_last = certain_last < had->last.index ? certain_last : had->last.index;
+    /* After a pre-vote, a leader of an older term may still shorten the log. */
+    if (meaning->term > rules->campaign ||
+        (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {
+        rules->campaign = meaning->term;
+        rules->campaign_last = certain_last;
+        rules->campaign_id = message->id;
+    }
+}
+
 void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_program_message *message)
 {
     struct raft_program_rules *rules = &facts->rules;
@@ -247,27 +286,13 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
      * pre-vote may have the present term. */
     bool may_be_pre = message->unread_hash != 0;
     bool may_repeat = may_be_pre || facts->promised.vote == facts->options.self;
-    raft_term term_before = may_repeat ? meaning->term : meaning->term - 1;
+    raft_term term_before = may_repeat ? meaning->term : meaning->term - 1; /* at most */
     if (meaning->term == 0 ||
         report_if_term_forgotten(facts, term_before, "it begins an older term again in its message",
                                  facts->options.self, message->id)) {
         return;
     }
-    bool has_unseen_past = rules->process == 1 && rules->restart_term > 0;
-    if (rules->campaign == 0 && has_unseen_past) {
-        rules->unread_term = meaning->term; /* An earlier process may have got votes. */
-    }
-    bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
-    /* The program may count the end of its log one higher. */
-    raft_index certain_last = last.index - (last.index > 0 && !still_has_entry ? 1 : 0);
-    certain_last = certain_last < had->last.index ? certain_last : had->last.index;
-    /* After a pre-vote, a leader of an older term may still shorten the log. */
-    if (meaning->term > rules->campaign ||
-        (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {
-        rules->campaign = meaning->term;
-        rules->campaign_last = certain_last;
-        rules->campaign_id = message->id;
-    }
+    note_campaign(rules, message);
     if (last.index < had->last.index &&
         lacks_certain_entry(rules, meaning->term, last, message->missing)) {
         (void)snprintf(proof, sizeof proof, "its message %s says that its log ends at %llu",
@@ -293,16 +318,18 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
     /* The refusal proves nothing if it may answer another request for these entries. */
     for (uint32_t i = 0; is_next && i < RAFT_PROGRAM_REQUESTS; i++) {
         const struct raft_program_request *other = &received->list[i];
-        is_next = other == request || other->type != RAFT_MESSAGE_APPEND ||
-                  other->term != had->term || other->last.index <= had->last.index ||
-                  other->prev.index > had->last.index;
+        bool has_next_entry = other->type == RAFT_MESSAGE_APPEND && other->term == had->term &&
+                              other->prev.index <= had->last.index &&
+                              other->last.index > had->last.index;
+        is_next = other == request || !has_next_entry;
     }
     return is_next && facts->rules.appends_term <= had->term && facts->term <= had->term;
 }
 
 /* Records a reply with "success", and returns whether it is certainly an acknowledgement. One of
- * these is enough: all its fields are understood; the request fits the program's log; its unread
- * fields are the same as in earlier such replies. */
+ * these is enough: it has no unread field; the request fits the program's log, so there is no
+ * reason to refuse; its unread fields were the same in acknowledgements of different indexes
+ * (is_constant), so they do not carry the result. */
 static bool note_success(struct raft_facts *facts, const struct raft_program_message *message,
                          const struct raft_program_request *request)
 {
@@ -326,6 +353,8 @@ static bool note_success(struct raft_facts *facts, const struct raft_program_mes
     return true;
 }
 
+/* A refusal may prove that the program has lost rules.had. A certain acknowledgement moves
+ * rules.had forward. */
 void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_message *message,
                             const struct raft_program_request *request)
 {
@@ -348,8 +377,9 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
      * only if that entry is known to match. */
     bool has_compared_prev = request->last.index > request->prev.index ||
                              (prev != NULL && prev->term == request->prev.term);
-    if (request->term == had->term && request->last.index < had->last.index &&
-        request->delivery > had->seq) {
+    bool is_shorter = request->term == had->term && request->last.index < had->last.index;
+    bool came_after_ack = request->delivery > had->seq;
+    if (is_shorter && came_after_ack) {
         had->late = request->id; /* A wrong program may cut its log after this shorter request. */
     }
     bool is_certain = note_success(facts, message, request);
@@ -363,6 +393,7 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
         success->index = reply->index;
     }
     if (is_certain) {
+        /* The doubt ends when the whole known log is acknowledged. */
         success->is_log_unsure &= reply->index < raft_program_log_last(&facts->log);
         raft_rules_note_had(facts, &(struct raft_program_had){.term = request->term,
                                                               .last = request->last,
@@ -373,7 +404,7 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
 
 void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_term term)
 {
-    const struct raft_program_message *message = facts->present;
+    const struct raft_program_message *message = facts->present; /* the one that it is sending */
     raft_term committed_term;
     raft_term next_term;
     if (index > facts->commit || message == NULL || facts->rules.ignores_replies ||
@@ -382,6 +413,8 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
         return;
     }
     if (message->meaning.type == RAFT_MESSAGE_VOTE) {
+        /* A candidate may count its last index one too low. So the next entry must not have this
+         * term either. */
         if (!facts->rules.success.is_log_unsure &&
             raft_program_log_term(&facts->log, index + 1, &next_term) && next_term != term) {
             raft_rules_report(facts, VERDICT(LAST_ENTRY, facts->term, {message->from, message->id}),
