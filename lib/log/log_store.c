@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: MIT
- * The log on LMDB (store.h), without the journal. It checks each write against rules.h and stores
- * it in one transaction of a table (table.h): raft_store_begin, raft_store_apply, raft_store_end.
- * Entries are numbered records; the term and vote, the snapshot and the rest are named records.
- * A transaction changes a copy of the summary (rules.h); its commit replaces self->summary.
- * The "mark" is the position up to which the journal is copied into this store; salt 0 = none. */
+ *
+ * The log in an LMDB table (table.h). A journal in front of it may have newer writes (store.h).
+ * Entries are numbered records; all else is in named records, such as "state" for term and vote.
+ * - The "summary" (rules.h) is what writes are checked against. Its `base` is the index before the
+ *   first entry. raft_store_begin() copies it, raft_store_apply() stores a write and updates the
+ *   copy, and raft_store_end() commits the transaction and makes the copy self->summary.
+ * - The "mark" says how much of the journal is copied into the table; salt 0 = no mark.
+ * - The "format" in the record "identity" depends on the features in use (record.h).
+ */
 #include "log/store.h"
 
 #include <stdlib.h>
@@ -15,7 +19,7 @@
 #include "log/frame.h"
 #include "log/image.h"
 
-enum { OLD_ENTRIES_MAX = 16384 }; /* old entries that each transaction also removes */
+enum { OLD_ENTRIES_MAX = 16384 }; /* entries up to base that each transaction also removes */
 
 static struct raft_store *cast_log(struct raft_log *log)
 {
@@ -196,7 +200,7 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
         self->summary = *summary;
         self->is_marked = self->mark.salt != 0;
         if (!self->is_marked || summary->snapshot.index >= self->claimed) {
-            self->claimed = 0; /* No frame of the journal needs a newer image. */
+            self->claimed = 0; /* The journal has no newer snapshot whose image must be kept. */
         }
         self->is_mark_new = false;
         raft_origin_stored(&self->origin);
@@ -211,9 +215,9 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
 
 /* -- changes within a transaction ---------------------------------------------------------------*/
 
-/* Finds the term of an entry in [base, last]; 0 for index 0. Entries up to self->obsolete are
- * not stored, because a later write of this transaction removes them. They get obsolete_term: their
- * write was already checked when it went into the journal. */
+/* Finds the term of an entry in [base, last]; 0 for index 0. Entries up to self->obsolete are not
+ * stored, because a later write of this transaction removes them. They count as having the expected
+ * term, obsolete_term: their write was checked when it went into the journal. */
 static enum raft_error find_term(struct raft_store *self, const struct raft_log_summary *summary,
                                  raft_index index, raft_term obsolete_term, raft_term *term)
 {
@@ -267,7 +271,7 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
                                  const struct raft_log_write *write)
 {
     struct raft_log_summary former = *summary;
-    raft_term needed_term = 0;
+    raft_term needed_term = 0; /* of the one stored entry that the check of this write needs */
     raft_term obsolete_term = write->install != NULL ? write->install->term : 0;
     enum raft_error error = find_term(self, summary, raft_log_summary_needed_index(summary, write),
                                       obsolete_term, &needed_term);

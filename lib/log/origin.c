@@ -1,8 +1,18 @@
-/* SPDX-License-Identifier: MIT */
-/* Detects a copied store by the inodes of data.mdb and of an empty file, which a copy cannot keep.
- * The empty file has two names, used in turn. It is replaced in three steps: renew() makes the next
- * one, a transaction stores its record, and stored() removes the old one. See origin.h.
- * `last_write` is a file that names the newest write. is_marked: the store's journal was in use. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Detects that a store is a copy. origin.h has the idea. The evidence is in three places:
+ * - The "origin record" in the store. Its field `files` is a hash of the inodes and birth times of
+ *   data.mdb and of an empty file beside it. No copy can keep those.
+ * - The ctime of the empty file, which changes if a backup is written over it.
+ * - The file last_write, which describes the newest durable write (last_write.h).
+ *
+ * The empty file is replaced from time to time, so that an older origin record does not fit it any
+ * more. The record's field `turn` counts the replacements, and selects one of two names. The steps
+ * are: raft_origin_renew() makes the next file and origin->next; a transaction stores that record;
+ * raft_origin_stored() removes the old file.
+ *
+ * is_marked means that the store's journal is in use: the store was not closed (store.h).
+ */
 #include "log/origin.h"
 
 #include <fcntl.h>
@@ -11,7 +21,9 @@
 
 #include "base/hash.h"
 
-enum { NO_FILES = 2 }; /* In place of a hash. Real ones are odd, so the store counts as a copy. */
+/* The `files` of a store that has no directory to examine, such as a temporary one. Real hashes are
+ * odd, so this never fits, and the store counts as a copy when it is opened in a folder. */
+enum { NO_FILES = 2 };
 enum { WANTED_FIELDS = STATX_BASIC_STATS | STATX_BTIME };
 
 static const char *const empty_names[2] = {"origin.0", RAFT_ORIGIN_FIRST};
@@ -21,9 +33,9 @@ static uint64_t to_nanoseconds(struct statx_timestamp time)
     return (uint64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
-/* Describes data.mdb and the empty file of this turn. The result's `files` is 0 if a file is
- * missing or cannot be examined. */
-static struct raft_record_origin make_record(const struct raft_origin *origin, uint64_t turn)
+/* Returns the origin record that fits the present data.mdb and the empty file that `turn` selects.
+ * Its `files` is 0 if a file is missing or cannot be examined. */
+static struct raft_record_origin examine_files(const struct raft_origin *origin, uint64_t turn)
 {
     const char *const files[2] = {"data.mdb", empty_names[turn % 2]};
     struct raft_record_origin found = {.turn = turn};
@@ -38,32 +50,35 @@ static struct raft_record_origin make_record(const struct raft_origin *origin, u
             hash = raft_hash_u64(hash, to_nanoseconds(status.stx_btime));
         }
     }
-    found.files = hash | 1; /* `status` is now that of the empty file. */
+    found.files = hash | 1; /* odd, so neither 0 nor NO_FILES */
+    /* The loop has left the status of the empty file. */
     found.access = raft_hash_u64(raft_hash_u64(status.stx_mode, status.stx_nlink),
                                  (uint64_t)status.stx_uid << 32 | status.stx_gid);
     found.changed = to_nanoseconds(status.stx_ctime);
     return found;
 }
 
-/* Returns whether a backup from the last run was written into the present files, which changes
- * their ctimes. A ctime counts only if owner and mode are unchanged: chown and chmod change it too,
- * and Kubernetes runs both at each start. */
+/* Returns whether a backup from the last run was written into the present files. That keeps their
+ * inodes, but changes their ctimes. A ctime counts only if owner and mode are unchanged: chown and
+ * chmod change it too, and Kubernetes runs both at each start. */
 static bool is_restored_in_place(const struct raft_record_origin *stored,
                                  const struct raft_record_origin *found,
                                  const struct raft_last_write_found *last_write, bool is_marked)
 {
     const struct raft_last_write_record *last = &last_write->record;
-    bool has_last_write = last->files == stored->files;
-    bool is_unclosed = has_last_write && !last->is_closed;
+    bool is_of_these_files = last->files == stored->files;
+    bool is_unclosed = is_of_these_files && !last->is_closed;
     bool is_ctime_usable = found->access == stored->access;
-    if (is_unclosed &&
-        (last_write->is_overwritten || (is_ctime_usable && last_write->is_touched))) {
-        return true; /* last_write itself was overwritten */
+    bool is_last_write_restored =
+        last_write->is_overwritten || (is_ctime_usable && last_write->is_touched);
+    if (is_unclosed && is_last_write_restored) {
+        return true;
     }
     /* A change of the empty file proves nothing if the node has written its log afterwards. */
-    bool was_written_later = has_last_write && last->time > found->changed + RAFT_LAST_WRITE_NS_MAX;
-    bool has_changed = is_ctime_usable && found->changed != stored->changed;
-    return (is_marked || is_unclosed) && has_changed && !was_written_later;
+    bool was_written_later =
+        is_of_these_files && last->time > found->changed + RAFT_LAST_WRITE_NS_MAX;
+    bool is_empty_file_touched = is_ctime_usable && found->changed != stored->changed;
+    return (is_marked || is_unclosed) && is_empty_file_touched && !was_written_later;
 }
 
 bool raft_origin_is_copy(const struct raft_origin *origin,
@@ -74,7 +89,7 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     if (origin->directory_fd < 0 || stored->files == 0) {
         return false;
     }
-    const struct raft_record_origin found = make_record(origin, stored->turn);
+    const struct raft_record_origin found = examine_files(origin, stored->turn);
     const struct raft_last_write_record *last = &last_write->record;
     bool has_other_files = found.files != stored->files;
     bool is_data_outdated = last->files == stored->files && last->transaction > transaction;
@@ -86,7 +101,7 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
 void raft_origin_renew(struct raft_origin *origin)
 {
     uint64_t turn = origin->stored.turn + 1;
-    origin->next.files = 0;
+    origin->next.files = 0; /* no new record, unless the file can be made */
     if (origin->directory_fd < 0) {
         origin->next = (struct raft_record_origin){.files = NO_FILES};
         return;
@@ -96,7 +111,7 @@ void raft_origin_renew(struct raft_origin *origin)
     int fd = openat(origin->directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         (void)close(fd); /* Nothing was written. */
-        origin->next = make_record(origin, turn);
+        origin->next = examine_files(origin, turn);
     }
 }
 

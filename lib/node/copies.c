@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: MIT
  *
- * Handles data folders that may be older copies, such as one that was put back from a backup.
+ * Lets a cluster elect a leader although its data folders are copies, such as restored backups.
  *
- * A folder is "registered" if the configuration names its id. A copy has another id, which is
- * "related" to that of its original (log/origin.h). A new empty folder has an unrelated id. Neither
- * votes before a leader registers it: a normal election needs a majority of registered folders.
+ * Each folder has an id. A folder is "registered" if the configuration names its id for its node. A
+ * copy gets a new id, which is "related" to that of its original (log/origin.h). An emptied folder
+ * gets an unrelated id. A voter that runs on either of them "abstains": it has no vote in a normal
+ * election, because it may have forgotten a vote or an entry.
  *
- * Without that majority, for example after all folders were moved, the election is "unanimous": the
- * winner needs the vote of every member, and its first entry registers the copies. Empty nodes vote
- * too, to show that they have nothing newer. The nodes that have data must be a majority.
- *
- * Why that is safe: a committed entry, and the votes that have elected a leader, are on a majority.
- * If a majority keeps its data, one voter still has them. It refuses a candidate that lacks the
- * entry, and a second candidate in that term. An old configuration of the candidate may list that
- * voter as a learner, or not at all. So learners vote too, and all other nodes that a member knows
- * must have reported their commit indexes, to show that they have nothing newer (later.c).
+ * If too many abstain, for example after all folders were moved, no normal election can succeed.
+ * Then a node starts a "unanimous" election: all members vote, also those that abstain otherwise,
+ * and the winner needs every vote. Its first entry registers the copies. Why that is safe:
+ * 1. A committed entry, and the votes that have elected a leader, are on a majority.
+ * 2. So if a majority has kept its data, some voter still has them. That voter refuses a candidate
+ *    that lacks the entry, and a second candidate in that term. One refusal is enough.
+ * 3. The candidate's configuration may be out of date, so that voter may be only a learner in it.
+ *    Therefore learners must vote too.
+ * 4. That voter may also be missing from it. Therefore all other nodes that a member knows must
+ *    have reported their commit indexes, to show that they have nothing newer (later.c).
  *
  * options.copies says when a folder counts as a copy. DETECT: if the log detects it. ASSUME: at
  * each restart. TRUST: never; a copy takes the id of its original, and so its vote.
- *
- * A node "abstains" if the configuration names another folder for it: it runs on a copy, or was
- * emptied. folders.h explains the public functions.
  */
 #include "log/origin.h"
 #include "node/internal.h"
 #include "raft/members.h"
 
-/* After so many election timeouts without a leader, a node that abstains campaigns too. Reason: the
- * others may use another configuration that needs its vote, and its log may be the newest. */
+/* After so many election timeouts without a leader, a node that abstains starts a unanimous
+ * election even if a normal one seems possible. The others may use another configuration that needs
+ * its vote, and its log may be the newest. */
 enum { LEADERLESS_TIMEOUTS = 8 };
 
-/* Returns the folder id in the last packet of a node, or this node's own id; 0 = unknown. */
-static uint64_t find_folder(const struct raft_native *node, raft_id id)
+/* Returns the id of the folder that a node runs on; 0 = unknown. Peers send it in their packets. */
+static uint64_t find_folder_id(const struct raft_native *node, raft_id id)
 {
     if (id == node->options.core.id) {
         return node->folders.label.folder;
@@ -46,7 +46,6 @@ void raft_node_copies_load(struct raft_native *node)
     const struct raft_voter_folder *self =
         raft_metadata_find_voter(&folders->voter_folders, node->options.core.id);
     node->copies.leader_heard_at = node->now;
-    /* With RAFT_COPIES_ASSUME, the folder counts as a copy at each restart. */
     if (node->options.copies == RAFT_COPIES_ASSUME && node->boots > 1 &&
         folders->label.folder != 0) {
         folders->label.folder = raft_folder_of_copy(folders->label.folder, node->options.folder);
@@ -63,7 +62,8 @@ void raft_node_copies_trust(struct raft_native *node, uint64_t registered)
         struct raft_log_label label = {.folder = registered};
         folders->label.folder = registered;
         folders->is_stale = true; /* raft_node_folders_update() must compute `abstains` again. */
-        /* After another error the next start still counts as a copy, which is safe. */
+        /* An error other than RAFT_IO is ignored. The folder then counts as a copy again at the
+         * next start, which is safe. */
         if (raft_log_label(node->ports.log, &label) == RAFT_IO) {
             folders->has_failed = true;
             NOTIFY(node, failed, RAFT_IO, "the log cannot store the id of its folder");
@@ -80,6 +80,17 @@ static bool is_majority(const struct raft_config *part, const struct raft_config
     return raft_quorum_has(whole, &ids);
 }
 
+/* later.c needs to know which peers are, or have been, members. */
+static void remember_members(struct raft_native *node, const struct raft_config *config)
+{
+    for (uint32_t i = 0; i < config->count; i++) {
+        if (config->members[i].id != node->options.core.id) {
+            raft_node_peer_info(node, config->members[i].id)->was_member = true;
+        }
+    }
+}
+
+/* Sums up in node->copies which folders the members run on. */
 void raft_node_copies_update(struct raft_native *node, const struct raft_config *newest)
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
@@ -90,15 +101,12 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
     copies->copied_voter = 0;
     copies->are_all_heard = true;
     for (uint32_t i = 0; i < newest->count; i++) {
-        raft_id id = newest->members[i].id;
-        copies->are_all_heard &= find_folder(node, id) != 0;
-        if (id != node->options.core.id) {
-            raft_node_peer_info(node, id)->was_member = true;
-        }
+        copies->are_all_heard &= find_folder_id(node, newest->members[i].id) != 0;
     }
+    remember_members(node, newest);
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         const struct raft_voter_folder *voter = &voter_folders->voters[i];
-        uint64_t folder = find_folder(node, voter->id);
+        uint64_t folder = find_folder_id(node, voter->id);
         if (folder == voter->folder) {
             continue;
         }
@@ -109,13 +117,14 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
             (void)raft_config_set(&not_lost, voter->id, 0);
         }
     }
-    copies->has_majority = is_majority(&registered, newest);
+    copies->has_majority = is_majority(&registered, newest); /* of registered folders */
     copies->are_most_lost = !is_majority(&not_lost, newest);
 }
 
-/* Whether this node uses a unanimous election instead of a normal one. That must be safe, and
- * needed: the registered folders are no majority, or this node abstains and has long been without a
- * leader. An emptied node always waits that long. */
+/* Whether this node uses a unanimous election instead of a normal one. There must be a copy, and
+ * the election must be safe. It then starts at once if the registered folders are no majority,
+ * unless this node was emptied. Otherwise only a node that abstains starts it, after
+ * LEADERLESS_TIMEOUTS. */
 bool raft_node_copies_need_all(const struct raft_native *node)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -127,7 +136,8 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     if (!copies->are_all_heard || copies->are_most_lost) { /* The election would not be safe. */
         return false;
     }
-    if (!node->leading && !raft_node_later_may_be_newest(node)) { /* The cluster may have grown. */
+    bool may_lack_members = !node->leading && !raft_node_later_may_be_newest(node);
+    if (may_lack_members) { /* See 4 at the top. */
         return false;
     }
     raft_time wait = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
@@ -143,7 +153,7 @@ void raft_node_copies_register(struct raft_native *node)
     struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         struct raft_voter_folder *voter = &voter_folders->voters[i];
-        uint64_t folder = find_folder(node, voter->id);
+        uint64_t folder = find_folder_id(node, voter->id);
         if (raft_folder_is_related(folder, voter->folder) || voter->id == node->options.core.id) {
             voter->folder = folder;
         }

@@ -1,9 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Looks for "later" nodes: nodes that joined the cluster after this node's data was written. An old
- * copy of a data folder (copies.c) does not have them in its configuration, and must not elect a
- * leader without them. They are found in options.others, where the founders are marked as voters.
- * Nodes tell each other their commit indexes in state packets. folders.h explains the functions.
+ * Keeps nodes with old data from electing a leader after the cluster has grown.
+ *
+ * An old copy of a data folder (copies.c) has an old configuration. That lacks the "later" nodes:
+ * those that joined after the copy was made. They may have committed entries that the copy lacks.
+ * So before an election by copies, a node makes sure that no such node is ahead of it:
+ * 1. options.others lists more nodes to ask than the configuration has. The flag RAFT_MEMBER_VOTER
+ *    there marks a founder, one of the first members, which cannot have joined later.
+ * 2. Each node reports two numbers in its state packets: its own commit index, and the highest one
+ *    of the non-members that it knows (commit_of_others).
+ * 3. This node's log may be the newest only if each node that may have joined later answers, and no
+ *    non-member has committed beyond this log, as far as this node or any member knows.
+ *
+ * folders.h says what the public functions return.
  */
 #include <stdio.h>
 
@@ -14,13 +23,14 @@ static bool is_beyond_log(const struct raft_native *node, raft_index index)
     return index >= raft_tail_next(&node->tail);
 }
 
-/* Whether a node of options.others may have joined later: it is no founder, and was no member in a
- * configuration that this process has used. */
+/* Whether a node of options.others may have joined later. was_member covers each configuration that
+ * this process has used. */
 static bool may_have_joined_later(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-    return id != node->options.core.id && (peer_info == NULL || !peer_info->was_member) &&
-           raft_config_flags(&node->options.others, id) != RAFT_MEMBER_VOTER;
+    bool was_member = peer_info != NULL && peer_info->was_member;
+    bool is_founder = raft_config_flags(&node->options.others, id) == RAFT_MEMBER_VOTER;
+    return id != node->options.core.id && !was_member && !is_founder;
 }
 
 raft_id raft_node_later_find_silent(const struct raft_native *node)
@@ -38,8 +48,8 @@ raft_id raft_node_later_find_silent(const struct raft_native *node)
     return 0;
 }
 
-/* Fills in this node's commit index, and the highest one of the known nodes that are no members. If
- * a later node is silent, the latter is unknown, and RAFT_INDEX_MAX is sent. */
+/* Fills in the two numbers of a state packet. While a node that may have joined later is silent,
+ * commit_of_others is unknown. It is then sent as RAFT_INDEX_MAX, which is beyond every log. */
 void raft_node_later_describe(const struct raft_native *node, struct raft_state *state)
 {
     const struct raft_config *others = &node->options.others;
@@ -67,8 +77,7 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
     return 0;
 }
 
-/* Each other member must have reported that it knows no node with newer entries. An only member has
- * none to ask: it first waits for other nodes to answer, and with RAFT_COPIES_ASSUME it says no. */
+/* Step 3 at the top: true if nothing suggests that a node outside the configuration is ahead. */
 bool raft_node_later_may_be_newest(const struct raft_native *node)
 {
     struct raft_config_at newest;
@@ -85,6 +94,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
             return false;
         }
     }
+    /* A sole member has no other member to ask. It must give unknown nodes the time to answer, and
+     * with RAFT_COPIES_ASSUME even that is not enough. */
     return newest.config.count > 1 ||
            (node->options.copies != RAFT_COPIES_ASSUME && !raft_node_founding_listens(node));
 }
@@ -94,7 +105,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
 bool raft_node_later_may_be_outgrown(const struct raft_native *node)
 {
     const struct raft_config *others = &node->options.others;
-    if (node->leading || node->boots <= 1 || node->folders.voter_folders.count != 1) {
+    bool is_restarted_sole_voter = node->boots > 1 && node->folders.voter_folders.count == 1;
+    if (node->leading || !is_restarted_sole_voter) {
         return false;
     }
     for (uint32_t i = 0; i < others->count; i++) {
@@ -108,6 +120,8 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
     return false;
 }
 
+/* The last defence: an append of a non-member in the term that this node leads shows that old data
+ * has elected a second leader. This node then fails. */
 void raft_node_later_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
                                   const struct raft_packet *packet)
 {

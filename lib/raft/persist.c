@@ -2,6 +2,11 @@
  *
  * Issues writes to the disk, and tracks which of them are durable.
  *
+ * A "persist" is one atomic write. A step of the core collects its changes in r->persists, and
+ * raft_persist_flush() issues them as one persist with the next sequence number. Until the host
+ * reports its completion, the persist is "open" and has a slot in a ring, with the entries that it
+ * covers. "Hard" stands for the hard state: the term and the vote.
+ *
  * Persists complete in order. When the newest one completes, the whole log is durable. The
  * completion of an older one covers only entries that no later persist has removed: an entry may be
  * written, overwritten by another term and received again, and then its new bytes are not on disk
@@ -118,7 +123,8 @@ uint64_t raft_persist_hard(const struct raft *r)
     return r->persists.hard > r->persists.completed ? r->persists.hard : 0;
 }
 
-/* Returns the newest open persist that wrote an entry up to index, or that of term and vote. */
+/* Returns the persist that must complete before the term, the vote and the entries up to `index`
+ * are all durable; 0 if they are. */
 uint64_t raft_persist_upto(const struct raft *r, raft_index index)
 {
     uint64_t after = raft_persist_hard(r);

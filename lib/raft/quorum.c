@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Majorities of the present configuration. A joint one needs a majority in each half (Raft thesis
- * 4.3). Learners never count.
+ * Majorities of the present configuration. A joint one has two "halves", the new voters and the old
+ * voters, and needs a majority in each (Raft thesis 4.3). Learners never count.
  */
 #include "raft/state.h"
 
@@ -48,7 +48,8 @@ raft_index raft_quorum_match(const struct raft *r)
     return match < old ? match : old;
 }
 
-/* Whether a majority, leader included, has answered request `number` or a later one. */
+/* Whether a majority, leader included, has answered request `number` or a later one. peer.answered
+ * is 1 + the newest number that the peer has answered, hence the ">". */
 bool raft_quorum_answered(const struct raft *r, uint64_t number)
 {
     struct tally tally = {0};
@@ -72,8 +73,8 @@ bool raft_quorum_grants_lease(const struct raft *r, raft_time length)
     return is_majority(&tally);
 }
 
-/* Whether the other members alone are a majority that was heard recently and has room on its disks.
- * Only then can another leader be elected and commit entries. */
+/* Whether another leader could be elected and commit entries: the peers that were heard recently
+ * and have room on their disks are a majority. This leader counts as a voter that has no room. */
 bool raft_quorum_has_room(const struct raft *r)
 {
     struct tally tally = {0};
@@ -130,7 +131,7 @@ static void count_member(struct tally *tally, uint32_t flags, bool agrees)
     }
 }
 
-/* The second half is empty unless the configuration is joint. */
+/* The old half is empty unless the configuration is joint. */
 static bool is_majority(const struct tally *tally)
 {
     return tally->agree[0] > tally->voters[0] / 2 &&
