@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Configurations as sets: what makes a quorum, and which quorums intersect. Computed from the bytes
- * of CONFIG entries and the definition of a majority, independently of the core's functions.
- * A set has bit id - 1 of each node. The new and the old voters are the two "halves".
+ * Configurations as sets of nodes: what makes a quorum, and which quorums intersect. To check the
+ * core, this file does not use its functions, but decodes CONFIG entries and counts by itself.
+ *
+ * A set is a mask with the bit id - 1 for each node. A joint configuration has two "halves":
+ * config->voters and config->old. Otherwise config->old is 0. A "chain" is the checker's copy of a
+ * log (chain.h). A set "can go on" if it is a quorum, and stays one when joining nodes become
+ * voters.
  */
 #include "check/audit.h"
 #include <stdio.h>
@@ -59,6 +63,8 @@ bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set)
     return good;
 }
 
+/* Could one of the `candidates` win an election if only the `voters` answer? Both are sets. A node
+ * that has lost entries and not got them back is no candidate. */
 bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, uint64_t voters)
 {
     for (uint32_t c = 0; c < audit->nodes_count; c++) {
@@ -83,8 +89,9 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
     return false;
 }
 
-/* Raft paper 5.4.1: the candidate's log, which ends with `last`, must not be older than the voter's
- * log on disk, before a loss, or in memory. */
+/* Raft paper 5.4.1: the candidate's log, which ends with `last`, must not be older than the
+ * voter's. The voter has up to three logs: on disk, from before a loss of entries, and in
+ * memory. */
 static bool would_vote(const struct raft_audit_node *node, struct raft_last last)
 {
     return !raft_last_is_older(last, raft_chain_last(&node->disk.chain)) &&

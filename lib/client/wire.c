@@ -1,5 +1,13 @@
-/* SPDX-License-Identifier: MIT */
-/* Sends and receives the datagrams of a client: encodes, authenticates and fragments them. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Sends and receives the datagrams of a client. A `slot` is a node's index in wire->members.
+ *
+ * Each datagram has a checksum or, if the cluster has a key, a "seal" that authenticates it
+ * (comms/seal.h). Seals need a handshake: the node sends a "greeting", and the client answers it.
+ *
+ * Over UDP, a large packet travels in fragments. wire->bulk sends and repeats them, and reassembles
+ * those of a reply. Their receiver acknowledges them with "reports" (comms/fragment.h).
+ */
 #include "client/wire.h"
 
 #include <errno.h>
@@ -15,8 +23,8 @@
 /* The size of a fragment. It is small, so that several clients do not fill a node's socket. */
 enum { PART_BYTES = 16 * 1024 };
 
-/* Verifies a datagram by its seal or checksum. Answers a greeting, the first step of the handshake
- * (comms/seal.h); the caller does not get it. */
+/* Verifies a datagram by its seal or checksum, and answers the node if the handshake needs that.
+ * Returns false for a bad datagram, and for a greeting, which is of no use to the caller. */
 static bool authenticate(struct raft_client_wire *wire, uint32_t slot, struct raft_span datagram,
                          const struct raft_datagram_header *header)
 {
@@ -34,7 +42,8 @@ static bool authenticate(struct raft_client_wire *wire, uint32_t slot, struct ra
     return drop == RAFT_DROP_NONE && header->type != RAFT_DATAGRAM_GREETING;
 }
 
-/* Checks that a datagram is from this member, of a type for clients, and intact. */
+/* Checks that a datagram is from this member, for a client (to 0), of a type for clients, and
+ * intact. */
 static bool check_datagram(struct raft_client_wire *wire, uint32_t slot, struct raft_span *datagram,
                            struct raft_datagram_header *header)
 {
@@ -140,7 +149,7 @@ bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
     bool is_large =
         wire->members.transport == RAFT_TRANSPORT_UDP && packet->request.command.bytes > PART_BYTES;
     bool is_sent = is_large ? send_bulk(wire, slot, packet) : send_whole(wire, slot, packet);
-    wire->members.list[slot].has_sent_more = false;
+    wire->members.list[slot].has_sent_more = false; /* Nothing has followed this request yet. */
     return is_sent;
 }
 
@@ -188,6 +197,8 @@ enum raft_client_received raft_client_wire_read(struct raft_client_wire *wire, u
         struct raft_span datagram = {wire->incoming, sizeof wire->incoming};
         enum raft_client_received received =
             raft_client_members_receive(&wire->members, slot, wire->incoming, &datagram.bytes);
+        /* CLOSED promises that the node did not get the request. If other datagrams have followed
+         * the request, the error may be about one of those, so the outcome is unknown. */
         if (received == RAFT_CLIENT_CLOSED && wire->members.list[slot].has_sent_more) {
             return RAFT_CLIENT_BROKEN;
         }

@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Steps through a story. To go back, it plays the story again from the beginning.
+ * Plays a story step by step, forwards and backwards. To go back, it plays again from the
+ * beginning.
  *
- * A step is one command or one event; the position counts the steps. A first play of the whole
- * story records its commands in a script. Each branch of the run has its own script. A "mark" says
- * that a step has elected a leader, committed an entry or hit a breakpoint.
+ * A "step" is one command of the story or one event of the simulated world. The "position" is the
+ * number of steps done. raft_player_open() first plays the whole story once, to record its commands
+ * and their positions in a "script". From then on, the next step is the script's command for this
+ * position, if there is one, and otherwise the world's next event.
+ *
+ * A command that the user adds before the end starts a "branch", with a script of its own.
+ * player->present is the index of the script in use, and player->next that of its next command.
+ *
+ * A "mark" says that a step has elected a leader, committed an entry or hit a breakpoint. A script
+ * keeps the positions with marks in `places`, for searches backwards.
  */
 #include "player/internal.h"
 
@@ -46,6 +54,7 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     first_play->player = player;
     first_play->command = record_command;
     bool good = raft_story_play_lines(first_play, story);
+    /* A story that fails an expectation or a checker is still opened, unlike a malformed one. */
     bool has_failed =
         first_play->is_unmet || (first_play->sim != NULL && raft_sim_failure(first_play->sim));
     if (!good) {
@@ -184,6 +193,7 @@ void raft_player_wake(struct raft_player *player)
     }
 }
 
+/* Goes to the start, and runs the commands that come before the first event. */
 void raft_player_begin(struct raft_player *player)
 {
     (void)raft_player_go(player, 0);
@@ -316,8 +326,8 @@ static bool seek_comment(struct raft_player *player, bool forward)
         after = is_comment && command->at > player->position ? command->at : after;
         before = is_comment && command->at < player->position && before == 0 ? command->at : before;
     }
-    uint64_t place = forward ? after : before;
-    return (forward ? place > player->position : place > 0) && raft_player_go(player, place);
+    uint64_t target = forward ? after : before;
+    return (forward ? target > player->position : target > 0) && raft_player_go(player, target);
 }
 
 const char *raft_player_comment(const struct raft_player *player)
@@ -405,6 +415,7 @@ static void record_command(void *context, const char *line)
     raft_player_script_push(script, at, sim != NULL ? sim->elapsed : 0, line);
 }
 
+/* Sets the player to position 0, with a new story that has no world yet. */
 static void begin(struct raft_player *player)
 {
     raft_story_init(&player->story);

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records how the logs of the nodes change: appends, truncations, snapshots and commits. The log of
- * a user's program is inferred from its messages, which may repeat entries or have gaps. Such a
- * node is recognised by its unknown timer (RAFT_KNOWN_TIMER).
+ * Records how the logs of the nodes change: appends, truncations, snapshots and commits.
  *
- * A change updates the scene, the state of all nodes. A fact describes it to the reader, as a part
- * of a step of the recording.
+ * Each public function records two things. A "change" edits the scene, the state of all nodes; its
+ * fields a, b and c depend on its kind (recording_internal.h). A "fact" says what has happened, for
+ * the reader (fact.h). One or more facts make a "step" of the recording, which gets one sentence.
+ *
+ * A raftnode reports its log itself. The log of a user's program is inferred from its messages,
+ * which may repeat entries or have gaps. Only for such a node is the timer unknown
+ * (RAFT_KNOWN_TIMER).
  */
 #include "recorder/recording_internal.h"
 
-/* Returns 1 + the type of a leader's new entries; 0 = it is not known. The status table has no
- * types, but the first entry after an election is empty. */
-static uint64_t find_type(struct raft_recording *recording, const struct raft_scene_node *leader,
-                          const struct raft_entry *first, uint64_t count)
+/* Returns fact.entry_type for a leader's new entries: 1 + their type, or 0 if it is not known. A
+ * real cluster does not publish types. But the index of a configuration is known, and the first
+ * entry of a term is a NOOP, if it comes alone and the election was seen. */
+static uint64_t find_entry_type(struct raft_recording *recording,
+                                const struct raft_scene_node *leader,
+                                const struct raft_entry *first, uint64_t count)
 {
     const struct raft_recording_info *info = raft_recording_info(recording, leader->id);
     if (info->config_index >= first->index && info->config_index < first->index + count) {
@@ -27,8 +32,9 @@ static uint64_t find_type(struct raft_recording *recording, const struct raft_sc
     return is_first_of_term ? 1 + RAFT_ENTRY_NOOP : 1 + (uint64_t)first->type;
 }
 
-/* Returns true if the scene has these entries already, as happens after a program restarts. If a
- * follower has an entry of another term among them, records the deletion and returns false. */
+/* Compares entries from a program's message with its log in the scene. Returns true if the log has
+ * them already, as happens after a restart. If a follower has an entry of another term in their
+ * place, records that it deletes that entry and those after it. */
 static bool reconcile_entries(struct raft_recording *recording, const struct raft_scene_node *node,
                               const struct raft_entry *first, raft_index last, uint64_t time)
 {
@@ -36,7 +42,7 @@ static bool reconcile_entries(struct raft_recording *recording, const struct raf
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != first->term) {
             if (node->role == RAFT_SCENE_FOLLOWER) {
-                raft_recording_info(recording, node->id)->deleted = i; /* a deletion, not a gap */
+                raft_recording_info(recording, node->id)->deleted = i;
                 raft_recording_truncate(recording, node->id, i, time);
             }
             return false;
@@ -66,13 +72,16 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                                    .first = first->index,
                                    .last = first->index + count - 1,
                                    .entry_type =
-                                       leads ? find_type(recording, node, first, count) : 0};
+                                       leads ? find_entry_type(recording, node, first, count) : 0};
+    /* These entries change the scene, but get no fact: those of a candidate, and those that a
+     * leader has from another term. */
     if (node->role == RAFT_SCENE_CANDIDATE || (leads && first->term != node->term)) {
         raft_facts_end_step_of(recording, id);
-        if (!leads && first->term == node->term) { /* It has won, which is the next step. */
+        bool has_just_won = !leads && first->term == node->term; /* Its new role follows. */
+        if (has_just_won) {
             raft_facts_end_step(recording, recording->count);
         }
-        raft_recording_change(recording, &change); /* These entries get no step. */
+        raft_recording_change(recording, &change);
         return;
     }
     raft_facts_record(recording, &fact, &change);
@@ -102,9 +111,11 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
     struct raft_recording_info *info = raft_recording_info(recording, id);
     const struct raft_scene *scene = &recording->present;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    /* A program's inferred log is also cut at a gap in its messages, which deletes nothing. So its
+     * cut counts only where it was seen to delete an entry: info->deleted. */
     if (info == NULL || first > node->log.last ||
         (info->deleted != first && !raft_scene_reports_log(node))) {
-        return; /* A program's log is also cut at a gap in its messages; that deletes nothing. */
+        return;
     }
     raft_term term = raft_terms_at(&node->log, first);
     const struct raft_recording_change change = {
@@ -117,7 +128,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .first = first,
         .last = node->log.last,
         .copies = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
-    (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
+    (void)raft_scene_entries(&node->log, first, node->log.last, fact.text); /* "indexes 4 to 6" */
     info->deleted = 0;
     raft_facts_record(recording, &fact, &change);
 }

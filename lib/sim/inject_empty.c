@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * The fault "wipe": nodes lose their disks and restart empty. The founders (the first members)
- * create the cluster once; that is its founding (node/folders.h). A node is "empty" while it has
- * not stored the founding. The danger is that empty founders create a second cluster, so this fault
- * prefers founders, wipes several at once, and cuts the empty nodes off from the others.
- * It uses a partition, or a "clog": a link holds back its packets until a given time.
+ * The fault "wipe": nodes lose their disks and restart empty.
+ *
+ * The "founders", nodes 1 to options.voters, create the cluster once; that is its founding
+ * (node/folders.h). A node is "empty" while its disk has no founding. Empty founders create a
+ * cluster when enough of them meet: all with FOUNDING_ALL, a majority with FOUNDING_MAJORITY. They
+ * must not do so again while they can hear of a node with data.
+ *
+ * To test that, this fault prefers founders, wipes several at once, and separates the empty nodes
+ * from the others. It uses a partition, or a "clog": a link holds back its packets until a given
+ * time. It must avoid the cases in which even correct nodes would create a second cluster, or could
+ * never elect a leader again.
  */
 #include "sim/inject.h"
 
@@ -15,6 +21,7 @@ static uint32_t wipe_stream(void)
     return raft_sim_inject_stream(RAFT_SIM_FAULT_WIPE);
 }
 
+/* Decides at random whether a wipe comes with a partition. A period of 0 turns a fault off. */
 static bool draw_partition(struct raft_sim *sim)
 {
     return sim->workload.periods[RAFT_SIM_FAULT_WIPE] > 0 &&
@@ -33,10 +40,11 @@ static bool has_clogged_link(const struct raft_sim *sim)
     return false;
 }
 
-/* Refuses a wipe that leaves no quorum. These nodes do not count: "gone" (the disk is lost for good
- * or damaged), "repairing" (it waits for lost data) and "unregistered" (its disk has no vote yet).
- * If the empty founders could start a second cluster, the leader must also be sure to reach this
- * node: the network works, and the node is a member, so the leader sends to it. */
+/* Whether correct nodes can survive a wipe of this node. First, a quorum must remain without it and
+ * without the nodes that are "gone" (the disk is lost for good or damaged), "repairing" (waiting
+ * for lost data) or "unregistered" (the disk has no vote yet). Second, if enough founders would be
+ * empty to create a second cluster, the leader must be sure to reach this node: the network works,
+ * and the node is a member, so the leader sends to it. */
 static bool may_wipe(struct raft_sim *sim, raft_id id)
 {
     uint64_t bit = UINT64_C(1) << (id - 1);
@@ -60,9 +68,9 @@ static bool has_running_empty_founder(struct raft_sim *sim)
     return false;
 }
 
-/* Holds back (clogs) all packets of the empty nodes; the links between two of them open first. That
- * is safe only if a founder still has its data: empty nodes do not wait for members that joined
- * later, because their cluster files do not list them. */
+/* Clogs all links of the empty nodes. Those between two empty nodes open first, so they hear each
+ * other before any node with data. Does nothing if all founders are empty: they wait only for
+ * founders, because their cluster files do not list the members that joined later. */
 static void clog_empty_nodes(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
@@ -91,8 +99,8 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
     bool has_partition = draw_partition(sim);
     bool has_skipped = false;
     bool risks_second_cluster = false;
-    /* A clog tests that a majority of empty founders still waits for a founder with data. With
-     * FOUNDING_ALL, such a majority is not enough to start a cluster. */
+    /* A clog tests that a majority of empty founders still waits for a founder with data. That
+     * needs FOUNDING_MAJORITY: otherwise a majority may not create a cluster anyway. */
     bool may_clog =
         sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
     uint32_t extra_count = (uint32_t)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);
@@ -105,7 +113,7 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
         raft_sim_wipe(sim, id);
         risks_second_cluster |= raft_sim_could_found_again(sim, id);
         if (has_partition || risks_second_cluster) {
-            raft_sim_start(sim, id); /* at once: it is cut off, or must hear the others */
+            raft_sim_start(sim, id); /* at once, to be cut off, or to hear a node with data */
         } else {
             raft_sim_inject_crash(sim, id); /* It is down already; this schedules its restart. */
         }
@@ -120,8 +128,9 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
     }
 }
 
-/* Cuts a minority off from the first leader, so that it misses the founding. Then wipes a disk.
- * This needs FOUNDING_ALL: with FOUNDING_MAJORITY, may_wipe() counts that minority as lost too. */
+/* Called when a leader is elected. If it is the first, cuts a minority off from it, which so misses
+ * the founding and stays empty. Then schedules a wipe. This is only for FOUNDING_ALL: with
+ * FOUNDING_MAJORITY, may_wipe() counts that minority as lost too, and would refuse. */
 void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
 {
     uint64_t side = 0;

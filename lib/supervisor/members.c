@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Adds and removes nodes, and copies the committed membership into cluster.json.
+ * Adds and removes nodes, and keeps the members in cluster.json (supervisor->spec) up to date.
+ *
+ * The nodes decide who is a member, by configuration entries in their log. The supervisor polls
+ * their records in the status table, and copies the newest committed configuration;
+ * spec.members_index is its log index. A node that is not in it becomes GONE, and is stopped and
+ * removed. The exception is a NEW node, which was added here and has not joined yet.
+ *
+ * The index normally only rises. It may fall after a "restore": the nodes run on a backup, so their
+ * log is shorter than before.
  *
  * In a "watched" cluster (`raftctl connect`) the members run on other hosts. Each child is then a
  * "watcher": a process that probes one host. A host is "silent" if it does not answer.
@@ -104,9 +112,9 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
     return add_node(supervisor, NULL, id, message, message_bytes);
 }
 
-/* Starts a watcher for the member at `http` if it has none, and reports a failure only if
- * is_config_new. If the watcher has another address and its host is silent, the member may have
- * moved: restarts the watcher with `http`. */
+/* Makes sure that the member http->id has a watcher. If it has none, starts one; a failure is
+ * reported only if is_config_new, and not at each poll. If its watcher has another address and that
+ * host is silent, the member may have moved: restarts the watcher with `http`. */
 static void watch_host(struct raft_supervisor *supervisor, const struct raft_endpoint *http,
                        bool is_config_new)
 {
@@ -228,10 +236,10 @@ static bool read_record(const struct raft_supervisor *supervisor, const struct r
            record->id == child->id && (record->unknown & RAFT_SHM_SILENT) == 0;
 }
 
-/* Does this raftnode have the members that --recover writes: the nodes of cluster.json, with itself
- * as the only voter? Only such a leader can be trusted with a lower index: no other node has
- * committed a later change, and copying its members removes no node. Any other leader may have been
- * replaced without knowing it. */
+/* Does this node look restored by `raftnode --recover`? That makes it the only voter, with the
+ * other nodes of cluster.json as further members. A lower index can be believed only from such a
+ * leader: no other node can have committed a later change, and copying its members removes no node.
+ * Any other leader with a lower index may have been replaced without knowing it. */
 static bool looks_recovered(const struct raft_spec *spec, const struct raft_shm_node *record)
 {
     const struct raft_config *config = &record->config;
@@ -246,30 +254,32 @@ static bool looks_recovered(const struct raft_spec *spec, const struct raft_shm_
            raft_config_count(config, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER) == 1;
 }
 
-/* Returns whether a watched host or a recovered node leads. If so, lowers *index to the newest
- * configuration among the nodes that have a leader: after a restore, the log may be shorter. */
+/* Returns whether the cluster may have been restored: a node leads that is watched or looks
+ * recovered. If so, lowers *index to that of the newest configuration among the nodes that know a
+ * leader. */
 static bool lower_index_after_restore(const struct raft_supervisor *supervisor, raft_index *index)
 {
     const struct raft_spec *spec = &supervisor->spec;
-    bool has_leader = false;
+    bool may_be_restored = false;
     raft_index newest = 0;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_shm_node record;
         if (read_record(supervisor, &supervisor->children[i], &record) && record.leader != 0 &&
             raft_config_is_valid(&record.config)) {
-            has_leader |= record.role == RAFT_ROLE_LEADER &&
-                          (raft_spec_is_watched(spec) || looks_recovered(spec, &record));
+            may_be_restored |= record.role == RAFT_ROLE_LEADER &&
+                               (raft_spec_is_watched(spec) || looks_recovered(spec, &record));
             newest = record.config_index > newest ? record.config_index : newest;
         }
     }
-    *index = has_leader && newest < *index ? newest : *index;
-    return has_leader;
+    *index = may_be_restored && newest < *index ? newest : *index;
+    return may_be_restored;
 }
 
-/* Finds the newest configuration that a running node reports as committed and that is not joint.
- * Returns false if none is newer than the one in cluster.json. In a watched cluster an equal index
- * counts too, so that watch_hosts() runs again: a watcher may be missing, or a host may have become
- * silent since the last poll. It also counts after a restore. */
+/* Finds the newest configuration that a running node reports as committed and that is not joint,
+ * with its index and that node's slot. Returns false if none is newer than the one in cluster.json.
+ * An equal index counts too in two cases. After a restore, it may be another configuration. In a
+ * watched cluster, watch_hosts() must run again: a watcher may be missing, or a host may have
+ * become silent. */
 static bool find_committed(const struct raft_supervisor *supervisor, struct raft_config *config,
                            raft_index *index, uint32_t *slot)
 {
@@ -305,6 +315,7 @@ static enum raft_spec_member member_of(uint32_t flags)
     return (flags & RAFT_MEMBER_JOINING) != 0 ? RAFT_SPEC_JOINING : RAFT_SPEC_LEARNER;
 }
 
+/* Writes an event for each node whose kind of membership differs from that in `former`. */
 static void report_changes(struct raft_supervisor *supervisor, const struct raft_spec *former)
 {
     static const uint32_t flags[RAFT_SPEC_MEMBER_KINDS] = {

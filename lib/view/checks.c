@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Each read passes the records, marks and events of the nodes to the checks (check/live.h). A
- * mark describes a log entry or a vote (shm/marks.h). A verdict is the first failure of a check; it
- * is stored as a "note", a text in the status table.
+ * Feeds the checks of a running cluster (check/live.h) from its status table, which has:
+ * - a "record" of each node: its role, term, commit index and so on;
+ * - its "marks": its newest votes, log entries and applied entries (shm/marks.h);
+ * - the events of the cluster;
+ * - "notes": texts that any process can leave for the others, found by a kind and a number.
+ *
+ * A "verdict" is the first failure of a check. It is stored as a note, so that all readers agree.
+ * The note's number is the check, and its kind is PROVED if an adapter has found the failure, or
+ * FOUND if a command has. An adapter is the process that runs a user's own program as a node.
  */
 #include "view/checks.h"
 
@@ -13,6 +19,9 @@
 #include "shm/event_text.h"
 #include "shm/marks.h"
 #include "shm/notes.h"
+
+/* The number of the note that raft_view_checks_keep() writes. It follows those of the verdicts. */
+enum { PASSED_COUNTS_NOTE = RAFT_LIVE_COUNT };
 
 static void check_event(struct raft_live *live, const struct raft_shm_event *event);
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
@@ -42,7 +51,8 @@ struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_
                                                                                         : NULL;
 }
 
-/* Adds the appends that have carried the entries which differ. Only programs have such notes. */
+/* Adds the proof of a broken check: the AppendEntries messages that have carried the entries which
+ * differ. Only adapters leave these messages in notes. */
 static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
                          const struct raft_live_result *result)
 {
@@ -57,8 +67,8 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     }
 }
 
-/* Loads the check's stored verdict; one that an adapter has proved comes first. If there is none
- * and `text` is not NULL, stores `text` as the verdict. */
+/* Loads the check's stored verdict, PROVED before FOUND. If there is none and `text` is not NULL,
+ * stores `text` as the verdict. If there is a verdict then, marks the check as broken. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)
@@ -89,9 +99,9 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     }
 }
 
-/* Reads the notes of the adapters, which say under the name of a check why it cannot be made. Then
- * loads or stores the verdict of each check. */
-static void sync_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
+/* Tells the checks what the adapters have noted: that their nodes are programs, and, under the name
+ * of a check, why it cannot be made. Then loads or stores the verdict of each check. */
+static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
         [RAFT_LIVE_ELECTION].causes = "a node votes twice; a candidate counts votes of an older "
@@ -115,9 +125,9 @@ static void sync_notes(struct raft_view_checks *checks, const struct raft_shm *s
         }
         raft_live_unread(checks->live, check, why);
         raft_live_result(checks->live, check, &result);
-        raft_view_checks_accuse(checks, shm, check,
-                                result.state == RAFT_LIVE_BROKEN ? result.text : NULL,
-                                notes[0] != NULL ? &rules[check] : NULL); /* only for programs */
+        const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
+        bool runs_program = notes[0] != NULL;
+        raft_view_checks_accuse(checks, shm, check, failure, runs_program ? &rules[check] : NULL);
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_json_free(&notes[slot]);
@@ -134,15 +144,15 @@ void raft_view_checks_keep(const struct raft_view_checks *checks, const struct r
                             result.state == RAFT_LIVE_OK ? result.judged : 0);
     }
     char *note = raft_json_text(passed);
-    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_COUNT, note);
+    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, PASSED_COUNTS_NOTE, note);
     free(note);
     raft_json_free(&passed);
 }
 
-/* Reads the note of raft_view_checks_keep(). Its number comes after those of all checks. */
+/* Tells the checks how many comparisons each has passed in an earlier command. */
 static void load_passed_counts(struct raft_live *live, const struct raft_shm *shm)
 {
-    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_COUNT);
+    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, PASSED_COUNTS_NOTE);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         raft_live_held(live, check, (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));
     }
@@ -161,18 +171,20 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
 {
     struct raft_shm_service service;
     struct raft_shm_node node;
-    uint32_t needed = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM;
+    /* LOOSE_TERM: the term that a probe shows for this leader may be an earlier one. */
+    uint32_t doubts = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM;
     if (!raft_shm_service_read(shm, slot, &service) || service.process != RAFT_SHM_PROCESS_UP ||
         !raft_shm_node_read(shm, slot, &node) || node.role != RAFT_ROLE_LEADER ||
-        (node.unknown & needed) != 0) {
+        (node.unknown & doubts) != 0) {
         return 0;
     }
     *id = node.id;
     return node.term;
 }
 
-/* Reports two nodes that lead the same term, from their records. The checks forget all leaders at
- * the event ANEW, and a node that goes on leading writes no new event. */
+/* Reports two nodes that lead the same term, from their records. Events are not enough for remote
+ * nodes: check_events() may make the checks forget all leaders, and a node that goes on leading
+ * writes no new event. */
 static void check_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -188,7 +200,9 @@ static void check_leaders_of_one_term(struct raft_live *live, const struct raft_
     }
 }
 
-/* The event ANEW says that terms may repeat from there on. It may be among the lost events. */
+/* Passes the events up to last_seq to the checks. The event ANEW says that the remote nodes may be
+ * another cluster, whose terms repeat; the checks then forget all leaders and votes. They also do
+ * that after lost events, because ANEW may be among them. */
 static void check_events(struct raft_view_checks *checks, const struct raft_shm *shm,
                          uint64_t last_seq)
 {
@@ -204,20 +218,19 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
     }
 }
 
-/* Reads the nodes before the events, because the table keeps only their newest marks (shm/marks.h).
- * Events that were overwritten before the first call are no gap: the checks begin with that call.
- * The first call reads all nodes twice, because the log of a leader is compared with what later
- * nodes have applied. */
+/* Reads the nodes before the events, because the table keeps only their newest marks. */
 void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     uint64_t lost = checks->cursor.lost;
     uint64_t last_seq = raft_shm_seq(shm);
-    uint32_t passes = checks->is_reading ? 1 : 2;
+    bool is_first_read = !checks->is_reading;
+    /* A leader's log is compared with what nodes have applied, also those in later slots. */
+    uint32_t passes = is_first_read ? 2 : 1;
     if (is_remote(shm)) {
         raft_live_remote(checks->live);
     }
-    if (!checks->is_reading) {
-        sync_notes(checks, shm); /* They tell whether the nodes are programs. */
+    if (is_first_read) {
+        exchange_notes(checks, shm); /* They tell whether the nodes are programs. */
         load_passed_counts(checks->live, shm);
     }
     for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
@@ -227,16 +240,17 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     if (is_remote(shm)) {
         check_leaders_of_one_term(checks->live, shm);
     }
-    if (checks->is_reading && checks->cursor.lost > lost) {
+    if (!is_first_read && checks->cursor.lost > lost) { /* The checks begin with the first read. */
         raft_live_gap(checks->live, checks->cursor.lost - lost);
     }
     checks->is_reading = true;
-    if (is_edited(shm)) { /* This comes last: a node is marked before it is changed. */
+    if (is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
         raft_live_edited(checks->live);
     }
-    sync_notes(checks, shm);
+    exchange_notes(checks, shm);
 }
 
+/* Has a user changed the state of a node by hand, as with `poke`? */
 static bool is_edited(const struct raft_shm *shm)
 {
     struct raft_shm_cluster cluster;
@@ -248,6 +262,8 @@ static bool is_edited(const struct raft_shm *shm)
     return is_found;
 }
 
+/* In a ROLE event, b is the new role and c the term. In a PROGRAM event, a is 1 + the check that
+ * the program has broken, or 0. */
 static void check_event(struct raft_live *live, const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER) {
@@ -276,7 +292,9 @@ static void check_marks(struct raft_live *live, const struct raft_shm *shm, uint
     }
     count = raft_shm_marks_read(shm, slot, RAFT_SHM_MARK_VOTE, marks);
     for (uint32_t i = 0; i < count; i++) {
-        raft_live_vote(live, node->id, (raft_id)marks[i].value, marks[i].index);
+        raft_id candidate = (raft_id)marks[i].value;
+        raft_term term = marks[i].index; /* Votes are filed by term. */
+        raft_live_vote(live, node->id, candidate, term);
     }
     count = raft_shm_marks_read(shm, slot, RAFT_SHM_MARK_ENTRY, marks);
     /* They are the leader's only if it led this term before and after they were read. */
@@ -307,7 +325,7 @@ static void check_node(struct raft_live *live, const struct raft_shm *shm, uint3
     if (!is_current || node.written == 0) {
         return;
     }
-    /* A probe's "loose" term may be older than the role. The node then counts as no leader. */
+    /* As in read_led_term(), a node with a loose term counts as no leader. */
     node.role = (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_ROLE_FOLLOWER : node.role;
     const struct raft_live_node seen = {.id = node.id,
                                         .incarnation = node.incarnation,

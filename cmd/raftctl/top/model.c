@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the dashboard's state up to date with events, the view and the results of commands. `real`
- * is the real time in ns. A held message is one that waits at a frozen node.
+ * Keeps the dashboard's state up to date with events, the view and the results of commands.
+ *
+ * `real` is the real time in ns. A "held" message is one that waits at a frozen node. A "place" is
+ * a row in the list of nodes or of held messages. A "step" is a command that acts on one input of a
+ * frozen node, such as `step` or `held drop`.
  */
 #include "top/model.h"
 
@@ -56,11 +59,11 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         track_freeze(model, false, event->real);
         model->timeline.term = 0;
     }
-    bool is_cluster_freeze = event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0;
-    if (is_cluster_freeze) { /* event->a is 0 for a thaw. */
+    /* In a FREEZE event, a is 0 for a thaw, and b is a mask of nodes or 0 for the whole cluster. */
+    if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) {
         track_freeze(model, event->a != 0, event->real);
     }
-    if (event->type == RAFT_SHM_EVENT_FAULT) {
+    if (event->type == RAFT_SHM_EVENT_FAULT) { /* a is the fault's id; session.c needs it. */
         model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->a : 0;
         model->healed_seq = event->seq;
     }
@@ -88,7 +91,8 @@ static void select_held(struct top_model *model)
     top_model_choose_held(model, model->held_place);
 }
 
-/* Returns the commit index for the rate, or 0 while restarted nodes have not learned it again. */
+/* Returns the commit index for the commit rate, or 0 for "not known". Restarted nodes show too low
+ * an index until there is a leader; its return to the old value must not count as commits. */
 static raft_index find_commit(const struct top_model *model)
 {
     const struct raft_view *view = &model->view;
