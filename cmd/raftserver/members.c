@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the members of the cluster for the node's status. They come from GET /members of a raftnode
- * on another host, from etcd (members_etcd.c) or from the recipe (voters.c). The supervisor finds
- * their addresses in this process's "note", a JSON text in the status table. This file also
- * compares the "foundings" of watched raftnodes: the random id that a cluster gets at its
- * bootstrap.
+ * This process stands for one server in the status table. This file finds the members of the
+ * server's cluster. There are three sources: GET /members of a raftnode, etcd (members_etcd.c), and
+ * the rule `voters` of the recipe (voters.c).
+ *
+ * A raftnode on another host is "watched": its process here only asks it for its state. Each
+ * process publishes a "note", a JSON text in the status table. The notes of all watched raftnodes
+ * are compared, to find two kinds of trouble:
+ * - A member redirects clients to another address of this node than the watched one.
+ * - Two nodes have different "foundings", the random id that a cluster gets at its bootstrap. Their
+ *   data is then that of two different clusters.
+ *
+ * The supervisor also reads the members' HTTP addresses from the note.
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,9 +24,9 @@
 #include "shm/cause.h"
 #include "shm/notes.h"
 
-static bool is_asking;          /* a GET /members is under way */
-static bool has_other_founding; /* when the last note was written */
-static char warning[160];
+static bool is_asking;               /* a GET /members is under way */
+static bool has_other_founding;      /* when the last note was written */
+static char redirect_warning[160];   /* "" = none */
 static struct raft_status last_read; /* only its configuration; config.count 0 = none was read */
 
 /* The watched nodes, by slot. An entry keeps its old value while the node's note cannot be read. */
@@ -28,6 +35,7 @@ static struct {
     char founding[sizeof probes.founding]; /* "" = none */
 } watched[RAFT_NODES_MAX];
 
+/* Converts the field "as" of GET /members to the flags of a member. */
 static uint32_t read_flags(const char *kind, bool is_joint)
 {
     /* In a joint change the answer does not say which voters are new. All count as old ones too. */
@@ -46,15 +54,15 @@ static bool uses_one_port(raft_id id, const char *text)
            endpoint.port == node->server.ports[0];
 }
 
-/* Sets `warning` if a member redirects clients to another address of this node than the watched
- * one. Members may differ in this, so the notes of all are read. */
+/* Sets `redirect_warning` if a member redirects clients to another address of this node than the
+ * watched one. Members may differ in this, so the notes of all are read. */
 static void check_redirects(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
     const struct raft_spec_node *own = raft_spec_find(spec, adapter.common.id);
     char name[16];
     (void)snprintf(name, sizeof name, "n%u", adapter.common.id);
-    warning[0] = '\0';
+    redirect_warning[0] = '\0';
     for (uint32_t slot = 0; own != NULL && slot < RAFT_NODES_MAX; slot++) {
         if (watch_find_node(slot) == 0) {
             continue;
@@ -67,7 +75,7 @@ static void check_redirects(void)
             (other.unknown & RAFT_SHM_SILENT) == 0 &&
             raft_endpoint_read_name(address, &http) == RAFT_OK &&
             (http.port != own->server.ports[0] || strcasecmp(http.host, own->server.host) != 0)) {
-            (void)snprintf(warning, sizeof warning,
+            (void)snprintf(redirect_warning, sizeof redirect_warning,
                            "redirects to it name %.72s, not its watched address: see member move",
                            address);
         }
@@ -75,6 +83,7 @@ static void check_redirects(void)
     }
 }
 
+/* Stores and publishes the members in an answer to GET /members, unless it is malformed. */
 static void handle_members_answer(void *context, struct raft_probe_answer *answer)
 {
     struct raft_json *json = NULL;
@@ -99,7 +108,7 @@ static void handle_members_answer(void *context, struct raft_probe_answer *answe
         raft_json_free(&probes.members);
         probes.members = raft_json_take(json, "members");
         probes.has_one_port = has_one_port;
-        probes_write_note(); /* before the record, which makes the supervisor read it */
+        probes_write_note(); /* first: the supervisor reads it when the members change */
         members_set(&config, (raft_index)raft_json_integer(json, "index", 0),
                     raft_json_bool(json, "committed", false));
     }
@@ -125,7 +134,7 @@ void members_ask(void)
 const char *members_cause(bool has_answered)
 {
     const char *doubt = voters_find_doubt();
-    return doubt != NULL ? doubt : has_answered ? warning : "";
+    return doubt != NULL ? doubt : has_answered ? redirect_warning : "";
 }
 
 void members_set(const struct raft_config *config, raft_index index, bool is_committed)
@@ -135,6 +144,7 @@ void members_set(const struct raft_config *config, raft_index index, bool is_com
     last_read.config_committed = is_committed;
 }
 
+/* Also compares the foundings, and keeps the result for members_status(). */
 void members_add_to_note(struct raft_json *note)
 {
     has_other_founding = members_find_other_founding() != 0;
@@ -165,8 +175,8 @@ raft_id members_find_other_founding(void)
 {
     raft_id other = 0;
     bool has_other_leader = false;
-    uint32_t nodes = 1;
-    uint32_t same = 1;
+    uint32_t nodes = 1; /* Both counts include this node. */
+    uint32_t same = 1;  /* nodes with our founding */
     for (uint32_t slot = 0; probes.founding[0] != 0 && slot < RAFT_NODES_MAX; slot++) {
         struct raft_shm_node record;
         read_founding(slot);
@@ -178,7 +188,7 @@ raft_id members_find_other_founding(void)
             same++;
         } else if (watched[slot].founding[0] != 0) {
             other = watched[slot].id;
-            has_other_leader |=
+            has_other_leader |= /* A node whose record cannot be read may lead. */
                 !raft_shm_node_read(adapter.shm, slot, &record) || record.role == RAFT_ROLE_LEADER;
         }
     }

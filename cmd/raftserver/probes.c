@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Repeats the probes of the recipe (spec/recipe.h), and publishes what they read. A probe is a
- * request, a command, or a file whose new lines are read. probes_poll() starts those that are due,
- * and on_answer() puts their answers into `reading` (probe/reading.h). tell_observers() reports
- * changes, and probes_write_note() writes them as a JSON "note" in the status table (shm/notes.h).
+ * Repeats the "probes" of the recipe (spec/recipe.h): requests, commands or log files that show the
+ * server's state. probes_poll() starts those that are due. on_answer() puts their values into
+ * `reading` (probe/reading.h), and tell_observers() reports the changes. probes_write_note()
+ * publishes the details as a "note", a JSON text in the status table. Read probes.h first.
  */
 #include "probes.h"
 
@@ -27,7 +27,7 @@
 /* The pause between two requests of a probe: QUICK_MS without a leader, CALM_MS with one, WIRE_MS
  * while messages show the state. A slow probe pauses PAUSE_FACTOR times its own duration. */
 enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
-enum { AGAIN_MS = 10 };    /* after an answer whose server is not confirmed yet */
+enum { AGAIN_MS = 10 };    /* after an early answer */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
 enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 16 };
 
@@ -35,7 +35,7 @@ enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 1
 
 struct probe_run {
     bool is_asking;
-    uint32_t confirmations; /* answers of the cluster probe (identity.c) that must come first */
+    uint32_t awaited_answers; /* of the cluster probe, before this one is asked again */
     uint64_t began_ms;
     uint64_t due_ms;
     uint64_t slow_ms;                /* the pause that the last good answer would need */
@@ -84,14 +84,14 @@ void probes_status(struct raft_node_status *status)
     }
 }
 
-/* Without a rule for the role, a term may be older than the leader that is named with it. */
+/* A term is "loose" without a rule for the role: it may be older than the leader named with it. */
 static bool has_loose_terms(void)
 {
     return raft_probe_find(reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
            raft_probe_find(reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
 }
 
-/* Reports what has changed. A role or leader that becomes unknown is no change. */
+/* Reports what differs from `told`. A role or leader that becomes unknown is no change. */
 static void tell_observers(void)
 {
     static bool had_role; /* After an unknown role, an event names no former role. */
@@ -105,7 +105,8 @@ static void tell_observers(void)
     }
     const struct raft_status *core = &now.core;
     bool has_old_term = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
-    raft_term term = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !has_old_term ? core->term : 0;
+    bool is_term_sure = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !has_old_term;
+    raft_term term = is_term_sure ? core->term : 0;
     bool is_new_term = term != told.core.term && term != 0;
     bool is_new_role = /* The event of the role also carries a new term. */
         (now.unknown & RAFT_KNOWN_ROLE) == 0 && (core->role != told.core.role || is_new_term);
@@ -212,7 +213,7 @@ void probes_write_note(void)
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
 }
 
-/* Learns from the notes of all nodes their `self`, and whether `setup` has succeeded. */
+/* Learns from all notes how each node names itself (`self`), and whether `setup` has succeeded. */
 static void read_notes(void)
 {
     const struct raft_spec *spec = reading->spec;
@@ -269,8 +270,8 @@ void probes_take_output(struct raft_span text)
     }
 }
 
-/* Reads what was added to a file. A file that is shorter or another one is read from its start.
- * With is_first its content is skipped: an earlier process wrote that. */
+/* Reads what was added to a file. A file that was cut or replaced is read from its start. With
+ * is_first its content is skipped: an earlier process wrote that. */
 static void follow_file(uint32_t index, bool is_first)
 {
     struct probe_run *run = &runs[index];
@@ -327,18 +328,18 @@ static void update_cause(struct probe_run *run, const struct raft_probe_answer *
     }
 }
 
-/* An answer is "early" if the cluster probe has not yet confirmed that it is the right server. Its
- * probe then waits for a new request of the cluster probe; an open one does not count. */
+/* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
+ * cluster probe; an open one does not count. Counts these answers, and makes that probe due. */
 static void wait_for_confirmation(uint32_t answered, bool is_early)
 {
     uint32_t cluster_probe = identity_find_probe();
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (is_early && i == answered && i != cluster_probe) {
-            runs[i].confirmations = runs[cluster_probe].is_asking ? 2 : 1;
-        } else if (answered == cluster_probe && runs[i].confirmations > 0) {
-            runs[i].confirmations--;
+            runs[i].awaited_answers = runs[cluster_probe].is_asking ? 2 : 1;
+        } else if (answered == cluster_probe && runs[i].awaited_answers > 0) {
+            runs[i].awaited_answers--;
         }
-        if (runs[i].confirmations > 0) {
+        if (runs[i].awaited_answers > 0) {
             runs[cluster_probe].due_ms = 0;
         }
     }
@@ -353,14 +354,14 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     uint64_t pause = has_no_leader ? QUICK_MS : probes.has_wire_facts ? WIRE_MS : CALM_MS;
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
     const char *why_wrong = identity_check(index, answer);
-    bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* see wait_for_confirmation() */
+    bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* "" = not confirmed yet */
     if (why_wrong != NULL) {
         save_answer(run, answer->text.bytes);
     }
     answer->failure = why_wrong != NULL && !is_early ? why_wrong : answer->failure;
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
-        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* a new failure */
+        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* Publishes a new failure. */
         run->read_ms = run->began_ms;
         reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
@@ -371,7 +372,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
         pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
         run->slow_ms = answer->is_success ? MIN(slow_pause, PROBE_MS) : run->slow_ms;
     } else {
-        pause = is_early ? AGAIN_MS : 1; /* The next answer must confirm this one. */
+        pause = is_early ? AGAIN_MS : 1; /* else a new leader, which must be read twice */
     }
     /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
@@ -393,7 +394,7 @@ void probes_poll(void)
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
         struct probe_run *run = &runs[i];
-        if (reads_output(i) || run->is_asking || run->confirmations > 0) {
+        if (reads_output(i) || run->is_asking || run->awaited_answers > 0) {
             continue;
         }
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {

@@ -4,6 +4,15 @@
  *
  * The probes run in real time, also while the cluster is frozen. What they have read is in a note
  * of the status table (shm/notes.h), for `raftctl config` and for the other nodes.
+ *
+ * Words of probes.c:
+ * - A "rule" finds one field, such as the role or the term, in the answer to a probe.
+ * - The "cluster probe" has the rule `cluster`, which shows that the right server answers. An
+ *   answer is "early" if this is not confirmed yet. It is not used, and its probe is repeated.
+ * - `setup` is a step of the recipe that must succeed once for the whole cluster.
+ * - "Wire facts" are a state that is read from the server's messages, not from probes.
+ * - The mask `unknown` of a status has a bit for each field that is NOT known (raft/known.h). Its
+ *   RAFT_SHM_* bits are flags, such as "a probe fails" (shm/cause.h).
  */
 #ifndef RAFTSERVER_PROBES_H
 #define RAFTSERVER_PROBES_H

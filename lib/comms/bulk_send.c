@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sending half of bulk.h. Sends the first packet of each queue as fragments within a window,
- * and retransmits the fragments that no report (acknowledgement) covers. After several timeouts the
- * path counts as "narrow": it may drop large datagrams, so the packets are split into smaller
- * parts. A "part" is the payload of one fragment. `append.term` is 0 if a packet has no entries.
+ * The sending half of bulk.h. Each receiver has a "link" with a queue of packets.
+ *
+ * 1. The first packet of a queue is split into "parts". Each is sent in one datagram, a "fragment".
+ *    The "window" limits how many fragments are in flight.
+ * 2. The receiver acknowledges them in a "report". When all are acknowledged, the next packet goes.
+ * 3. After a timeout the fragments in flight are sent again, and the next timeout is longer.
+ * 4. After several timeouts the path counts as "narrow": it may drop large datagrams. Then all
+ *    queued packets are split again, into smaller parts.
+ *
+ * A packet's field `append` says which log entries it carries; its term is 0 if there are none.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -51,8 +57,9 @@ static bool already_covers(const struct raft_bulk_queued *packet,
            memcmp(packet->out.body, other->body.data, other->body.bytes) == 0;
 }
 
-/* Chooses small parts if the path is narrow, or if the packet would fit into one large part. A
- * single part is never acknowledged, so its loss would go unnoticed. */
+/* On a path that may drop large datagrams, chooses small parts in two cases: the path is narrow, or
+ * the packet would be one large part. A single part gets no report, so its loss would go
+ * unnoticed. */
 static uint32_t choose_part_bytes(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
                                   const struct raft_bulk_packet *packet)
 {
@@ -274,7 +281,8 @@ static bool split_queue_smaller(struct raft_bulk *bulk, struct raft_bulk_link *l
     return true;
 }
 
-/* Handles a timeout. Both counters rise, but only a report resets `silences`. */
+/* Handles a timeout. `timeouts` decides when to slow down and to give up; a new packet can lower
+ * it. `silences` decides when the path is narrow; only a report resets it. */
 void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     link->silences++;

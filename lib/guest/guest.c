@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * A guest is a user's program as the nodes of a simulated world. This file opens it, compares its
- * nodes, and fills the report. Each node's adapter reads its messages, and calls the functions that
- * begin_world() and raft_guest_observe() list. check/live.h compares the entries of all nodes.
+ * A "guest" is a user's program that runs as the nodes of a simulated cluster, a "world". It is
+ * opened once and then used for many worlds; begin_world() resets it.
+ *
+ * Each node has an "adapter" (adapter/adapter.h), which reads the program's messages and judges
+ * that node alone. This file adds what needs several nodes. The adapters call it in two ways:
+ * - As their host (the table in begin_world): for a broken rule, a new leader, an applied command,
+ *   or a "notice", which is a hint for the user.
+ * - As their observer (the table in raft_guest_observe): for each change of role, term or log. The
+ *   entries go to guest->live (check/live.h), which compares the logs of all nodes.
+ *
+ * The first broken rule stops the world. guest->report gets the "verdict": the rule, and the
+ * messages that prove the mistake. It also gets the notices, and the timing that was measured.
  */
 #include "guest/guest.h"
 
@@ -51,7 +60,8 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
         (struct raft_sim_guest){.maker = {&raft_guest_kind, guest}, .begin = begin_world};
     guest->cluster = cluster;
     guest->given = names;
-    /* Some programs need the key "id" in messages, and some refuse it. A start with it decides. */
+    /* Some programs need the key "id" in messages, and some refuse it. So `init` is tried with the
+     * key, and the key stays if the program answers. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
     return guest;
@@ -218,6 +228,7 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     raft_adapter_newest(adapter, first->line, sizeof first->line);
 }
 
+/* Keeps the text of an append with a new entry, so that add_proof() can quote it. */
 static void remember_append(struct raft_adapter *adapter, uint64_t hash, const char *note)
 {
     struct raft_guest *guest = guest_of(adapter);
@@ -332,6 +343,7 @@ void raft_guest_judge(struct raft_guest *guest)
     }
 }
 
+/* Gives an entry to the comparison of logs. leading: the term that the node has just won, or 0. */
 static void compare_entry(struct raft_guest_node *node, const struct raft_entry *entry,
                           raft_term leading)
 {
@@ -340,6 +352,7 @@ static void compare_entry(struct raft_guest_node *node, const struct raft_entry 
                     raft_hash_words(hash, entry->data, entry->bytes), leading);
 }
 
+/* Compares the whole log of a new leader: it must have all committed entries. */
 static void compare_leader_log(void *context, enum raft_role from, enum raft_role to,
                                raft_term term)
 {
@@ -358,6 +371,7 @@ static void compare_leader_log(void *context, enum raft_role from, enum raft_rol
     }
 }
 
+/* Notes that a vote for another node was understood, so votes can be checked. */
 static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
 {
     struct raft_guest_node *node = context;
@@ -366,7 +380,8 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     node->guest->has_vote |= vote != 0 && vote != node->adapter.id;
 }
 
-/* The world's copy of the log has no gaps: entries that were not seen have the term 0. */
+/* Compares a new entry with those of the other nodes. First makes the world's copy of the log end
+ * just before it. That copy has no gaps, so entries that were not seen get the term 0. */
 static void note_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_guest_node *node = context;
@@ -400,7 +415,7 @@ static void note_term(void *context, raft_term from, raft_term to)
 }
 
 /* Measures the election timeout (the silence before a vote request) and the heartbeat interval. */
-static void note_message(void *context, bool outgoing, const struct raft_message *message)
+static void measure_timing(void *context, bool outgoing, const struct raft_message *message)
 {
     struct raft_guest_node *node = context;
     struct raft_guest_report *report = &node->guest->report;
@@ -429,7 +444,7 @@ void raft_guest_observe(struct raft_guest_node *node)
                                                  .role = compare_leader_log,
                                                  .term = note_term,
                                                  .promise = note_promise,
-                                                 .message = note_message,
+                                                 .message = measure_timing,
                                                  .appended = note_appended,
                                                  .applied = note_applied};
     raft_node_observe(&node->adapter.base, &node->observer);

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * The LMDB log (the "store") behind a journal: a write becomes a "frame" of the journal, and
- * returns after one fdatasync(). A thread copies the frames to LMDB in large transactions, if
- * possible when a snapshot has just made most of them obsolete.
+ * An LMDB log (the "store") with a faster file in front of it, the "journal":
+ * 1. A write becomes one "frame" of the journal, and returns after one fdatasync().
+ * 2. A worker thread later copies the frames from the journal's `tail` to its `head` into the
+ *    store, if possible when a snapshot has just made most of them obsolete.
+ * 3. The newest entries are read from the journal (recent.h), all others from the store, also
+ *    during a copy. Everything else that uses the store waits for the worker.
  *
- * The newest entries are read from the journal (recent.h), all others from LMDB, also during a
- * transaction. Everything else that uses the store waits for the thread.
+ * A snapshot's bytes (its "image") go into the frame if they are few. Another thread writes a large
+ * image to the store in advance (raft_log_prepare), so that its frame is small too.
  *
- * A snapshot's bytes (its image) go into the journal if they are few. Another thread writes a large
- * image to LMDB in advance (raft_log_prepare), so that the snapshot is as quick as any other write.
- *
- * Very large writes, and snapshots whose image was not prepared, go directly to LMDB, after the
- * journal was copied there. All writes do so while there is no journal file. The thread makes the
- * file only after some writes, so that a node starts quickly and an idle node needs no space. If
- * there is no space for the file, the log works without it.
+ * Very large writes, and large images that were not prepared, go "directly" to the store, after the
+ * journal was copied there. All writes do so while there is no journal file. The worker makes it
+ * only after some writes, so that a node starts quickly and an idle node needs no space; if there
+ * is no space, the log works without it. The next direct write or load then makes the journal
+ * "active".
  */
 #include "log/log_journal.h"
 
@@ -72,7 +73,7 @@ static void copy_frames(void *context)
         raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
 }
 
-/* Takes over the result of a task that has ended. */
+/* Takes over the result of the worker's task: opens the new file, or frees the copied frames. */
 static enum raft_error finish_task(struct raft_log_journal *self)
 {
     if (self->is_making) {
@@ -131,7 +132,8 @@ static enum raft_error flush_journal(struct raft_log_journal *self)
 }
 
 /* A copy is due when the journal is 3/4 full, or 5/8 right after a compaction, which leaves few
- * entries to copy. It is also due when obsolete images take space in the store. */
+ * entries to copy. It is also due after a second large image, because the older one wastes
+ * space. */
 static bool is_copy_due(const struct raft_log_journal *self)
 {
     const struct raft_journal *journal = self->journal;
@@ -161,8 +163,8 @@ static void start_due_task(struct raft_log_journal *self)
 /* -- writing ------------------------------------------------------------------------------------*/
 
 /* Starts an unused journal. The store's next transaction writes the "mark": the place where the
- * journal begins (store.h). A store with a mark but without the file last_write is taken for a
- * copied one (origin.h), so that file must be durable first. */
+ * journal begins (store.h). A store with a mark counts as a copy of a data folder (origin.h) unless
+ * it has the file last_write, which names its newest write. So that file must be durable first. */
 static enum raft_error prepare_journal_start(struct raft_log_journal *self)
 {
     if (self->journal == NULL || self->is_active) {
@@ -173,14 +175,14 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
         break_if_fatal(self, error);
         return error;
     }
-    raft_journal_start(self->journal, raft_random_system() | 1); /* 0 means no journal. */
+    raft_journal_start(self->journal, raft_random_system() | 1); /* the salt; never 0 */
     const struct raft_record_journal mark = {
         .version = RAFT_JOURNAL_VERSION,
         .salt = self->journal->salt,
         .seq = self->journal->head.seq,
         .position = self->journal->head.position,
     };
-    raft_lock(&self->store->mutex); /* Another thread may write the label. */
+    raft_lock(&self->store->mutex); /* store_image.c may run on another thread. */
     raft_store_set_mark(self->store, &mark);
     raft_unlock(&self->store->mutex);
     return RAFT_OK;
@@ -208,7 +210,7 @@ static enum raft_error append_frame(struct raft_log_journal *self, size_t bytes,
                : error;
 }
 
-/* Takes over the state of the store after one of its functions has changed it. */
+/* After a direct change with this result: takes over the summary, and activates the journal. */
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
     if (error == RAFT_OK) {
@@ -222,13 +224,13 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
     return error;
 }
 
-/* Empties the journal or starts it, before a change that goes to the store. */
+/* Empties an active journal, or starts an unused one, before a direct change of the store. */
 static enum raft_error prepare_direct_change(struct raft_log_journal *self)
 {
     enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
-        /* A backup of data.mdb from before this point would ignore the journal. A new origin
-         * (origin.h) makes such a backup detectable. */
+        /* A data.mdb restored from before this point would ignore the journal. Renewing the store's
+         * origin (origin.h) lets a later start notice such a restore. */
         error = raft_origin_renew_and_sync(&self->store->origin);
         break_if_fatal(self, error);
     }
@@ -322,7 +324,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
         raft_recent_add_image(&self->recent, snapshot, image, position + used);
         self->summary = summary;
         self->is_compacted = true;
-        self->images += !raft_frame_has_image(snapshot, image);
+        self->images += !raft_frame_has_image(snapshot, image); /* counts the large ones */
     }
     if (error == RAFT_OK && self->stores_snapshots) {
         error = flush_journal(self);

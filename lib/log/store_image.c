@@ -1,7 +1,17 @@
 /* SPDX-License-Identifier: MIT
- * The parts of an LMDB log (store.h) that another thread may write: the bytes of a snapshot (its
- * image) and the label (log.h). A new image is written beside the stored one, in short
- * transactions, so that other writers never wait long. Also frees space when the disk is full.
+ *
+ * Writes the image and the label of an LMDB log (store.h). Another thread than the log's may do
+ * this, so each transaction holds the mutex. Also frees space when the disk is full.
+ *
+ * An "image" is the bytes of a snapshot. It is stored in records of equal size, the "pieces"
+ * (image.h). A large one is stored in steps, so that other writers never wait long:
+ * 1. Each raft_store_prepare() writes one "part", two pieces, beside the old image. self->image
+ *    says whose image that is; index 0 = none, which gives it up.
+ * 2. After the last part the image is "prepared". raft_store_claim() then protects it from removal,
+ *    because the journal is about to refer to it.
+ * 3. The transaction that stores the snapshot does not write its image again.
+ *
+ * raft_store_upgrade() raises the format of the store, which images and a founding id need.
  */
 #include "base/lock.h"
 #include "log/image.h"
@@ -11,6 +21,11 @@ enum {
     PART_BYTES = 2 * RAFT_IMAGE_PIECE_BYTES, /* in one transaction */
     REMOVED_PIECES = 8                       /* removed in one transaction */
 };
+
+static bool is_read_only(const struct raft_store *self)
+{
+    return self->lock_fd < 0;
+}
 
 /* Removes up to *pieces pieces of images. Keeps the images with these two snapshot indexes, and
  * those that the journal may need (self->claimed). */
@@ -46,7 +61,7 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
         self->image = *snapshot;
     }
     uint64_t end = *done;
-    enum raft_error error = self->lock_fd < 0 ? RAFT_PERMISSION : raft_table_begin(self->table);
+    enum raft_error error = is_read_only(self) ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error == RAFT_OK) {
         error = raft_store_commit(self, put_part(self, snapshot, image, &end));
     }
@@ -63,8 +78,9 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
 enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_snapshot *snapshot,
                                    const void *image, uint64_t *done)
 {
-    /* A later part gets two attempts: with and without growth of the file. Freeing space grows the
-     * file a little, so with a third attempt an image that does not fit would fill the disk. */
+    /* After RAFT_FULL, raft_store_free_space() switches whether the file may grow. A later part
+     * gets one attempt in each mode. Freeing space grows the file a little, so with a third attempt
+     * an image that does not fit would fill the disk. */
     const int attempts = *done == 0 ? RAFT_STORE_ATTEMPTS : 2;
     enum raft_error error = RAFT_FULL;
     for (int attempt = 1; attempt <= attempts && error == RAFT_FULL; attempt++) {
@@ -166,11 +182,11 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
     bool is_new = raft_log_label_merge(&former, label);
     if (self->is_loaded && wanted != former.folder &&
         raft_folder_is_related(wanted, former.folder)) {
-        label->folder = wanted; /* A copy takes the id of its original. */
+        label->folder = wanted; /* A copied folder may take the id of its original. */
         is_new = true;
     }
     self->label = *label;
-    if (is_new && self->lock_fd < 0) {
+    if (is_new && is_read_only(self)) {
         error = RAFT_PERMISSION;
     } else if (is_new && self->is_loaded) { /* Else the load stores it. */
         error = raft_table_begin(self->table);

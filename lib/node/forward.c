@@ -1,8 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Forwards commands to the leader, and on the leader accepts forwarded commands. forward.h
- * describes the protocol. A "copy" is one packet with the present batch. This file also runs the
- * timers of waiting reads, and of the pending commands of a former leader.
+ * Forwards commands to the leader, and accepts them there. forward.h says why none runs twice.
+ *
+ * 1. Commands wait in a queue. The first ones form the "batch".
+ * 2. The batch goes to the leader in one packet, with one "part" for each command. A timer repeats
+ *    this. Each of these packets is a "copy" of the batch.
+ * 3. The leader answers each command. "Expired" means that this copy did not run it, and no later
+ *    one will (sessions.h). If no earlier copy can have run it, it goes into the next batch.
+ *    Otherwise its outcome is unknown.
+ * 4. When all commands are answered or expired, the next batch begins.
+ *
+ * The same timer serves the reads that wait, and the pending commands of a former leader.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +30,7 @@ enum {
     PAUSE_US = 20000,        /* after a refusal, or while the leader's version is unknown */
     WAIT_US = 200000,        /* for the answers to a batch; doubles with each copy */
     WAIT_US_MAX = 1600000,
-    SILENCE_US = 1000000 /* a leader that reports no features in this time is too old */
+    FEATURES_US = 1000000 /* a leader that reports no features in this time cannot take batches */
 };
 
 static void begin_batch(struct raft_native *node);
@@ -63,7 +71,7 @@ raft_index raft_node_forward_keep_pending(struct raft_native *node)
         return 0;
     }
     node->forwards.pending_end = node->now + raft_node_forward_timeout(node);
-    return UINT64_MAX;
+    return UINT64_MAX; /* All of them wait. */
 }
 
 raft_time raft_node_forward_due(const struct raft_native *node)
@@ -88,7 +96,8 @@ void raft_node_forward_soon(struct raft_native *node)
     node->forwards.due = node->now;
 }
 
-void raft_node_forward_run(struct raft_native *node)
+/* Runs the timers that have nothing to do with the batch. The time 0 means that one is off. */
+static void run_other_timers(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
@@ -103,6 +112,13 @@ void raft_node_forward_run(struct raft_native *node)
             raft_node_answer_unknown(node, 0);
         }
     }
+}
+
+/* Sends the batch if a leader is known that accepts batches. Otherwise waits, or gives up. */
+void raft_node_forward_run(struct raft_native *node)
+{
+    struct raft_forwards *forwards = &node->forwards;
+    run_other_timers(node);
     if (forwards->count == 0 || node->now < forwards->due) {
         return;
     }
@@ -117,7 +133,7 @@ void raft_node_forward_run(struct raft_native *node)
     } else if (forwards->leader == node->options.core.id ||
                (raft_node_features(&node->base, forwards->leader) & RAFT_FEATURE_FORWARDS) != 0) {
         send_batch(node);
-    } else if (node->now - forwards->since >= SILENCE_US) {
+    } else if (node->now - forwards->since >= FEATURES_US) {
         raft_node_forward_stop(node, RAFT_REPLY_NOT_LEADER);
     } else {
         forwards->due = node->now + PAUSE_US;
@@ -176,7 +192,7 @@ static void begin_batch(struct raft_native *node)
 }
 
 /* Ends the batch when each command is answered or expired. Expired ones stay for the next batch. */
-static void close_batch(struct raft_native *node)
+static void close_batch_if_done(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward **link = &forwards->first;
@@ -216,6 +232,8 @@ static bool update_leader(struct raft_native *node)
     return status.leader != 0;
 }
 
+/* Sends a copy with the commands that are still open, and sets the timer for the next copy. If this
+ * node has become the leader, it takes the copy itself. */
 static void send_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -256,6 +274,7 @@ static void send_batch(struct raft_native *node)
     free(parts);
 }
 
+/* Handles the answer to one command of the batch. Ignores answers to an earlier batch. */
 void raft_node_forward_reply(struct raft_native *node, const struct raft_packet *packet)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -282,7 +301,7 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
     } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only_packet) {
         forward->is_expired = true; /* Its only copy did not run, so the next batch takes it. */
         forwards->expired++;
-        close_batch(node);
+        close_batch_if_done(node);
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
         answer_command(node, forward, RAFT_REPLY_UNKNOWN, reply);
     } else {
@@ -299,7 +318,7 @@ static void answer_command(struct raft_native *node, struct raft_forward *forwar
     forward->is_answered = true;
     forwards->missing--;
     forwards->copies = RAFT_FORWARD_SOME; /* The rest of the batch may have run too. */
-    close_batch(node);
+    close_batch_if_done(node);
     done(context, status, reply->index, reply->result);
 }
 
@@ -324,9 +343,9 @@ static void handle_refusal(struct raft_native *node, const struct raft_packet *p
 
 /* -- on the leader ------------------------------------------------------------------------------*/
 
-/* Whether the packet is a duplicate or outdated. A duplicate may get the answer "expired", and the
- * sender would wrongly conclude that the command never ran. An outdated packet is not needed: the
- * newer one has all unanswered commands. */
+/* Whether the packet is a duplicate or outdated; if not, records it as its sender's newest. A
+ * duplicate may get the answer "expired", and the sender would wrongly conclude that the command
+ * never ran. An outdated packet is not needed: the newer one has all unanswered commands. */
 static bool is_duplicate(struct raft_native *node, const struct raft_packet *packet)
 {
     if (packet->from == node->options.core.id) {
@@ -341,6 +360,8 @@ static bool is_duplicate(struct raft_native *node, const struct raft_packet *pac
     return false;
 }
 
+/* Turns each part into a request of its own, `single`, as if a client had sent it. pop_part()
+ * writes the part's position into the client id of that request. */
 void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_address no_address = {.bytes = 0};

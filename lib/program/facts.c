@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps role, term, vote and leader of the program up to date from the messages that it sends;
- * begin with raft_facts_sent() at the end. facts_received.c handles the other direction,
- * facts_log.c keeps the log, and rules*.c judge the messages. facts_state.h explains the state.
+ * The "facts" are the state of a user's program, as its messages show it. This file reads the
+ * messages that the program sends; begin with raft_facts_sent() at the end:
+ * - A request for votes shows a candidate, and an append shows a leader.
+ * - A reply to a request for votes shows its vote.
+ * - A reply to an append shows a follower, its leader, and the entries that it has accepted.
+ *
+ * A reply says little alone, so each request is kept, and is looked up for its reply. A field that
+ * raftctl does not find is "missing", and one that it does not understand is "unread". The
+ * "promise" is the term, vote and acknowledged index that the program must still know after a
+ * restart. NOTIFY() reports a change to the observers, as raftctl's own nodes do.
+ *
+ * facts_received.c handles the other direction, facts_log.c keeps the log, and rules*.c judge the
+ * messages. facts_state.h explains the state.
  */
 #include "program/facts.h"
 
@@ -144,6 +154,8 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 
 /* -- what the program sends ---------------------------------------------------------------------*/
 
+/* The first request of a term makes the program a candidate that has voted for itself, and shows
+ * where its log ends. A pre-vote changes nothing. */
 static void on_vote_request(struct raft_facts *facts, const struct raft_program_message *message)
 {
     const struct raft_message *meaning = &message->meaning;
@@ -183,9 +195,10 @@ static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiv
     bool is_count_unknown =
         votes <= facts->options.config.count / 2 &&
         (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
-    /* For a leader without a seen election, the trace has the receiver of its first append. */
-    NOTIFY(facts, trace, RAFT_TRACE_WON, is_count_unknown && vote == 0 ? receiver : 0,
-           is_count_unknown ? 0 : votes, facts->options.config.count);
+    /* If no election was seen, the trace names the receiver of the first append as its peer. */
+    raft_id shown_peer = is_count_unknown && vote == 0 ? receiver : 0;
+    uint32_t shown_votes = is_count_unknown ? 0 : votes; /* 0 = unknown */
+    NOTIFY(facts, trace, RAFT_TRACE_WON, shown_peer, shown_votes, facts->options.config.count);
     enum raft_role from = facts->role;
     facts->role = RAFT_ROLE_LEADER;
     NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
@@ -224,12 +237,14 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     note_promise(facts, meaning->term, vote, 0);
     peer->refused = append->prev_index < peer->refused ? 0 : peer->refused; /* sent again */
     raft_rules_judge_append(facts, message, is_new_leader);
+    /* A new leader shows a lower commit index than we have concluded, and has not restarted. */
     bool is_first_process = facts->rules.process == 1;
     facts->is_commit_doubted |= is_new_leader && is_first_process && append->commit < facts->commit;
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);
 }
 
+/* Notes a vote that the program grants or refuses. A vote is given in the term of the request. */
 static void on_vote_reply(struct raft_facts *facts, const struct raft_program_message *message,
                           const struct raft_program_request *request)
 {
@@ -277,11 +292,11 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
                            raft_index match)
 {
     if (!raft_facts_has_prev(request->missing)) {
-        match = 0;
+        match = 0; /* It is not known where the entries belong. */
     } else if (match - request->prev.index <= request->count) {
         raft_facts_take_entries(facts, request->prev, request->entries,
                                 (uint32_t)(match - request->prev.index));
-    } else if (match == request->last.index) {
+    } else if (match == request->last.index) { /* Only the end of the entries is known. */
         raft_facts_take_entries(facts, request->last, NULL, 0);
     }
     raft_facts_follow_commit(facts, request->commit, match);
@@ -291,6 +306,8 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     raft_program_request_free_entries(request);
 }
 
+/* A reply to an append of the present term shows that the program follows that leader. If its
+ * result is reliable, it also shows whether their logs match (facts->following). */
 static void on_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
                             struct raft_program_request *request)
 {
@@ -300,12 +317,13 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     if (request == NULL) {
         return;
     }
-    /* is_read: we can rely on the result of the reply. Not for a snapshot, because a program may
-     * answer before it has installed it. A reply with a higher term is always a refusal. */
-    bool is_read = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
-                   !request->is_snapshot && meaning->term <= request->term;
-    if (is_read) {
-        raft_facts_raise_term(facts, reply->ok ? request->term : 0, RAFT_ROLE_FOLLOWER);
+    /* The result says something about the log, except in three cases: it is missing; it is for a
+     * snapshot, which may not be installed yet; or it only refuses an old term. */
+    bool is_reliable = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
+                       !request->is_snapshot && meaning->term <= request->term;
+    if (is_reliable) {
+        raft_term accepted_term = reply->ok ? request->term : 0; /* 0 raises nothing. */
+        raft_facts_raise_term(facts, accepted_term, RAFT_ROLE_FOLLOWER);
         raft_rules_judge_reply(facts, message, request);
     }
     if (request->term != facts->term) {
@@ -319,15 +337,15 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
      * appended". That does not count as a refusal. */
     raft_index acked = find_acked(facts);
-    bool is_heartbeat = is_read && request->last.index == request->prev.index &&
+    bool is_heartbeat = is_reliable && request->last.index == request->prev.index &&
                         raft_facts_has_prev(request->missing);
     facts->accepts_heartbeats |= is_heartbeat && reply->ok;
     if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= acked &&
         !facts->rules.is_exact) {
         raft_facts_follow_commit(facts, request->commit, 0);
-        is_read = false;
+        is_reliable = false;
     }
-    if (!is_read) {
+    if (!is_reliable) {
         facts->following = RAFT_SUBSTATE_JOINED;
         return;
     }
@@ -391,7 +409,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     struct raft_message shown = raft_program_shown(whole);
     if (shown.type == RAFT_MESSAGE_APPEND_REPLY && shown.append_reply.ok && request == NULL &&
         shown.append_reply.index == 0) {
-        shown.append_reply.hint_term = RAFT_UNREAD; /* It is not known what it has accepted. */
+        shown.append_reply.hint_term = RAFT_UNREAD; /* means "result unknown" (raft/known.h) */
     }
     NOTIFY(facts, message, true, &shown);
 }

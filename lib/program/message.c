@@ -179,8 +179,9 @@ char *raft_program_add_id(struct raft_span line, uint64_t id)
     return text;
 }
 
-/* MARK() sets a field to RAFT_UNREAD if one of the keys in the mask is missing. A negative term
- * counts as missing too, except at index 0. Both kinds of reply use the hints of append_reply. */
+/* A struct raft_message has no flags for missing fields. So MARK() puts RAFT_UNREAD into a term or
+ * the commit index if a key in the mask is missing; raft/known.h lists these places. A term of -1
+ * counts as missing too, except at index 0, where it means an empty log. */
 struct raft_message raft_program_shown(const struct raft_program_message *message)
 {
 #define MARK(place, mask) ((place) = (missing & (mask)) != 0 ? RAFT_UNREAD : (place))
@@ -196,7 +197,7 @@ struct raft_message raft_program_shown(const struct raft_program_message *messag
         MARK(shown.append.commit, BIT(LEADER_COMMIT));
     } else if (shown.type == RAFT_MESSAGE_SNAPSHOT) {
         MARK(shown.snapshot.term, BIT(LAST_INCLUDED_INDEX) | BIT(LAST_INCLUDED_TERM));
-    } else {
+    } else { /* Both kinds of reply use these two fields as markers. */
         shown.append_reply.hint_index = RAFT_UNREAD;
         MARK(shown.append_reply.hint_term, BIT(VOTE_GRANTED) | BIT(SUCCESS));
     }

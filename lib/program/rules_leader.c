@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * The rules for leaders: a leader steps down when it reads a higher term, needs the votes of a
- * majority, only appends to its log, and commits only what a majority has. A rule is not judged
- * while "unread" messages or fields, which were not understood, could explain what the leader does.
- * rules.h explains the fields: `explained` is the highest commit index that is known to be allowed,
- * and `is_exact` means that the program's protocol is known.
+ * Judges a user's program as a leader, by its messages alone. There are four rules:
+ * - It steps down when it learns of a higher term (judge_late_leader).
+ * - It has the votes of a majority (judge_election).
+ * - It only appends to its log (judge_length).
+ * - It commits only what a majority has, and counts copies only in its own term (judge_commit).
+ *
+ * A false report is worse than a missed one. A message or field that raftctl does not understand is
+ * "unread", and may be a vote or an acknowledgement. So it sets a flag has_unread_*, which turns
+ * off the rules that count those. If the program's protocol is known (`is_exact`), fewer doubts
+ * apply.
+ *
+ * The raft_rules_*() functions collect the evidence in facts->rules (rules.h). `explained` is the
+ * commit index up to which nothing remains to be judged. VERDICT() names the rule, the term, and
+ * the messages that prove the mistake.
  */
 #include <stdio.h>
 #include <string.h>
@@ -37,9 +46,10 @@ static void note_higher_term(struct raft_facts *facts, const struct raft_program
                                            .seq = facts->seq};
 }
 
-/* Reports a leader that goes on after it has read a higher term. A correct program may repeat old
- * messages or print them late. So an append counts only if it comes an election timeout after the
- * read, and its receiver has refused the previous one. */
+/* Reports a leader that goes on after it has learnt of a higher term; higher->read is the time of
+ * that. A correct program may repeat old messages or print them late. So an append counts only if
+ * it comes an election timeout later, and its receiver has refused the previous one. The counted
+ * appends must span half a timeout. */
 static void judge_late_leader(struct raft_facts *facts, const struct raft_program_message *message)
 {
     struct raft_program_higher *higher = &facts->rules.higher;
@@ -83,11 +93,11 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
                          !raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
     rules->has_unread_replication |= may_replicate;
     rules->has_unread_votes |= request == RAFT_MESSAGE_VOTE;
-    rules->has_unread_commit |=
-        is_received &&
-        !raft_program_matches("read read_ok write write_ok cas cas_ok error", message->type);
+    bool is_client_traffic =
+        raft_program_matches("read read_ok write write_ok cas cas_ok error", message->type);
+    rules->has_unread_commit |= is_received && !is_client_traffic;
     if (is_received && facts->role == RAFT_ROLE_CANDIDATE) {
-        rules->unread_term = facts->term;
+        rules->unread_term = facts->term; /* It may be a vote in this term. */
     }
     /* A request that may change the log counts like an append of a later leader. */
     if (is_received && message->reply_to < 0 &&
@@ -127,6 +137,8 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
     note_unread(&facts->rules, message);
 }
 
+/* Notes what a message to the program shows: how far it may commit, a higher term, a refusal of its
+ * own term, or an acknowledgement. */
 void raft_rules_received(struct raft_facts *facts, const struct raft_program_message *message,
                          const struct raft_program_request *request)
 {
@@ -160,7 +172,8 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
 
 /* -- commits ------------------------------------------------------------------------------------*/
 
-/* A node that the program has never asked for a vote may be a learner, and does not count. */
+/* Returns how many nodes vote. One that the program has never asked for a vote may be a learner,
+ * and does not count. */
 static uint32_t count_voters(const struct raft_facts *facts)
 {
     uint64_t asked = facts->rules.asked | raft_facts_bit(facts, facts->options.self);
@@ -217,13 +230,14 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
     }
-    /* The leader commits entries that were refused, so we may have misread the refusal. If it even
-     * tells that commit index to a refuser, commits are no longer judged. */
+    /* The leader commits entries that seem refused, so we may have misread the refusal: no report.
+     * If it even sends this commit index to a node that has refused, commits are not judged
+     * again. */
     if (refusers != 0 && !rules->is_exact) {
         rules->has_unread_replication = (refusers & raft_facts_bit(facts, message->to)) != 0;
         return;
     }
-    rules->explained = commit;
+    rules->explained = commit; /* It is judged only once. */
     /* An entry of an older term may have been committed earlier, without our knowledge. */
     bool may_be_inherited = rules->has_unread_commit || rules->may_inherit;
     bool is_allowed = term < facts->term ? may_be_inherited : commit <= majority_index;
@@ -272,7 +286,7 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     bool are_votes_known = !rules->has_unread_votes && rules->unread_term != facts->term &&
                            rules->campaign == facts->term;
-    bool needs_own_vote = votes - 1 <= count_voters(facts) / 2;
+    bool needs_own_vote = votes - 1 <= count_voters(facts) / 2; /* The others are no majority. */
     if (are_votes_known && needs_own_vote) {
         raft_rules_use_own_vote(facts, message->id);
     }
@@ -291,6 +305,21 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     }
 }
 
+/* At a leader's first append, notes what it may know from before the messages that we have seen.
+ * Such knowledge excuses a commit without visible acknowledgements. */
+static void note_inherited(struct raft_facts *facts, const struct raft_append *append)
+{
+    struct raft_program_rules *rules = &facts->rules;
+    /* Its first commit index may come from a snapshot or from the disk. */
+    rules->explained = MAX(rules->explained, append->commit);
+    /* If it sends 0, and its first process began with data, the stored index may come later. */
+    rules->may_inherit = append->commit == 0 && rules->process == 1 &&
+                         (rules->restart_term > 0 || facts->log.base > 0);
+    /* An earlier process may have led this term, and got acknowledgements unseen by us. */
+    bool saw_no_election = rules->asked_term == 0 && rules->appends_seq == 0;
+    rules->resumed_term = saw_no_election || facts->term == rules->restart_term ? facts->term : 0;
+}
+
 void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program_message *message,
                              bool is_new)
 {
@@ -299,15 +328,7 @@ void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program
     rules->has_unread_votes |= rules->campaign == 0; /* No request for votes was seen. */
     if (is_new) {
         judge_election(facts, message);
-        /* Its first commit index may come from a snapshot or from the disk. */
-        rules->explained = MAX(rules->explained, append->commit);
-        /* If that index is 0, a process that began with older data may show it only later. */
-        rules->may_inherit = append->commit == 0 && rules->process == 1 &&
-                             (rules->restart_term > 0 || facts->log.base > 0);
-        /* An earlier process may have led this term, and got acknowledgements unseen by us. */
-        bool saw_no_election = rules->asked_term == 0 && rules->appends_seq == 0;
-        rules->resumed_term =
-            saw_no_election || facts->term == rules->restart_term ? facts->term : 0;
+        note_inherited(facts, append);
     }
     if (!raft_facts_has_prev(message->missing)) {
         return;

@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Controls the clock of a user's program by ptrace: keeps a table of its threads, and handles their
- * stops. inject.c prepares a program after execve(), waits.c converts timeouts, and timers.c
- * timerfds. A place in the table with tid 0 is free. A thread's timeout (inside.h) has its index.
+ * Controls the clock of a user's program by ptrace. The program reads its clock from memory that
+ * inject.c puts into each process after execve() (thread->page, inside.h). This file keeps a table
+ * of the threads, and raft_tracer_handle() handles their stops. A thread stops for these reasons:
+ * - It makes a system call that involves time. A seccomp filter causes this stop (calls.h); waits.c
+ *   and timers.c then convert the timeout to real time.
+ * - It creates a thread or process, runs execve(), or gets a signal.
+ * - The clock must change. raft_tracer_stop() interrupts all threads, and they stay stopped until
+ *   raft_tracer_set() has written the new clock into each process.
+ * - A signal such as SIGSTOP has "paused" it. A change of the clock does not end a pause.
+ *
+ * A place in the table with tid 0 is free. A thread's index in the table also chooses the place for
+ * its converted timeout in the injected memory.
  */
 #include "program/tracer.h"
 
@@ -32,7 +41,7 @@ struct raft_tracer {
     bool is_stopping;   /* threads that stop are held until raft_tracer_set() */
     uint64_t paused_at; /* real time at which the last thread was paused; 0 = one runs */
     struct raft_program_time (*read_time)(void);
-    int count; /* threads from here on are unused */
+    int count; /* threads[count] and later ones were never used */
     struct raft_tracee threads[THREADS_MAX];
 };
 
@@ -62,6 +71,8 @@ static struct raft_tracee *find_or_add(struct raft_tracer *tracer, pid_t tid)
     return thread;
 }
 
+/* Converts the system call that the thread begins, and resumes it. The thread stops again at the
+ * end of the call if raft_waits_leave() has work to do there. */
 static void enter_call(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     size_t place = (size_t)(thread - tracer->threads);
@@ -92,15 +103,16 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     return tracer;
 }
 
-/* Decides whether the thread must stop at each system call. The light filter lets the waits of a Go
- * program pass, which is right only while the clock has real speed. */
+/* Decides whether the thread must stop at each system call (is_watched). The light filter lets the
+ * waits of a Go program pass unconverted, which is right only while the clock has real speed. */
 static void choose_stops(const struct raft_tracer *tracer, struct raft_tracee *thread)
 {
-    const uint64_t real_speed = UINT64_C(1) << 32;
+    const uint64_t real_speed = UINT64_C(1) << 32; /* A rate has 32 bits after the point. */
     thread->is_watched = thread->is_go && tracer->clock.rate != real_speed;
 }
 
-/* Resumes a thread after a PTRACE_EVENT_STOP. */
+/* Resumes a thread after a PTRACE_EVENT_STOP, and restarts its wait. A paused thread stays paused:
+ * PTRACE_LISTEN only reports when it is continued. */
 static void resume(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     choose_stops(tracer, thread);
@@ -142,6 +154,7 @@ static void handle_stop(struct raft_tracer *tracer, struct raft_tracee *thread, 
     if (thread->is_paused && tracer->paused_at == 0 && are_all_paused(tracer)) {
         tracer->paused_at = raft_clock_read(CLOCK_BOOTTIME);
     }
+    /* After a pause with a missed change, the threads are held until they get the new clock. */
     tracer->is_stopping |= !thread->is_paused && has_missed_change(tracer);
     if (!tracer->is_stopping && thread->is_known) {
         resume(tracer, thread);
@@ -153,7 +166,8 @@ static uintptr_t cpu_time_address(const struct raft_tracee *thread)
     return thread->page + RAFT_INSIDE_CLOCK + offsetof(struct raft_inside, used);
 }
 
-/* Adds the processor time that the thread's process has used at the former rate. */
+/* The program's processor time runs at the rate of its clock too. Before the rate changes, this
+ * adds the time that the process has used at the former rate. */
 static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
 {
     struct raft_inside_used used;
@@ -169,7 +183,8 @@ static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
     }
 }
 
-/* Handles clone, fork and vfork. */
+/* Handles clone, fork and vfork. The child's first stop may come before this event of its parent.
+ * The child is then held until here, where it gets the parent's data (is_known). */
 static void handle_child(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
 {
     unsigned long tid = 0;
@@ -245,7 +260,7 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
     case PTRACE_EVENT_VFORK_DONE:
         thread->is_forking = false;
         break;
-    default:
+    default: /* a signal, or the entry or exit of a system call */
         if (WSTOPSIG(status) != CALL_STOP) {
             raft_waits_signal(thread, WSTOPSIG(status));
             raft_tracee_resume(thread, PTRACE_CONT, WSTOPSIG(status));
@@ -312,12 +327,13 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     /* The sequence lock of inside.h: a read that this change has interrupted is repeated. */
     clock->begin++;
     clock->end++;
-    /* A paused program has not seen how far the former clock went on. */
+    /* The clock never goes back below `least`. A paused program has not seen it since the pause. */
     clock->least = raft_inside_shown(
         &former, tracer->paused_at != 0 ? tracer->paused_at : raft_clock_read(CLOCK_BOOTTIME));
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;
+    /* The clock stands still, but was stepped forward. Steps count as processor time. */
     bool stays_stopped = former.rate == 0 && time->rate == 0;
     if (stays_stopped && time->shown > clock->least) {
         clock->steps += time->shown - clock->least;

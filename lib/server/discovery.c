@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: MIT
- * Keeps the endpoints of all nodes, from the cluster file, the program and the log (discovery.h).
- * search.c turns them into addresses, and tries another one while a node is silent. */
+ *
+ * Keeps the table of known nodes (search.h). An endpoint is a host and a port; the host may be a
+ * name. Each node has up to three:
+ * - `given` comes from the cluster file (raft_discovery_begin) or from the program that embeds this
+ *   node (raft_discovery_offer).
+ * - `logged` comes from the configuration in the log (raft_discovery_update).
+ * - `current` is the numeric one to which the transport, "comms", sends. search.c makes it from one
+ *   of the other two, and tries another address while the node is silent.
+ *
+ * Port 0 means that there is no such endpoint. A peer with a host name may run at an address that
+ * was not tried yet, so it "delays the bootstrap": this node does not found a second cluster
+ * meanwhile.
+ */
 #include "server/discovery.h"
 
 #include <stdlib.h>
@@ -32,11 +43,12 @@ static struct known_node *find_or_add(struct raft_discovery *discovery, raft_id 
     return node;
 }
 
-void raft_discovery_begin(struct raft_server *server, const struct raft_known_endpoints *known)
+/* Learns the address family, and whether packets have a key, from the socket of this node. */
+static void inspect_own_socket(struct raft_server *server, const struct raft_endpoint *bound)
 {
     struct raft_discovery *discovery = server->discovery;
     union raft_socket_address address;
-    if (raft_endpoint_parse(&known->numeric[0], &address) == RAFT_OK) {
+    if (raft_endpoint_parse(bound, &address) == RAFT_OK) {
         struct raft_peers *peers = raft_network_peers(server->options.udp);
         bool is_keyless = peers != NULL && peers->seal == NULL;
         discovery->peers = peers;
@@ -44,6 +56,13 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         /* Without a key, a node that is bound to all addresses must look up its own name. */
         discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : NULL;
     }
+}
+
+void raft_discovery_begin(struct raft_server *server, const struct raft_known_endpoints *known)
+{
+    struct raft_discovery *discovery = server->discovery;
+    union raft_socket_address address;
+    inspect_own_socket(server, &known->numeric[0]);
     for (uint32_t i = 0; i < known->count; i++) {
         struct known_node *node = find_or_add(discovery, known->list[i].id);
         ASSERT(node != NULL); /* There are at most RAFT_NODES_MAX nodes. */
@@ -52,6 +71,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
         if (raft_endpoint_parse(&node->given, &address) == RAFT_OK) {
             node->current = node->given;
         } else if (node->given.port != 0) { /* It has a host name. */
+            /* This node delays its own bootstrap only if it is alone: see ALONE_TIMEOUTS. */
             bool is_alone = known->count == 1 && strcmp(node->given.host, "localhost") != 0;
             raft_search_delay_bootstrap(discovery, node, is_alone || !is_self(discovery, node));
         }
@@ -71,7 +91,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     raft_search_delay_bootstrap(discovery, node, false);
     node->given = *endpoint;
     node->uses_given = true;
-    node->current = (struct raft_endpoint){.port = 0}; /* so that comms gets even the same one */
+    node->current = (struct raft_endpoint){.port = 0}; /* Comms gets even an unchanged one. */
     if (endpoint->port == 0) {
         raft_comms_forget(discovery->server->comms, endpoint->id);
     }
@@ -107,7 +127,7 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
         bool is_new = endpoints->endpoint.port != 0 &&
                       !raft_endpoint_is_same(&endpoints->endpoint, &node->logged.endpoint);
         node->logged = *endpoints;
-        if (is_new) {
+        if (is_new) { /* It is tried first, and clients are redirected to it. */
             node->uses_given = false;
             node->silent_since = raft_clock_ns();
             raft_mailbox_introduce(server->mailbox, &endpoints->endpoint);

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Clients that write and read without end, one operation at a time each. They retry a command at
- * any node until it is answered. Faulty ones send it to two nodes at once, miss an answer, pause
- * for a long time, or give up: then its outcome is unknown and they use the next number.
+ * Simulated clients that write and read without end. A client has a `number` and one operation at a
+ * time, which `seq` identifies. Its timer starts an operation, or sends the open one again. Its
+ * "target" is the node that has just answered or was named as leader, else a random node.
+ *
+ * Any client misbehaves now and then, at random (draw_misbehaviour). It sends a request to two
+ * nodes, ignores an answer, pauses for long, or gives up an operation, whose outcome is then
+ * unknown.
  *
  * A failed run is simplified by setting its random choices to 0 (choices.h). So each draw is made
  * such that 0 lets the client be idle or slow.
@@ -17,30 +21,30 @@
 
 enum {
     LONG_PAUSE_FACTOR = 50,
-    REST_ODDS = 1024, /* a client rests for REST_US before one of so many operations */
-    REST_US = 1000 * 1000,
+    IDLE_ODDS = 1024, /* a client is idle for IDLE_US before one of so many operations */
+    IDLE_US = 1000 * 1000,
     PAUSE_US = 20 * 1000,
     PAUSE_MIN_US = 1000,
     KEYS = 5,
     SMALL_VALUE_MAX = 64,
     LARGE_VALUE_MAX = 20000,
     MAGNITUDES = 8, /* a large value has at most LARGE_VALUE_MAX >> 0..7 bytes */
-    NAME_BYTES = 24 /* of an operation: the id of its client, and its number */
+    NAME_BYTES = 24 /* of an operation: the id of its client, and its seq */
 };
 /* A command is drawn as a number below KINDS: 0 to 10 are small puts, 13 to 15 are gets. */
 enum { LARGE_PUT = 11, DELETE = 12, KINDS = 16 };
 
 struct raft_sim_client {
-    uint32_t number;
-    uint64_t seq;  /* number of the present operation */
-    uint64_t turn; /* counts its timers; only the newest one is valid */
+    uint32_t number; /* its index in sim->clients */
+    uint64_t seq;    /* counts its operations */
+    uint64_t timer;  /* counts its timers; only the newest one is valid */
     raft_id target;
-    bool open;        /* an operation has no answer yet */
-    bool redirected;  /* the next request goes to target, not to a random node */
-    bool read;        /* the operation goes by read index, without a log entry */
-    raft_index heard; /* the newest index in an answer */
-    raft_index known; /* the value of `heard` when the operation began */
-    uint8_t *command; /* of the operation, RAFT_KV_COMMAND_BYTES_MAX */
+    bool is_open;      /* an operation has no answer yet */
+    bool keeps_target; /* the next request goes to target, not to a random node */
+    bool read;         /* the operation goes by read index, without a log entry */
+    raft_index heard;  /* the newest index in an answer */
+    raft_index known;  /* the value of `heard` when the operation began */
+    uint8_t *command;  /* of the operation, RAFT_KV_COMMAND_BYTES_MAX */
     size_t command_bytes;
 };
 
@@ -48,7 +52,7 @@ static uint32_t stream_of(uint32_t number);
 static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
                           enum raft_check_outcome outcome, const struct raft_reply *reply);
 static bool draw_misbehaviour(struct raft_sim *sim, const struct raft_sim_client *client);
-static void schedule_turn(struct raft_sim *sim, struct raft_sim_client *client, raft_time delay);
+static void set_timer(struct raft_sim *sim, struct raft_sim_client *client, raft_time delay);
 static void start_operation(struct raft_sim *sim, struct raft_sim_client *client);
 static void maybe_change_target(struct raft_sim *sim, struct raft_sim_client *client);
 static void send_command(struct raft_sim *sim, struct raft_sim_client *client);
@@ -64,7 +68,7 @@ void raft_sim_start_workload(struct raft_sim *sim, const struct raft_sim_workloa
     for (uint32_t i = 0; i < workload->clients; i++) {
         sim->clients[i] = (struct raft_sim_client){.number = i};
         sim->clients[i].command = raft_malloc(RAFT_KV_COMMAND_BYTES_MAX);
-        schedule_turn(sim, &sim->clients[i], raft_sim_draw(sim, stream_of(i), 0, 50 * 1000));
+        set_timer(sim, &sim->clients[i], raft_sim_draw(sim, stream_of(i), 0, 50 * 1000));
     }
     raft_sim_inject_begin(sim);
 }
@@ -82,6 +86,8 @@ void raft_sim_clients_rest(struct raft_sim *sim, bool rest)
     sim->clients_rest = rest;
 }
 
+/* For stories and tests: sends one put of the key "x". No client of this file waits for the answer
+ * or retries; `number` is only the address to which the answer goes. */
 void raft_sim_request(struct raft_sim *sim, raft_id to, uint32_t number,
                       const struct raft_session_name *name, const char *value)
 {
@@ -99,30 +105,31 @@ void raft_sim_request(struct raft_sim *sim, raft_id to, uint32_t number,
     raft_sim_network_post(sim, &packet, &address, 0);
 }
 
-/* Starts the next operation, or sends the open one again. */
+/* Starts the next operation, or sends the open one again. `turn` is the value that client->timer
+ * had when this timer was set. */
 void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t turn)
 {
-    if (number >= sim->workload.clients || sim->clients[number].turn != turn) {
+    if (number >= sim->workload.clients || sim->clients[number].timer != turn) {
         return;
     }
     struct raft_sim_client *client = &sim->clients[number];
-    if (!client->redirected) {
+    if (!client->keeps_target) {
         client->target = pick_node(sim, number);
     }
-    client->redirected = false;
-    if (client->open && draw_misbehaviour(sim, client)) {
+    client->keeps_target = false;
+    if (client->is_open && draw_misbehaviour(sim, client)) { /* It gives up. */
         sim->counts.unknown++;
         end_operation(sim, client, RAFT_CHECK_UNKNOWN, NULL);
     }
-    if (!client->open && sim->clients_rest) {
-        raft_sim_schedule(sim, sim->now + PAUSE_US, RAFT_SIM_EVENT_CLIENT, number, client->turn);
+    if (!client->is_open && sim->clients_rest) { /* Checks again later. */
+        raft_sim_schedule(sim, sim->now + PAUSE_US, RAFT_SIM_EVENT_CLIENT, number, client->timer);
         return;
     }
-    if (!client->open && raft_sim_below(sim, stream_of(number), REST_ODDS) == 0) {
-        schedule_turn(sim, client, REST_US);
+    if (!client->is_open && raft_sim_below(sim, stream_of(number), IDLE_ODDS) == 0) {
+        set_timer(sim, client, IDLE_US);
         return;
     }
-    if (!client->open) {
+    if (!client->is_open) {
         start_operation(sim, client);
         maybe_change_target(sim, client);
     }
@@ -136,7 +143,7 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
                    (unsigned long long)reply->seq, number, raft_reply_status_name(reply->status),
                    (unsigned long long)reply->index);
     if (number >= sim->workload.clients || sim->clients[number].seq != reply->seq ||
-        !sim->clients[number].open) {
+        !sim->clients[number].is_open) {
         return;
     }
     struct raft_sim_client *client = &sim->clients[number];
@@ -148,22 +155,22 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
     }
     if (reply->status == RAFT_REPLY_OK) {
         sim->counts.answered++;
-        client->redirected = true; /* It stays with this node. */
+        client->keeps_target = true;
         end_operation(sim, client, RAFT_CHECK_DONE, reply);
     } else if (reply->status == RAFT_REPLY_EXPIRED) {
         sim->counts.unknown++;
         end_operation(sim, client, RAFT_CHECK_UNKNOWN, reply);
     } else {
         sim->counts.refused++;
-        client->redirected = reply->leader != 0 && reply->leader != client->target;
-        client->target = client->redirected ? reply->leader : client->target;
+        client->keeps_target = reply->leader != 0 && reply->leader != client->target;
+        client->target = client->keeps_target ? reply->leader : client->target;
     }
     raft_time pause = sim->workload.client_pause > 0 ? sim->workload.client_pause : PAUSE_US;
-    if (!client->open && draw_misbehaviour(sim, client)) {
+    if (!client->is_open && draw_misbehaviour(sim, client)) {
         pause *= LONG_PAUSE_FACTOR;
     }
     raft_time most = pause > PAUSE_MIN_US ? pause - PAUSE_MIN_US : 0;
-    schedule_turn(sim, client, pause - raft_sim_draw(sim, stream_of(number), 0, most));
+    set_timer(sim, client, pause - raft_sim_draw(sim, stream_of(number), 0, most));
 }
 
 static uint32_t stream_of(uint32_t number)
@@ -185,7 +192,7 @@ static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
         call.index = reply->index;
         call.result = reply->result;
     }
-    client->open = false;
+    client->is_open = false;
     raft_audit_feed(sim->audit, &(struct raft_check_event){.kind = RAFT_ON_RETURN, .call = &call});
 }
 
@@ -194,17 +201,17 @@ static bool draw_misbehaviour(struct raft_sim *sim, const struct raft_sim_client
     return raft_sim_chance(sim, stream_of(client->number), sim->workload.unruly_permille);
 }
 
-static void schedule_turn(struct raft_sim *sim, struct raft_sim_client *client, raft_time delay)
+static void set_timer(struct raft_sim *sim, struct raft_sim_client *client, raft_time delay)
 {
-    client->turn++;
-    raft_sim_schedule(sim, sim->now + delay, RAFT_SIM_EVENT_CLIENT, client->number, client->turn);
+    client->timer++;
+    raft_sim_schedule(sim, sim->now + delay, RAFT_SIM_EVENT_CLIENT, client->number, client->timer);
 }
 
 static void start_operation(struct raft_sim *sim, struct raft_sim_client *client)
 {
     uint8_t name[NAME_BYTES];
     client->seq++;
-    client->open = true;
+    client->is_open = true;
     client->known = client->heard;
     client->command_bytes = make_command(sim, client);
     /* Two of three gets go by read index, the others through the log. */
@@ -228,6 +235,7 @@ static void maybe_change_target(struct raft_sim *sim, struct raft_sim_client *cl
     }
 }
 
+/* Sends the open operation, and sets the timer for its retry. */
 static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
 {
     uint8_t name[NAME_BYTES];
@@ -235,7 +243,7 @@ static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REQUEST,
         .to = client->target,
-        .id = client->turn,
+        .id = client->timer,
         .request = {.seq = client->seq,
                     .known = client->known,
                     .read = client->read ? RAFT_READ_INDEX : RAFT_READ_NOT,
@@ -249,7 +257,7 @@ static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
         packet.to = pick_node(sim, client->number);
         raft_sim_network_post(sim, &packet, &address, 0);
     }
-    schedule_turn(sim, client, sim->workload.client_timeout);
+    set_timer(sim, client, sim->workload.client_timeout);
 }
 
 /* Every written value is unique, because it begins with the name of its operation. */

@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides which voters are in contact with a node that claims to lead. Our own nodes record when
- * they heard the leader. For a server that is only probed, contact is inferred from role, term and
- * faults. A "watched" server runs elsewhere (no RAFT_CAN_CONTROL), and may belong to another
- * cluster, so a higher term proves less there. A probed server is also called "polled". This file
- * also decides whether a quorum is up, and reads the cause of a server's trouble from its probes.
+ * Decides which voters are in contact with a node that claims to lead, and which of several such
+ * nodes has the best claim. Also decides whether a quorum is up, and reads why a server has
+ * trouble.
+ *
+ * The evidence depends on the kind of node:
+ * - Most nodes record when they have heard each other. These times are used.
+ * - A "polled" server is only asked for its state, by probes. Its contact is inferred from its
+ *   role, its term, the leader that it names, and the faults of the network.
+ * - A "watched" server is a polled one that raftctl has not started. It may belong to another
+ *   cluster, so a higher term proves less there. If it does not answer, it `is_silent`.
+ *
+ * A "rival" is a second node that claims to lead. During a change of members there are two sets of
+ * voters, the new and the old ones; `half` chooses one of them.
  */
 #include "view/contact.h"
 
@@ -22,7 +30,8 @@ static bool is_watched(const struct raft_view *view)
     return !raft_view_can(view, RAFT_CAN_CONTROL);
 }
 
-/* Is the term known, and not "loose": possibly older than the role? */
+/* Is the term known, and not possibly older than the role? raft_view_knows() demands that both bits
+ * are clear in the mask `unknown`. */
 static bool has_sure_term(const struct raft_view_node *node)
 {
     return raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
@@ -37,8 +46,9 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
                                                      : !has_other_term);
 }
 
-/* Is a majority up, of the new or the old voters (`half`)? True if there are none. A node whose
- * data may be a copy counts only if all members are up. */
+/* Is a majority of the voters in `half` up? True if there are none. A silent server counts as up
+ * only with counts_silent. A node whose data may be an old copy votes only in a unanimous election
+ * (node/copies.c), so it counts only if all members are up. */
 static bool has_majority_up(const struct raft_view *view, const struct raft_config *config,
                             uint32_t half, bool counts_silent)
 {
@@ -102,8 +112,9 @@ bool raft_view_is_contested(const struct raft_view *view)
             raft_view_has_outside_voters(view));
 }
 
-/* Could the voter follow another node that claims to lead? A local rival is excluded by a lower
- * term than the leader's. A watched rival is excluded only by another term than the voter's. */
+/* Could the voter follow a rival of this leader? Not one that a fault cuts off from it, and not one
+ * that the terms exclude. A rival's term excludes it if it is lower than the leader's; among
+ * watched servers, if it differs from the voter's. */
 static bool has_rival(const struct raft_view *view, const struct raft_view_node *leader,
                       const struct raft_view_node *voter)
 {
@@ -121,7 +132,19 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
     return false;
 }
 
-/* A probe shows no heartbeats. So a probed voter counts as in contact if it is or may be a
+/* Can a voter whose role is unknown count as a follower? Some servers show only the role leader,
+ * and some do not answer their probe for long after an election. In the second case the leader's
+ * term must be sure. */
+static bool may_be_follower(const struct raft_view *view, const struct raft_view_node *leader,
+                            const struct raft_view_node *voter)
+{
+    bool runs = raft_view_is_up(voter) && raft_view_is_current(voter) && !voter->is_silent;
+    bool has_failed_probe = (voter->node.unknown & RAFT_SHM_SILENT) != 0;
+    return runs && (!has_failed_probe || has_sure_term(leader)) &&
+           !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
+}
+
+/* A probe shows no heartbeats. So a polled voter counts as in contact if it is or may be a
  * follower, its leader can be this one, its term fits, and no fault cuts it off. */
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
@@ -130,17 +153,13 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
     bool has_terms = has_sure_term(voter) && has_sure_term(leader);
     bool has_foreign_term = has_terms && (is_watched(view) ? voter->node.term != leader->node.term
                                                            : voter->node.term > leader->node.term);
-    /* Some servers show only the role leader, and some are silent for long after an election. */
-    bool may_follow = raft_view_is_up(voter) && raft_view_is_current(voter) && !voter->is_silent &&
-                      ((voter->node.unknown & RAFT_SHM_SILENT) == 0 || has_sure_term(leader)) &&
-                      !raft_view_knows(voter, RAFT_KNOWN_ROLE) && !has_rival(view, leader, voter);
+    bool is_follower =
+        raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_be_follower(view, leader, voter);
     bool term_decides = has_terms && voter->node.term == leader->node.term && !is_watched(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
                               : term_decides || !has_rival(view, leader, voter);
-    return raft_view_is_polled(voter) &&
-           (raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_follow) && is_this_leader &&
-           !has_foreign_term &&
+    return raft_view_is_polled(voter) && is_follower && is_this_leader && !has_foreign_term &&
            !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
 
@@ -151,6 +170,7 @@ static raft_time find_last_contact(const struct raft_view *view,
 {
     raft_time now = view->now;
     bool is_same_term = raft_view_is_current(voter) && voter->node.term == leader->node.term;
+    /* A freeze may stop a new leader before its first heartbeat. Then a vote counts as contact. */
     bool has_voted = is_same_term && voter->node.vote == leader->id && voter->node.leader == 0;
     if (voter->id == leader->id || (view->frozen && has_voted) ||
         follows_by_probe(view, leader, voter)) {
@@ -207,7 +227,8 @@ bool raft_view_has_second_group(const struct raft_view *view)
     return is_found;
 }
 
-/* Has `a` a better claim to lead? For watched servers, a majority counts before the term. */
+/* Has `a` a better claim to lead than `b`? The higher term wins if both terms are sure, else the
+ * later contact with a majority. But a watched server with a majority beats one without. */
 static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
                              const struct raft_view_node *b)
 {
@@ -232,6 +253,8 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
     return best;
 }
 
+/* The "note" is a JSON text in the status table; cmd/raftserver/probes.c writes it. The cause is
+ * the first of these: the one that the note gives, the trouble of a probe, an unknown leader. */
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
     bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;

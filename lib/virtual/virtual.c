@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a user's program in virtual time, and splits its output into lines. A "life" is one process
- * of a node, forked from a loaded "template". It runs only while it has a "turn". The "channel" is
- * the memory that it shares with us. See virtual.h.
+ * Runs a user's program in virtual time (virtual.h).
+ *
+ * 1. The program is loaded in advance, with raftshim (the "shim") inside it: that is a "template".
+ * 2. Each start of a node forks a template. The fork is a "life"; it lasts until the node ends.
+ * 3. A life runs only while we wait for it: that is a "turn". We put the time and a line of input
+ *    into the "channel", our shared memory, wake the life, and wait for its reply.
+ * 4. The channel then has the write() calls of the turn, which raft_virtual_read() splits into
+ *    lines.
+ *
+ * Callers use the node's clock. The shim has its own, which goes on from that of the template.
  */
 #include "virtual/virtual.h"
 
@@ -114,6 +121,7 @@ static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
+    /* Each life has VARIANTS numbers of its own. */
     uint64_t number = (uint64_t)node->lives++ * VARIANTS + (seed ^ seed >> 32) % VARIANTS;
     struct raft_template *template = &node->templates[number < SHARED_SLOT ? number : SHARED_SLOT];
     char path[PATH_MAX];
@@ -124,8 +132,10 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64
     raft_template_end(template);
     name_folder(cluster, index, path);
     node->has_folder = node->has_folder || mkdir(path, 0700) == 0; /* Else the start fails. */
-    const struct raft_template_start start = {path, cluster->folder.guard,
-                                              number * RAFT_VIRTUAL_NODES + index, cluster->opened};
+    const struct raft_template_start start = {.folder = path,
+                                              .guard = cluster->folder.guard,
+                                              .seed = number * RAFT_VIRTUAL_NODES + index,
+                                              .new_since = cluster->opened};
     return raft_template_start(template, cluster->program, &start, &node->end);
 }
 
@@ -152,7 +162,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->turns_before = channel->turns;
     channel->cause = RAFT_VIRTUAL_ALIVE;
     channel->replies = 0;
-    raft_template_wake(&channel->forks);
+    raft_template_wake(&channel->forks); /* The template forks the life. */
     return true;
 }
 
@@ -282,13 +292,14 @@ const char *raft_virtual_denied(const struct raft_virtual *cluster)
     return cluster->denied;
 }
 
+/* Gives the life a last turn, in which the shim ends it. That is no crash, so `end` stays ALIVE. */
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t index)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
     if (node->is_up) {
         node->template->channel->must_end = true;
         if (give_turn(cluster, node)) {
-            raft_template_kill(node->template); /* The program has overwritten the channel. */
+            raft_template_kill(node->template); /* It lives on: it has overwritten the channel. */
         }
         node->is_up = false;
         node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};

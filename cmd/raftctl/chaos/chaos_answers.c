@@ -1,7 +1,19 @@
-/* SPDX-License-Identifier: MIT */
-/* Chooses the requests of chaos's clients, records the answers, and checks them key by key. A
- * "moment" counts calls and answers. A write uses the moment of its call as its value, which is
- * unique; the value 0 means none. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Chooses the requests of chaos's clients, records the answers, and checks them key by key.
+ *
+ * Time is counted in "moments": one for each call and each answer. A write uses the moment of its
+ * call as its value, so each value is unique; 0 means no value. The `facts` of a request are its
+ * operation as the checker sees it (history/history.h); its `object` is the number of the key.
+ *
+ * Writes go to the KEYS_AT_ONCE "current" keys. After REQUESTS_PER_KEY_SET requests the next keys
+ * become current, so the history of each key stays short. The newest keys are kept in a ring.
+ *
+ * After a fault the caller "demands" proof that the cluster works: a put, a read of each key that
+ * has a value, and an answer to a cas if one has ever succeeded. The fields write_after,
+ * reread_after and cas_after hold the moment after which such a request must begin; 0 = none is
+ * demanded. A key is "due" while its read is demanded.
+ */
 #include "chaos/chaos_answers.h"
 
 #include <inttypes.h>
@@ -33,8 +45,7 @@ const struct raft_view_rule chaos_wrong_answers = {
         "(Maelstrom's links never do; --faults all,-duplicate leaves that out)\n"
         "a request is refused but applied later: if that can happen, answer with error 0"};
 
-/* Picks a random key that has a value. With is_due, picks a key that must be read again instead.
- * Returns NULL if no key fits. */
+/* Picks a random key that has a value, or with is_due a due key. Returns NULL if there is none. */
 static struct chaos_key *pick_old_key(struct chaos_answers *answers, bool is_due)
 {
     struct chaos_key *found = NULL;
@@ -48,8 +59,7 @@ static struct chaos_key *pick_old_key(struct chaos_answers *answers, bool is_due
     return found;
 }
 
-/* Picks one of the keys that are written at present. They advance as requests are recorded, so the
- * history of each key stays short. */
+/* Picks a current key. If its place in the ring has an older key, that one is forgotten. */
 static struct chaos_key *pick_current_key(struct chaos_answers *answers)
 {
     uint64_t number = answers->first_key + raft_random_below(&answers->random, KEYS_AT_ONCE) +
@@ -62,7 +72,7 @@ static struct chaos_key *pick_current_key(struct chaos_answers *answers)
     return key;
 }
 
-/* Would the next keys take the place of one that must still be read? */
+/* Would the next current keys take the place of a due key in the ring? */
 static bool would_evict_due_key(const struct chaos_answers *answers)
 {
     uint64_t next =
@@ -77,8 +87,9 @@ static bool would_evict_due_key(const struct chaos_answers *answers)
 struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers, uint32_t client,
                                                   raft_id node, uint64_t ms)
 {
-    struct raft_history_operation facts = {.call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
-    /* key_dice 0 reads any key with a value, 1 to 5 a key that must be read again. All other
+    struct raft_history_operation operation = {
+        .action = RAFT_HISTORY_GET, .call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
+    /* key_dice 0 reads any key with a value, 1 to 5 a due key, if there is one. All other
      * requests go to a current key: of ten, two are cas, four put and four get. */
     uint64_t key_dice = raft_random_below(&answers->random, 10);
     uint64_t action_dice = raft_random_below(&answers->random, 10);
@@ -88,30 +99,32 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
         bool may_cas =
             key->value != 0 && !answers->lacks_cas &&
             (answers->succeeded[RAFT_HISTORY_CAS] > 0 || answers->cas_failed < CHAOS_CAS_MAX);
-        facts.action = action_dice < 2 && may_cas ? RAFT_HISTORY_CAS
-                       : action_dice < 6          ? RAFT_HISTORY_PUT
-                                                  : RAFT_HISTORY_GET;
+        operation.action = action_dice < 2 && may_cas ? RAFT_HISTORY_CAS
+                           : action_dice < 6          ? RAFT_HISTORY_PUT
+                                                      : RAFT_HISTORY_GET;
     }
-    facts.object = key->number;
-    facts.argument = facts.action != RAFT_HISTORY_GET ? facts.call : 0; /* a unique value */
-    facts.expected = facts.action == RAFT_HISTORY_CAS ? key->value : 0;
-    answers->open[client] = (struct chaos_request){.facts = facts, .node = node, .begin_ms = ms};
-    return facts;
+    operation.object = key->number;
+    operation.argument =
+        operation.action != RAFT_HISTORY_GET ? operation.call : 0; /* a unique value */
+    operation.expected = operation.action == RAFT_HISTORY_CAS ? key->value : 0;
+    answers->open[client] =
+        (struct chaos_request){.facts = operation, .node = node, .begin_ms = ms};
+    return operation;
 }
 
 /* A failed cas does not return the present value, so it only counts as refused. */
 bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer)
 {
-    struct raft_history_operation *facts = &request->facts;
+    struct raft_history_operation *operation = &request->facts;
     struct raft_kv_result result = {.status = RAFT_KV_BAD};
-    bool is_read = facts->action == RAFT_HISTORY_GET;
+    bool is_read = operation->action == RAFT_HISTORY_GET;
     const char *word = "ok";
     if (answer->outcome == RAFT_CLIENT_UNKNOWN ||
         (answer->outcome == RAFT_CLIENT_OK && !raft_kv_result(answer->result, &result))) {
         request->is_refused = is_read; /* A read has no effect, but a write may have had one. */
         word = "outcome unknown";
     } else if (is_read && result.status == RAFT_KV_NOT_FOUND) {
-        facts->status = RAFT_HISTORY_ABSENT;
+        operation->status = RAFT_HISTORY_ABSENT;
         word = "no such key";
     } else if (result.status != RAFT_KV_OK) {
         request->is_refused = true;
@@ -122,37 +135,38 @@ bool chaos_answers_read(struct chaos_request *request, const struct raft_client_
         char *end = NULL;
         raft_text_escape(result.value, request->result, sizeof request->result);
         double value = strtod(request->result, &end);
-        facts->result = *end == 0 && value > 0 && value < 1e18 ? (uint64_t)value : 0;
+        operation->result = *end == 0 && value > 0 && value < 1e18 ? (uint64_t)value : 0;
     }
-    return result.status == RAFT_KV_OK || facts->status == RAFT_HISTORY_ABSENT;
+    return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
 }
 
 /* Stores the value that an executed request has shown, and clears the demands that it meets. A
  * demanded put then demands a read of its key. */
 static void note_success(struct chaos_answers *answers, struct chaos_key *key,
-                         const struct raft_history_operation *facts)
+                         const struct raft_history_operation *operation)
 {
-    uint64_t value = facts->argument != 0 ? facts->argument : facts->result;
+    uint64_t value = operation->argument != 0 ? operation->argument : operation->result;
     key->value = value != 0 ? value : key->value;
-    if (facts->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
-        facts->call > key->reread_after) {
+    if (operation->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
+        operation->call > key->reread_after) {
         key->reread_after = 0;
-        answers->has_kept |= key->sealed != 0 && facts->result == key->sealed;
+        answers->has_kept |= key->sealed != 0 && operation->result == key->sealed; /* not lost */
     }
-    if (facts->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
-        facts->call > answers->write_after) {
+    if (operation->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
+        operation->call > answers->write_after) {
         answers->write_after = 0;
-        key->reread_after = facts->done;
+        key->reread_after = operation->done;
     }
 }
 
-static void note_cas(struct chaos_answers *answers, const struct raft_history_operation *facts,
+/* Counts a cas that has failed or has an unknown outcome, and clears the demand that it meets. */
+static void note_cas(struct chaos_answers *answers, const struct raft_history_operation *operation,
                      const struct raft_client_answer *answer, bool is_done)
 {
     /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
     bool is_answered = answer->outcome == RAFT_CLIENT_OK;
     answers->cas_failed += !is_done && (is_answered || answer->outcome == RAFT_CLIENT_UNKNOWN);
-    if (is_answered && facts->call > answers->cas_after) {
+    if (is_answered && operation->call > answers->cas_after) {
         answers->cas_after = 0;
     }
 }
@@ -161,31 +175,31 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms)
 {
     struct chaos_request request = answers->open[client];
-    struct raft_history_operation *facts = &request.facts;
-    struct chaos_key *key = &answers->keys[facts->object % CHAOS_KEYS];
+    struct raft_history_operation *operation = &request.facts;
+    struct chaos_key *key = &answers->keys[operation->object % CHAOS_KEYS];
     answers->open[client].facts.object = 0; /* The client has no open request any more. */
     request.end_ms = ms;
     bool is_done = chaos_answers_read(&request, answer);
-    facts->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
-    answers->succeeded[facts->action] += is_done;
-    if (facts->action == RAFT_HISTORY_CAS) {
-        note_cas(answers, facts, answer, is_done);
+    operation->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
+    answers->succeeded[operation->action] += is_done;
+    if (operation->action == RAFT_HISTORY_CAS) {
+        note_cas(answers, operation, answer, is_done);
     }
-    if (key->number != facts->object) { /* A newer key has replaced it. */
+    if (key->number != operation->object) { /* A newer key has replaced it. */
         return is_done;
     }
     if (is_done) {
-        note_success(answers, key, facts);
+        note_success(answers, key, operation);
     }
     /* Refused requests are not judged, so a read that may be stale counts as refused. A refused
      * write is still kept: if a read returns its value, describe_conflict() lists it. */
-    request.is_refused |= answers->has_stale_reads && facts->action == RAFT_HISTORY_GET;
-    if (!request.is_refused || (facts->argument != 0 && key->count < REFUSED_MAX)) {
+    request.is_refused |= answers->has_stale_reads && operation->action == RAFT_HISTORY_GET;
+    if (!request.is_refused || (operation->argument != 0 && key->count < REFUSED_MAX)) {
         key->requests = raft_array_reserve(key->requests, &key->capacity, (size_t)key->count + 1,
                                            sizeof request);
         key->requests[key->count++] = request;
     }
-    /* This count moves the writes on to new keys; it stands still while that would evict one. */
+    /* `recorded` chooses the current keys. It stands still while it could evict a due key. */
     answers->recorded += !request.is_refused && !would_evict_due_key(answers);
     key->is_changed = true;
     return is_done;
@@ -223,21 +237,23 @@ uint32_t chaos_answers_missing(const struct chaos_answers *answers)
 
 static void add_request(const struct chaos_request *request, struct raft_json *list, char *lines)
 {
-    const struct raft_history_operation *facts = &request->facts;
-    const char *verb = raft_history_action_name(facts->action);
+    const struct raft_history_operation *operation = &request->facts;
+    const char *verb = raft_history_action_name(operation->action);
     struct raft_json *json = raft_json_add_object(list, NULL);
     raft_json_add_count(json, "begin_ms", request->begin_ms);
     raft_json_add_count(json, "end_ms", request->end_ms);
     raft_json_add_id(json, "node", 'n', request->node);
     raft_json_add_string(json, "verb", verb);
-    raft_json_add_known(json, "expected", facts->expected != 0, (int64_t)facts->expected);
-    raft_json_add_known(json, "value", facts->argument != 0, (int64_t)facts->argument);
+    raft_json_add_known(json, "expected", operation->expected != 0, (int64_t)operation->expected);
+    raft_json_add_known(json, "value", operation->argument != 0, (int64_t)operation->argument);
     raft_json_add_string(json, "answer", request->result);
     append(lines, LINES_BYTES, "\n%.3f s to %.3f s  %s", (double)request->begin_ms / 1000,
            (double)request->end_ms / 1000, verb);
     /* "%.0" prints nothing for the number 0. */
-    append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->expected != 0 ? " " : "", facts->expected);
-    append(lines, LINES_BYTES, "%s%.0" PRIu64, facts->argument != 0 ? " " : "", facts->argument);
+    append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->expected != 0 ? " " : "",
+           operation->expected);
+    append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->argument != 0 ? " " : "",
+           operation->argument);
     append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);
 }
 
@@ -276,6 +292,8 @@ static struct raft_json *describe_conflict(const struct chaos_key *key,
     return json;
 }
 
+/* Checks each changed key, up to the first wrong one. Its history has the recorded requests, and
+ * those that are still open: they may have taken effect already. */
 struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text, size_t bytes)
 {
     struct raft_json *wrong = NULL;

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* Sends a fixed list of requests to a server before the first fault, to test its recipe. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Tests the put, get and cas of a recipe before the first fault. An "attempt" sends a fixed list of
+ * requests to one server, with keys of its own, and compares the answers with the expected ones.
+ */
 #include "chaos/chaos_trial.h"
 
 #include <inttypes.h>
@@ -10,10 +13,10 @@
 #include "data/ask.h"
 
 enum { ANSWER_MS = 30 * 1000 };
-enum { KEYS = 2 };        /* that one trial uses */
+enum { KEYS = 2 };        /* that one attempt uses */
 enum { STALE_MS = 2000 }; /* A get may show an old value for this time and two election timeouts. */
 
-/* The requests of one trial, with their expected results. `object` is added to the trial's first
+/* The requests of one attempt, with their expected results. `object` is added to its first
  * key. The status RAFT_HISTORY_ABSENT marks a request that must fail. */
 static const struct raft_history_operation steps[] = {
     {.action = RAFT_HISTORY_PUT, .argument = 101},
@@ -42,7 +45,8 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
     chaos_clients_send(client, &step, &target, &answer);
     bool is_done = chaos_answers_read(&seen, &answer);
     chaos_clients_describe(reason, is_done, &answer);
-    bool has_only_status = answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1;
+    bool has_only_status =
+        answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1; /* a kv status */
     const char *result = seen.result[0] != 0 ? seen.result : "an empty value";
     /* "put 7 101 at n1: RESULT". The precision .0 prints nothing for a number that is 0. */
     (void)snprintf(line, line_bytes, "%s %" PRIu64 "%s%.0" PRIu64 "%s%.0" PRIu64 " at n%u: %s",
@@ -71,8 +75,8 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     end_program(outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
 }
 
-/* Sends all steps to one node. A request without an answer may take effect later, so the trial then
- * begins again, with new keys and at the next node. */
+/* Sends all steps to one node. A request without an answer may take effect later, so another
+ * attempt follows, with new keys and at the next node. */
 int chaos_trial(struct chaos *chaos)
 {
     uint64_t patience_ms = chaos_patience_ms(chaos);
@@ -82,7 +86,7 @@ int chaos_trial(struct chaos *chaos)
     uint64_t first_key = chaos_clients_draw_key();
     uint64_t began = raft_clock_ms();
     uint64_t last_step_ms = began; /* when the previous step ended */
-    uint32_t trials = 0;
+    uint32_t attempts = 0;
     int code = ask_open_client(chaos->call, NULL, &client);
     for (size_t i = 0; code == EXIT_DONE && chaos->child.signal == 0 && i < STEPS;) {
         struct raft_history_operation step = steps[i];
@@ -91,13 +95,13 @@ int chaos_trial(struct chaos *chaos)
         if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
             break;
         }
-        step.object += first_key + (uint64_t)trials * KEYS;
+        step.object += first_key + (uint64_t)attempts * KEYS;
         enum trial_outcome outcome =
-            try_step(client, step, nodes->ids[trials % nodes->count], line, sizeof line);
+            try_step(client, step, nodes->ids[attempts % nodes->count], line, sizeof line);
         uint64_t now = raft_clock_ms();
         uint64_t stale_ms = STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
         if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < last_step_ms + stale_ms) {
-            code = chaos_watch(chaos); /* Waits briefly; then the get is repeated. */
+            code = chaos_watch(chaos); /* It may be stale: waits briefly, and repeats the get. */
             continue;
         }
         raft_text_escape(ask_span(line), shown, sizeof shown);
@@ -109,7 +113,7 @@ int chaos_trial(struct chaos *chaos)
         i++;
         if (outcome == UNANSWERED) {
             code = chaos_watch(chaos);
-            trials++;
+            attempts++;
             i = 0;
             lines[0] = 0;
         }

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
  * `raftctl sim --svg`: the message sequence diagram of a simulated cluster (record/diagram.h).
- * First it runs the player and collects roles, commits, comments and messages. A "flow" is one
- * message with its times of sending and arrival. Then it chooses a part of them and draws that.
+ *
+ * 1. run_player() plays the story or seed, and collects roles, "flows" and "notes". A flow is one
+ *    message with its times of sending and arrival. A note is a commit, or a comment of the story.
+ * 2. A range of these is chosen, the struct drawn_part. choose_part() takes a number of messages.
+ *    find_part() serves --part N: it takes the messages from one comment up to the next.
+ * 3. make_diagram() draws that range, without the hidden flows, such as idle heartbeats.
+ *
+ * The world counts microseconds. The times here are in ns, and their last three digits only keep
+ * the order of events within one microsecond.
  */
 
 #include <inttypes.h>
@@ -17,7 +24,6 @@
 
 enum { MESSAGES_DEFAULT = 60, IDLE_TIMEOUTS = 5 };
 
-/* A commit or a comment. Times are ns of the world. */
 struct note {
     uint64_t time;
     raft_id id;
@@ -27,7 +33,7 @@ struct note {
 
 struct drawing {
     struct raft_player *player;
-    size_t wanted;  /* messages; SIZE_MAX = all of the story */
+    size_t wanted;  /* how many messages to draw; SIZE_MAX = all of the story */
     raft_time now;  /* time of the last recorded event */
     uint64_t order; /* its position among the events of that time */
     struct raft_timeline timeline;
@@ -159,7 +165,7 @@ static void add_message(void *context, bool outgoing, const struct raft_message 
     }
 }
 
-/* Notes the roles at the position where the drawing begins. */
+/* Notes the roles at the position where the drawing begins. All later changes come as events. */
 static void begin_timeline(struct drawing *drawing)
 {
     static struct raft_view view;
@@ -169,7 +175,7 @@ static void begin_timeline(struct drawing *drawing)
     raft_timeline_sample(&drawing->timeline, &view, next_time(drawing));
 }
 
-/* Returns how long an endless story runs on after the last message that is drawn. */
+/* Returns how long a story plays on after its last drawn message; a seed plays to its end. */
 static raft_time find_idle_limit(struct raft_player *player)
 {
     struct raft_shm_cluster cluster;
@@ -193,7 +199,8 @@ static bool play_step(struct drawing *drawing)
     return true;
 }
 
-/* Plays on until no message to draw has come for a while. A seed runs to the end of its trial. */
+/* Plays on until no message to draw has come for a while. Only the first `wanted` messages count,
+ * and this sets `wanted` to its default if the user gave none. */
 static void run_until_idle(struct drawing *drawing)
 {
     struct raft_player *player = drawing->player;
@@ -212,7 +219,18 @@ static void run_until_idle(struct drawing *drawing)
     }
 }
 
-/* Plays the story to its end, and further if it has sent no message by then. */
+/* A message that is still on its way would be drawn as lost. */
+static void hide_flows_in_flight(struct drawing *drawing)
+{
+    for (size_t i = 0; i < drawing->flows.count; i++) {
+        struct raft_message_flow *flow = &drawing->flows.list[i];
+        flow->is_hidden =
+            flow->is_hidden ||
+            (flow->received == 0 && raft_player_arrival(drawing->player, &flow->message) != 0);
+    }
+}
+
+/* Plays the story to its end, or further if it has sent no message. A failure becomes a comment. */
 static void run_player(struct drawing *drawing)
 {
     struct raft_player *player = drawing->player;
@@ -232,12 +250,7 @@ static void run_player(struct drawing *drawing)
                          raft_player_finding(player));
         add_note(drawing, (struct note){.comment = raft_strdup(text)});
     }
-    for (size_t i = 0; i < drawing->flows.count; i++) {
-        /* Messages in flight are not drawn as lost. */
-        struct raft_message_flow *flow = &drawing->flows.list[i];
-        flow->is_hidden = flow->is_hidden ||
-                          (flow->received == 0 && raft_player_arrival(player, &flow->message) != 0);
-    }
+    hide_flows_in_flight(drawing);
 }
 
 /* -- drawing ------------------------------------------------------------------------------------*/
@@ -257,9 +270,9 @@ static struct drawn_part choose_part(const struct drawing *drawing, bool from_en
             break;
         }
     }
-    if (part.first > 0) { /* Both times are rounded to whole microseconds. */
+    if (part.first > 0) { /* It begins with the microsecond of its first message. */
         part.begin = drawing->flows.list[part.first].sent / 1000 * 1000;
-    } else {
+    } else { /* What happens in the first microsecond is the state at the top. */
         part.begin = (drawing->timeline.begin / 1000 + 1) * 1000;
     }
     return part;
@@ -305,7 +318,7 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
     view.nodes_count = drawing->last_id < view.nodes_count ? drawing->last_id : view.nodes_count;
     struct diagram *diagram = diagram_create(&view);
     diagram_set_begin(diagram, 0);
-    diagram_add_commit(diagram, 0, 0, 0); /* Draws nothing, but turns off commits from messages. */
+    diagram_add_commit(diagram, 0, 0, 0); /* Node 0: only stops guessing commits from appends. */
     diagram_add_roles(diagram, &drawing->timeline, part->begin, part->until);
     for (size_t i = 0; i < drawing->notes_count && drawing->notes[i].time < part->until; i++) {
         const struct note *note = &drawing->notes[i];
