@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Publishes verdicts, and compares the commands that the programs apply.
+ * Checks the rules of Raft that concern several nodes, and publishes verdicts. A "verdict" says
+ * that a user's program has broken a rule (program/rules.h), and quotes the messages that prove it.
  *
- * A verdict says that a program has broken a rule of Raft (program/rules.h), and quotes the
- * messages that prove it. It is published as a note: a JSON text in the status table that all
- * nodes can read. view/checks.c reads these notes.
+ * Each adapter sees only the messages of its own program. So the adapters share what they see in
+ * "notes": JSON texts in the status table, each under a kind and a number (shm/notes.h).
+ *   - CHECKED, for each node: the last term that it has led. This shows two leaders of one term.
+ *   - APPLIED, for each index: the first command applied there. This shows different commands.
+ *   - PROVED, for each check: its first verdict. view/checks.c reads these.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,7 +82,7 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     }
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                    .node = node,
-                                   .a = check + 1,
+                                   .a = check + 1, /* 0 would mean an error that is no verdict */
                                    .c = verdict->term,
                                    .data.change = RAFT_SHM_CHANGE_VERDICT};
     for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
@@ -135,7 +138,9 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     if (!raft_rules_read_applied(adapter.common.facts, message, &own)) {
         return;
     }
-    /* The first node that applies an index writes the note. Several indexes share one note. */
+    /* The first node that applies an index writes its note, and the others compare with that. The
+     * table has fewer notes than indexes, so this one may be of another index. Then it is
+     * replaced. */
     struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)own.index);
     const struct raft_program_applied first = {.node = (raft_id)raft_json_integer(note, "node", 0),
                                                .index = own.index,
@@ -165,6 +170,7 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     raft_json_free(&note);
 }
 
+/* Publishes whether the program runs without the cluster's clock. */
 void adapter_note_clock(void)
 {
     struct raft_json *note = raft_json_object();

@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Calls with a path, and the dates of files. The program sees its folder under a fixed name and may
- * write only there: a file elsewhere would outlive the run, and all workers would share it.
- * `a` is the array of a call's arguments. NOT_OURS as a result: the kernel must make the call.
+ * Handles the program's system calls that have a path, and the dates of files, so that a run does
+ * not depend on the machine or on other runs.
+ *
+ * The program is loaded once, as the "template". Each "life" of a node is a fork of it, and has the
+ * node's own folder. The "driver" is the simulator, which gives the lives their turns.
+ *   - The program sees its folder under one fixed name, RAFT_VIRTUAL_FOLDER.
+ *   - It may write only there. A file elsewhere would outlive the run, and parallel runs would
+ *     share it. So such a write ends the life.
+ *   - The template stops before it first uses the folder, because each life finds other files.
+ *   - Files that change by themselves, as in /proc, are hidden or have a fixed text.
+ *
+ * path_call() is the entry. `a` is the array of a call's arguments, and REAL() makes a system call
+ * that is not trapped. The result NOT_OURS means that the kernel must still make the call.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -81,9 +91,9 @@ static const uint8_t uses[][5] = {
     [SYS_fremovexattr] = {AT, CHANGES_FD},
 };
 
-/* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the
- * others are shared between processes. Java looks for .hotspotrc in its folder at once, which would
- * end the start of its template. */
+/* Paths with these beginnings are hidden. The first KERNEL_PATHS change by themselves, and the next
+ * two are shared between processes. Java looks for .hotspotrc in its folder at once, which would
+ * stop its template too early. */
 static const char *const hidden[] = {"/proc/", "/sys/", "/var/lib/libuuid/", "/tmp/hsperfdata_",
                                      ".hotspot"};
 enum { KERNEL_PATHS = 2 };
@@ -94,7 +104,7 @@ static char folder[PATH_MAX]; /* the real path of the node's folder */
 void paths_begin(void)
 {
     REAL(getcwd, folder, sizeof folder);
-    REAL(chdir, channel->working); /* "" fails, and the folder stays. */
+    REAL(chdir, channel->working); /* If it is "", this fails and changes nothing. */
 }
 
 bool contains(const char *text, long bytes, const char *part)
@@ -135,7 +145,8 @@ static bool contains_any(const char *path, const char *const *parts)
     return *parts != NULL;
 }
 
-/* Returns -ENOENT and notes the denial. An optional path is blamed only if the program names it. */
+/* Returns -ENOENT, and notes the path as a possible reason for a later failure. Programs usually
+ * work without an "optional" path, so that is reported only if they name it on stderr. */
 long hide_path(const char *path)
 {
     /* Many real machines lack these too, or only the C library reads them. */
@@ -151,8 +162,8 @@ long hide_path(const char *path)
                                            "hsperfdata",
                                            ".hotspot",
                                            NULL};
-    /* Libraries read these at the start. A program that needs one fails without any fault, and is
-     * then tried again with `has_no_limits`. */
+    /* Libraries read these at the start. A program that needs one fails even in a run without
+     * faults. It is then tried again with `has_no_limits`, which shows the real /proc and /sys. */
     static const char *const at_start[] = {"/sys/devices/system/cpu", "/mountinfo", "/proc/mounts",
                                            "/proc/filesystems",       "/proc/stat", NULL};
     bool is_optional = contains_any(path, optional) ||
@@ -190,7 +201,8 @@ static long emulate_getcwd(const union shim_word *a)
     return result < 0 ? result : bytes > a[1].bytes ? -ERANGE : copy_to_buffer(shown, bytes, a);
 }
 
-/* A link holds the real path of the folder, so that the kernel can follow it. */
+/* Emulates readlink(). A link holds the real path of the folder, so that the kernel can follow it.
+ * The program gets the fixed name instead. */
 static long read_link(int at, const union shim_word *a)
 {
     char real[PATH_MAX] = "";
@@ -257,42 +269,30 @@ static bool is_outside(const char *real)
            skip_prefix(real, "/memfd:") == NULL;
 }
 
-/* Handles the path in the argument `a`: hides it, emulates it, or replaces it by the real path.
- * Ends the life if it writes outside the folder. Returns the result of the call, or NOT_OURS. */
-static long resolve_path(long number, union shim_word *a, enum path_use use, int at,
+/* Returns the flags of open() that fit the use of the path in `a`. */
+static int flags_of(const union shim_word *a, enum path_use use)
+{
+    return use == OPENS ? a[1].i : use == WRITES_NAME ? O_NOFOLLOW : 0;
+}
+
+static bool is_write(const union shim_word *a, enum path_use use)
+{
+    return use == WRITES || use == WRITES_NAME ||
+           (flags_of(a, use) & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
+}
+
+/* Puts the folder's real path into the argument `a`, in place of its fixed name. Ends the life if
+ * the call writes outside the folder, and stops the template if the call uses the folder. */
+static long confine_path(long number, union shim_word *a, enum path_use use, int at,
                          char buffer[PATH_MAX])
 {
     char *path = a->p;
     char real[PATH_MAX];
-    int flags = use == OPENS ? a[1].i : use == WRITES_NAME ? O_NOFOLLOW : 0;
-    bool writes =
-        use == WRITES || use == WRITES_NAME || (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
-    if (strcmp(path, "/proc/self/exe") == 0) {
-        a->p = program_path;
-        bool is_read = number == SYS_readlink || number == SYS_readlinkat;
-        return is_read ? copy_to_buffer(program_path, strlen(program_path), a + 1) : NOT_OURS;
-    }
-    long fixed = use == OPENS ? open_fake_file(path) : NOT_OURS;
-    if (fixed != NOT_OURS) {
-        return fixed;
-    }
-    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
-        if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
-            bool is_allowed = channel->has_no_limits && !writes && i < KERNEL_PATHS;
-            return is_allowed ? NOT_OURS : hide_path(path);
-        }
-    }
-    if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
-        return add_random(REAL(open, path, O_RDONLY));
-    }
-    for (int fd = 0; use == OPENS && fd < 3; fd++) {
-        if (strcmp(path, streams[fd]) == 0) {
-            return duplicate(fd, REAL(dup, fd));
-        }
-    }
+    int flags = flags_of(a, use);
+    bool writes = is_write(a, use);
     a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
     /* A read matters only in the template, and only if it may be inside the folder. */
-    bool is_absolute_outside = *path == '/' && a->p != buffer;
+    bool is_absolute_outside = *path == '/' && a->p != buffer; /* Nothing was replaced. */
     if (!writes && (is_life || is_absolute_outside)) {
         return NOT_OURS;
     }
@@ -311,13 +311,45 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
         end_life(RAFT_VIRTUAL_FILES, 0, path);
     }
     if (writes) {
-        before_file_change();
+        before_file_change(); /* The driver may end the turn here. */
     }
     bool is_folder = strcmp(path, ".") == 0 || strcmp(path, RAFT_VIRTUAL_FOLDER) == 0;
     if (is_inside && !is_life && !(is_folder && use == READS)) {
-        yield_to_driver(now); /* The template ends here, because each life finds other files. */
+        yield_to_driver(now); /* The template stops here; each life goes on from here. */
     }
     return NOT_OURS;
+}
+
+/* Handles the path in the argument `a`: emulates or hides a special file, and confines any other.
+ * Returns the result of the call, or NOT_OURS. */
+static long resolve_path(long number, union shim_word *a, enum path_use use, int at,
+                         char buffer[PATH_MAX])
+{
+    char *path = a->p;
+    if (strcmp(path, "/proc/self/exe") == 0) {
+        a->p = program_path;
+        bool is_read = number == SYS_readlink || number == SYS_readlinkat;
+        return is_read ? copy_to_buffer(program_path, strlen(program_path), a + 1) : NOT_OURS;
+    }
+    long fixed = use == OPENS ? open_fake_file(path) : NOT_OURS;
+    if (fixed != NOT_OURS) {
+        return fixed;
+    }
+    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
+        if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
+            bool is_allowed = channel->has_no_limits && !is_write(a, use) && i < KERNEL_PATHS;
+            return is_allowed ? NOT_OURS : hide_path(path);
+        }
+    }
+    if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
+        return add_random(REAL(open, path, O_RDONLY));
+    }
+    for (int fd = 0; use == OPENS && fd < 3; fd++) {
+        if (strcmp(path, streams[fd]) == 0) {
+            return duplicate(fd, REAL(dup, fd));
+        }
+    }
+    return confine_path(number, a, use, at, buffer);
 }
 
 /* Does resolve_path() for each path of a call, and checks a descriptor whose file it changes. */
@@ -344,7 +376,8 @@ static long resolve_paths(long number, union shim_word *a, char buffers[2][PATH_
     return result;
 }
 
-/* Old regular files keep the date of their last change: caches of compiled code depend on it. */
+/* Returns the date that the program sees: DATE, except for a regular file from before the run. That
+ * keeps its real date, because caches of compiled code depend on it. */
 static long fixed_date(unsigned mode, long date)
 {
     return S_ISREG(mode) && date < channel->new_since ? date : DATE;

@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tests whether a program still knows its vote after a restart.
+ * Tests whether a user's program still knows its vote after a restart.
  *
  * A running cluster shows a lost vote only if a second candidate of the same term asks just then.
- * So the adapter makes up such a request, the "probe". It stores the request that the program has
- * granted, and repeats it after a restart in the name of another candidate. A correct program
- * refuses, and nothing changes. No other node gets the answer. If the program grants the probe, a
- * second probe names a further candidate. If that is granted too, the bug is not in the restart.
+ * So the adapter makes up such a request, the "probe":
+ *   1. It remembers the requests for votes that pass (raft_adapter_probe_note()), and saves the one
+ *      that gets the program's vote (raft_adapter_probe_keep()).
+ *   2. After a restart it sends the saved request in the name of another candidate
+ *      (raft_adapter_probe_begin()). A correct program refuses, and nothing changes.
+ *   3. If the program grants it, that is a bug. A second probe, for yet another name, shows which
+ *      one. If that is granted too, the program votes twice even without a restart. Otherwise it
+ *      has probably lost its vote (raft_adapter_probe_take()).
+ *
+ * No other node gets the answers. They are known by their in_reply_to, which is the probe's msg_id.
+ * For a program that sends none, raft_adapter_probe_link() infers it from the receiver.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,7 +89,7 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     }
     (void)snprintf(probe->saved, sizeof probe->saved, "%.*s\n%s", (int)strcspn(request->line, "\n"),
                    request->line, vote != adapter->id ? probe->answer : "");
-    request->term = 0;
+    request->term = 0; /* so that it is saved only once */
     if (adapter->folder == NULL) {
         return;
     }
@@ -94,6 +101,8 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     }
 }
 
+/* Parses the saved request; NULL = there is none. If the node has a folder, probe->saved is first
+ * filled from the file. */
 static struct raft_json *read_saved_request(const struct raft_adapter *adapter)
 {
     char path[PATH_MAX + 16];
@@ -138,8 +147,9 @@ static bool is_ignored(const struct raft_adapter *adapter, const struct raft_jso
            !raft_program_matches(senders, simple) && number != candidate && number != candidate - 1;
 }
 
-/* Changes each field that names the candidate; the nodes of MIT's lab count from 0. Returns false
- * if a field is not understood: it may name the candidate too. */
+/* Changes each field that names the candidate `from`, so that it names `to`. A candidateId may be
+ * the id minus 1, as in MIT's lab. Returns false if a field is not understood, because it may name
+ * the candidate too. A flag that is false names nobody. */
 static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *body, raft_id from,
                              raft_id to)
 {
@@ -208,7 +218,8 @@ static void add_saved_to_proofs(struct raft_adapter *adapter)
     }
 }
 
-/* Sends a probe for `other`. False: the saved request did not get the vote, or is not usable. */
+/* Sends a probe with this msg_id in the name of `other`. Returns false if the saved request is not
+ * the one that has the vote, or cannot be changed. */
 static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
 {
     struct raft_adapter_probe *probe = adapter->probe;
@@ -258,15 +269,15 @@ static void report_granted_probe(struct raft_adapter *adapter,
 {
     struct raft_adapter_probe *probe = adapter->probe;
     char text[256];
-    char first[16] = "itself";
+    char voted_for[16] = "itself";
     if (probe->voted_for != adapter->id) {
-        (void)snprintf(first, sizeof first, "n%u", probe->voted_for);
+        (void)snprintf(voted_for, sizeof voted_for, "n%u", probe->voted_for);
     }
-    raft_id third = find_other_member(adapter, probe->first_candidate);
+    raft_id second_candidate = find_other_member(adapter, probe->first_candidate);
     struct raft_program_verdict verdict = {RAFT_PROGRAM_RULE_VOTE_KEPT,
                                            probe->probe_term,
                                            {{probe->first_candidate, PROBE_ID},
-                                            {third, SECOND_PROBE_ID},
+                                            {second_candidate, SECOND_PROBE_ID},
                                             {probe->voted_for, probe->saved_id}}};
     if (answer != NULL && answer->meaning.vote_reply.granted) {
         verdict.rule = RAFT_PROGRAM_RULE_ONE_VOTE;
@@ -274,13 +285,13 @@ static void report_granted_probe(struct raft_adapter *adapter,
                        "n%u voted twice in term %llu: for n%u and for n%u (raftctl made up both "
                        "requests)",
                        adapter->id, (unsigned long long)probe->probe_term, probe->first_candidate,
-                       third);
+                       second_candidate);
     } else {
         (void)snprintf(
             text, sizeof text,
             "n%u forgot its vote for %s in term %llu, or checks it wrongly: after a restart it "
             "granted another vote in that term, for n%u (raftctl made up this request)",
-            adapter->id, first, (unsigned long long)probe->probe_term, probe->first_candidate);
+            adapter->id, voted_for, (unsigned long long)probe->probe_term, probe->first_candidate);
     }
     adapter->host->broken(adapter, &verdict, text);
     probe->probe_term = 0;

@@ -1,7 +1,16 @@
-/* SPDX-License-Identifier: MIT */
-/* Authenticates and encrypts datagrams, and rejects replays. Read the protocol in seal.h first.
- * Each peer has a slot with the tokens of its pairing. raft_seal_verify() compares a datagram's
- * tokens with the slot, and then begins a pairing, accepts the datagram, or treats it as stale. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Authenticates and encrypts datagrams, and rejects replays. Read the protocol in seal.h first.
+ *
+ * A "token" is a number that one process draws for one peer. A "pairing" is two tokens that both
+ * know, and a "greeting" is an empty datagram that offers a token. Each peer has a slot with the
+ * tokens. raft_seal_verify() looks at the token of ours that a datagram names:
+ *   - It is slot->next, which we have offered: a new pairing begins.
+ *   - It is slot->ours, and the peer's token fits too: the datagram is accepted if its number is
+ *     new.
+ *   - Otherwise the datagram is "stale". It is refused, and may get a greeting with its number. The
+ *     sender has kept a copy of its last small datagram, and sends that again after the pairing.
+ */
 #include "comms/seal.h"
 
 #include <stdlib.h>
@@ -196,7 +205,8 @@ static struct kept_datagram *kept_of(struct raft_seal *seal, const struct peer_s
 static uint64_t next_number(const struct peer_slot *slot, bool is_queued)
 {
     uint64_t next = (slot->sent | can_decrypt_bit) + 1;
-    return next + (next % 2 != is_queued);
+    bool is_odd = next % 2 == 1;
+    return is_odd == is_queued ? next : next + 1;
 }
 
 /* Whether the body is sent unencrypted, because the peer cannot decrypt. If a client's slot was

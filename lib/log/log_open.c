@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT
- * Opens a log on disk, with or without a journal. The "store" is the LMDB file. It has a "mark"
- * (store.h) if newer writes are in the journal, because its process was killed or still runs. An
- * open for writing first copies them to the store. A read-only open changes no file: it indexes
- * them in memory (recent.h). A message is often written on success too; only an error shows it.
+ *
+ * Opens a log on disk. The "store" is its LMDB file. With a journal, new writes first go to that
+ * file, as "frames", and are copied to the store later. Meanwhile the store has a "mark": the place
+ * of the first frame that it lacks. So a store is marked if its process was killed or still runs.
+ *
+ * An open for writing first copies these frames to the store (replay.c). A read-only open changes
+ * no file: it indexes them in memory (recent.h).
+ *
+ * The "summary" describes the log as a whole; summary.lost says which entries damage has destroyed.
+ * A "repairable" log is opened despite such a loss, because other nodes have the entries. The file
+ * last_write shows whether the folder is a copy (origin.h).
+ *
+ * Several functions write `message` on success too. It counts only with an error.
  */
 #include <stdio.h>
 
@@ -189,9 +198,9 @@ enum raft_error raft_log_journal_open(const struct raft_log_lmdb_options *option
     return open_or_explain(options, true, log, message, message_bytes);
 }
 
-/* Opens a read-only log that keeps its present content. A file that is written while it is read can
- * seem damaged. So a loss of entries, or a missing last_write, counts only if two attempts in a row
- * find it. */
+/* Opens a read-only log that keeps its present content while a node goes on writing. A file that is
+ * written while it is read can seem damaged. So a loss of entries, or a missing last_write
+ * (*is_checked is then false), counts only if two attempts in a row find it. */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
                                     char *message, size_t message_bytes)

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Copies the frames (writes) of the journal to LMDB, the "store". Each transaction also stores the
- * "mark": the first frame that is not copied yet. Salt 0 removes the mark, and so ends the use of
- * the journal.
+ * Copies the writes of the journal, its "frames", to the LMDB file, the "store".
+ *
+ * Each transaction also stores the "mark": the place of the first frame that is not copied yet. So
+ * after a crash the copying goes on from there. The mark has the journal's salt, a random number in
+ * the checksums of its frames. A mark with salt 0 is no mark: the store then needs no journal.
+ *
+ * raft_replay() copies up to a given frame while the log is open. raft_replay_all() runs when it is
+ * opened: it copies all valid frames, and checks whether damage has destroyed later ones.
  */
 #include "log/replay.h"
 
@@ -116,7 +121,9 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
     copy->bytes_max = UINT64_MAX;
     enum raft_error error = copy_part(store, reader, copy);
     int attempts = RAFT_STORE_ATTEMPTS;
-    store->obsolete = 0; /* A part may lack the snapshot that replaces these entries. */
+    /* One transaction can skip the entries up to store->obsolete, because a later frame removes
+     * them. A part cannot: it may end before that frame. */
+    store->obsolete = 0;
     copy->bytes_max = PART_BYTES;
     while ((error == RAFT_FULL && attempts > 0) || (error == RAFT_OK && copy->has_more)) {
         attempts = error == RAFT_OK ? RAFT_STORE_ATTEMPTS : attempts - 1;

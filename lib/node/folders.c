@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tracks the id of each voter's data folder. Read folders.h first: it explains "folder", "label"
- * and "founding". Around each step of the Raft core:
- *     begin_step()  before it: decides whether and how this node may campaign
- *     assign()      during it, on a leader: chooses the folder ids for a new configuration
- *     update()      after it: reads the folder ids from the configurations
+ * Tracks which data folder has the vote of each voter. folders.h gives the reasons.
+ *
+ * A "folder" is the random id of a data directory, and the "founding" is the random id of the
+ * cluster's bootstrap. A node stores both in the "label" of its log. A configuration names the
+ * folder of each voter, which is then "registered". A node "abstains" if another folder is
+ * registered under its id. With label.folder 0, all of this is off.
+ *
+ * Three functions run around each step of the Raft core:
+ *   - raft_node_folders_begin_step() before it: decides whether and how this node may campaign.
+ *   - raft_node_folders_assign() during it, on a leader: chooses the folders that a new
+ *     configuration names.
+ *   - raft_node_folders_update() after it: reads the folders from the configurations.
  */
 #include <stdio.h>
 
@@ -36,7 +43,9 @@ static bool carries_stamps(const struct raft_serializer *serializer)
            got.stamp.folder == sent.stamp.folder;
 }
 
-/* Reads the folders that a configuration names. If it names none, derives them from the label. */
+/* Reads the folders that a configuration names. One from before the founding names none: if the
+ * label has a founding, they are derived from it. The label's founding overrides that of the
+ * configuration. */
 static void find_voter_folders(const struct raft_native *node, const struct raft_config_at *at,
                                struct raft_voter_folders *voter_folders)
 {
@@ -74,9 +83,9 @@ uint64_t raft_folder_derive(uint64_t founding, raft_id id)
     return raft_hash_u64(founding, id) | 1; /* never 0 */
 }
 
-/* Offers a label for a new log, and reads the stored one. options.folder is a random id;
- * options.founded is the founding id if a launcher has founded the cluster. label.folder stays 0 if
- * folder ids are off. */
+/* Reads the label of the log. A log without one first gets the label that is prepared here: with
+ * the random id options.folder, or with a derived id if a launcher has made the founding
+ * (options.founded). Folder ids stay off if the node cannot exchange them with its peers. */
 enum raft_error raft_node_folders_open(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -106,6 +115,9 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
     raft_node_founding_begin(node);
 }
 
+/* Returns what the core may do in an election (raft/event.h). Also sets needs_all and is_founding
+ * for raft_node_folders_assign(). UNANIMOUS: copies of folders may vote, but a winner needs all
+ * votes (copies.c). An empty node without a founding asks founding.c. */
 enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
@@ -155,6 +167,7 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
     const struct raft_voter_folders former = folders->voter_folders;
     if (folders->is_founding && former.founding == 0) {
         uint64_t random = raft_hash_u64(node->options.folder, node->term);
+        /* The id holds the term only if the founding is the first entry of the log. */
         folders->voter_folders.founding = raft_founding_make(random, index == 1 ? node->term : 0);
     }
     record_folders(node, config, folders->is_founding ? NULL : &former);
@@ -219,8 +232,9 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
     }
 }
 
-/* Updates voter_folders, and whether this node has a vote. A voter's new folder must not campaign
- * before the removal of its old one is committed: voters know a candidate only by its id. */
+/* Updates voter_folders, and whether this node has a vote. Stores a founding in the label once it
+ * is committed. A voter's new folder abstains until the removal of its old one is committed: the
+ * others know a candidate only by its node id, and would take it for the old voter. */
 static void update_from_configs(struct raft_native *node, const struct raft_config_at *committed,
                                 const struct raft_config_at *newest)
 {
@@ -251,8 +265,9 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
 }
 
 /* Sets voter_folders for the voters of `config`. A voter of `former` keeps its folder. A new voter
- * gets the folder whose replies the core has counted, else the folder that it has reported. If
- * former is NULL, each voter gets the folder that it has reported. */
+ * gets the folder whose replies the core has counted, because that one has the entries; else the
+ * one that it has reported. For a founding `former` is NULL, and each voter gets its reported
+ * folder. */
 static void record_folders(struct raft_native *node, const struct raft_config *config,
                            const struct raft_voter_folders *former)
 {
@@ -275,7 +290,9 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
     }
 }
 
-/* A data loss is over when this folder is a voter again, or the node is a permanent learner. */
+/* Ends the report that this node has lost data (node->data_loss; .node 0 = none). That needs a
+ * founding, and the lost entries must be committed here again. Also the folder must be registered,
+ * unless the node is a learner that is not meant to become a voter. */
 static void end_loss_if_healed(struct raft_native *node, const struct raft_config_at *newest)
 {
     struct raft_node_difference *loss = &node->data_loss;

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads: the core returns the index that a read must see. When the node has applied it, the app
- * answers, without a log entry. Any node serves reads; a follower requests the index from its
- * leader. A read changes nothing, so a client may repeat it.
+ * Answers reads without a log entry. Any node serves them:
+ *   1. The read waits in a queue (reads.h), and the node asks its core for the index that the read
+ *      must see. A follower's core asks the leader. One request serves all reads that wait.
+ *   2. When the node has applied that index, the app answers.
  *
- * Reads wait in a queue (reads.h). The oldest ones have their index (reads.known of them); for the
- * next ones a request to the core is open (reads.asked).
+ * The oldest reads.known reads have their index. For the next reads.asked ones, a request is open.
+ *
+ * If the core refuses because it lacks a leader, the reads are refused too. With options.forwards
+ * they wait for a leader instead, and two timers (0 = off) limit the waits: forwards.reads_end that
+ * in step 1, and forwards.stall_check that in step 2.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -121,8 +125,8 @@ void raft_node_read_again(struct raft_native *node)
     }
 }
 
-/* Refuses reads whose index this node cannot reach, because it has no leader or a full disk. Any
- * other node may only be slow, so its reads go on waiting. */
+/* Runs at forwards.stall_check. Refuses reads whose index this node cannot reach, because it has no
+ * leader or a full disk. Otherwise the node may only be slow, so the reads go on waiting. */
 void raft_node_read_check_stall(struct raft_native *node)
 {
     struct raft_waiting_reads *reads = &node->reads;
@@ -228,7 +232,7 @@ static void answer_read(struct raft_native *node, const struct raft_waiting_read
         .index = node->applied,
         .term = node->applied_term,
     };
-    if (raft_node_has_diverged(node)) {
+    if (raft_node_has_diverged(node)) { /* Its state differs from that of the majority. */
         redirect_read(node, read);
         return;
     }

@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides when to take a snapshot and takes it. Also loads the stored snapshot at the start.
+ * Decides when to take a snapshot and takes it. Also loads the stored snapshot at the start, which
+ * is called "recovery" here.
  *
- * A snapshot is taken in these steps: begin_snapshot() freezes the state, collect_slice() writes it
- * into a buffer piece by piece, the writer stores the buffer, raft_native_stored() tells the core.
+ * The "image" is the bytes of a snapshot. A large one is written, loaded and freed in "slices", so
+ * that the node is never busy for long. node->taking has the state of these steps:
+ *   1. begin_snapshot() freezes the app's state and the clients' sessions. If the app cannot
+ *      freeze, no entry is applied until step 2 is done (`blocking`).
+ *   2. collect_slice() adds one slice to the image in each call (`collecting`).
+ *   3. The writer stores the image, and removes the entries before taking.first (`storing`).
+ *   4. raft_native_stored() tells the core.
+ *
+ * taking.bytes is not about the image: it counts the entries applied since the last snapshot.
  */
 #include "node/snapshot.h"
 
@@ -66,6 +74,8 @@ void raft_node_snapshot_consider(struct raft_native *node)
     }
 }
 
+/* Does the next slice of each job: freeing old images, recovery, fetching a peer's image, and
+ * taking a snapshot. Applies the entries that have waited for the end of a job. */
 void raft_node_snapshot_run(struct raft_native *node)
 {
     (void)raft_node_image_free_part(node);
@@ -173,7 +183,8 @@ void raft_node_snapshot_stop(struct raft_native *node)
     }
 }
 
-/* Discarded buffers form a list: the first bytes of each hold the struct of the next one. */
+/* Frees a buffer, a large one in parts. Those that wait form a list from node->discarded: the first
+ * bytes of each hold the struct of the next one. */
 void raft_node_image_discard(struct raft_native *node, struct raft_image_buffer *buffer)
 {
     if (raft_image_buffer_shrink(buffer)) { /* It frees a part; true = more is left. */
@@ -199,7 +210,8 @@ bool raft_node_image_free_part(struct raft_native *node)
 /* Returns the index of the newest snapshot, stored or being installed. */
 static raft_index find_newest(const struct raft_native *node)
 {
-    return node->install.seq != 0 ? node->install.snapshot.index : node->stored.index;
+    bool is_installing = node->install.seq != 0;
+    return is_installing ? node->install.snapshot.index : node->stored.index;
 }
 
 /* A snapshot is due after enough entries or bytes, or if the stored one is damaged. It waits while
@@ -295,6 +307,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
     return true;
 }
 
+/* Adds one slice: first of the sessions, then of the app. Gives a complete image to the writer. */
 static void collect_slice(struct raft_native *node)
 {
     struct raft_node_taking *taking = &node->taking;

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Gives each key of a message a score for each field of Raft, and takes the best key. `rows` has
- * the usual and the similar names of the fields, as shell patterns; one with "!" excludes a name.
- * The second half of the file draws hints from the "unread" keys, which no field has taken.
+ * A user's program names the keys of its JSON messages as it likes. This file finds out which "key"
+ * holds which "field" of Raft, such as the term. Names are compared in a normalized form
+ * (key->simple), with shell patterns: see raft_program_matches().
+ *   1. add_keys() lists the keys of a message, also those of nested objects.
+ *   2. score_key() says how well a key fits a field. The best key is taken, and is then "read".
+ *   3. The keys that stay "unread" may still matter: they may mark a pre-vote or a refusal, or hold
+ *      an index. The functions after raft_program_keys_has() look for such hints.
+ *
+ * The last function is for entries that are arrays and so have no keys.
  */
 #include "program/keys.h"
 
@@ -13,10 +19,15 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-/* The scores of a key: its name is GIVEN in the user's setting program_fields, is that of the PAPER
- * (the first usual name), is USUAL or is SIMILAR. Outer keys are better: each level of nesting less
- * than DEPTH_MAX adds OUTER. So `score % OUTER == SIMILAR` means that the name is only similar. */
-enum { GIVEN = 100, PAPER = 3, USUAL = 2, SIMILAR = 1, OUTER = 4, DEPTH_MAX = 3 };
+/* The score of a key is that of its name plus a bonus for being less nested. */
+enum {
+    GIVEN = 100, /* The user's setting program_fields has this name. */
+    PAPER = 3,   /* the name in the Raft paper, which is the first usual one */
+    USUAL = 2,
+    SIMILAR = 1,
+    OUTER = 4, /* the bonus for each level of nesting less than DEPTH_MAX */
+    DEPTH_MAX = 3
+};
 
 static const struct {
     const char *usual;
@@ -82,8 +93,9 @@ static bool is_given(const struct raft_program_keys *keys, const struct raft_pro
 static void add_keys(struct raft_program_keys *keys, const struct raft_json *object,
                      struct raft_program_key *outer)
 {
-    /* `data` names objects that hold an entry or a client's data. A key in them is listed only if
-     * program_fields names it, or if it is the index or term of one of the `log_positions`. */
+    /* An object with a name in `data` holds an entry or a client's data, whose keys could be
+     * mistaken for fields. They are left out, unless program_fields names them, or the object is a
+     * log position: {"prev": {"term": 3}} gives the key "prevterm". */
     static const char data[] = "entr* prev* last* command cmd op value state store kv gotypes";
     static const char log_positions[] =
         "prev prevlog* previouslog* preventry last lastlog* lastentry lastincl*";
@@ -109,7 +121,7 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
             keys->list[keys->count++] = key;
         }
     }
-    if (outer != NULL) { /* An object with data stays unread if none of its keys is listed. */
+    if (outer != NULL) { /* Its keys stand for the object, unless all were left out as data. */
         bool has_listed_key = keys->list[keys->count - 1].object == object;
         outer->is_read = !is_data || has_listed_key;
     }
@@ -149,6 +161,11 @@ static uint32_t score_key(const struct raft_program_keys *keys, const struct raf
     return is_similar ? SIMILAR + depth_bonus : 0;
 }
 
+static bool is_only_similar(uint32_t score)
+{
+    return score % OUTER == SIMILAR; /* The remainder is the score without the bonus. */
+}
+
 /* Returns the place of the key with the highest score; -1 = none, or the choice is not certain. */
 static int find_best(const struct raft_program_keys *keys, enum raft_program_field field)
 {
@@ -159,13 +176,13 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
         if (score > best) {
             best = score;
             found = (int)i;
-        } else if (score == best && score % OUTER == SIMILAR) { /* two equally good guesses */
+        } else if (score == best && is_only_similar(score)) { /* two equally good guesses */
             found = -1;
         }
     }
     /* A vague name such as "ok" may only say that the call worked. It is not taken if there is
      * another flag, which may be the result. */
-    bool is_vague = rows[field].kind == RAFT_JSON_BOOL && found >= 0 && best % OUTER == SIMILAR &&
+    bool is_vague = rows[field].kind == RAFT_JSON_BOOL && found >= 0 && is_only_similar(best) &&
                     !raft_program_matches("*grant* *suc*ess* accept*", keys->list[found].simple);
     for (uint32_t i = 0; is_vague && i < keys->count; i++) {
         found = (int)i != found && keys->list[i].kind == RAFT_JSON_BOOL ? -1 : found;
@@ -230,6 +247,7 @@ void raft_program_keys_hash_unread(const struct raft_program_keys *keys,
     uint64_t hash = 0;
     message->unread_keys[0] = '\0';
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        /* The last pattern leaves out values that are names of nodes. */
         if (!key->is_read && !raft_program_matches(harmless, key->simple) &&
             !is_given(keys, key, RAFT_PROGRAM_IGNORE) &&
             !raft_program_matches("n[1-9] n[1-9][0-9]",
@@ -309,34 +327,52 @@ const char *raft_program_find_key(const struct raft_json *body,
     return key != NULL ? key->name : "";
 }
 
-/* Tries each of the first PLACES elements of the entries as their term. */
+/* Can the numbers at this position of the entries be their terms? */
+static bool could_be_terms(const struct raft_json *list, size_t place,
+                           const struct raft_message *meaning)
+{
+    int64_t lowest_term = (int64_t)meaning->append.prev_term;
+    bool fits = true;
+    for (size_t i = 0; fits && i < raft_json_count(list); i++) {
+        int64_t term = raft_json_integer_at(raft_json_at(list, i), place, -1);
+        bool is_first = meaning->append.prev_index + i == 0; /* It may have the term 0. */
+        fits = term >= lowest_term && term <= (int64_t)meaning->term && (term > 0 || is_first);
+        lowest_term = term;
+    }
+    return fits;
+}
+
+static bool have_same_numbers(const struct raft_json *list, size_t place, size_t other)
+{
+    bool is_same = true;
+    for (size_t i = 0; is_same && i < raft_json_count(list); i++) {
+        const struct raft_json *entry = raft_json_at(list, i);
+        is_same = raft_json_integer_at(entry, place, -1) == raft_json_integer_at(entry, other, -1);
+    }
+    return is_same;
+}
+
 size_t raft_program_find_term_place(const struct raft_json *list,
                                     const struct raft_program_names *names,
                                     struct raft_program_message *message)
 {
-    enum { PLACES = 8 };
-    const struct raft_message *meaning = &message->meaning;
+    enum { PLACES = 8 }; /* Later elements of an entry are not tried. */
     bool is_named = names->list[RAFT_PROGRAM_ENTRY_TERM][0] != '\0';
-    bool is_learnable = !is_named; /* stays true while at most one place fits */
+    bool is_learnable = !is_named; /* for later messages; only if no second place fits */
     size_t found = SIZE_MAX;
     for (size_t place = 0; place < PLACES; place++) {
-        int64_t lowest_term = (int64_t)meaning->append.prev_term;
         const char name[] = {(char)('1' + place), '\0'}; /* entry_term counts from 1 */
-        bool fits = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
-        bool is_same = true; /* It has the same numbers as the place `found`. */
-        for (size_t i = 0; fits && i < raft_json_count(list); i++) {
-            const struct raft_json *entry = raft_json_at(list, i);
-            int64_t term = raft_json_integer_at(entry, place, -1);
-            bool is_first = meaning->append.prev_index + i == 0; /* It may have the term 0. */
-            fits = term >= lowest_term && term <= (int64_t)meaning->term && (term > 0 || is_first);
-            is_same = is_same && term == raft_json_integer_at(entry, found, -1);
-            lowest_term = term;
+        bool is_allowed = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
+        if (!is_allowed || !could_be_terms(list, place, &message->meaning)) {
+            continue;
         }
-        if (fits && found != SIZE_MAX && !is_same) {
+        if (found == SIZE_MAX) {
+            found = place;
+        } else if (have_same_numbers(list, place, found)) {
+            is_learnable = false;
+        } else {
             return SIZE_MAX;
         }
-        is_learnable = is_learnable && !(fits && found != SIZE_MAX);
-        found = fits && found == SIZE_MAX ? place : found;
     }
     message->term_place = is_learnable && found != SIZE_MAX ? (uint32_t)found + 1 : 0;
     return found;

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns the events of the status table into the facts and changes of a recording (see
- * recording_internal.h). This file handles roles and processes; it passes the other events to
- * recording_cluster.c and recording_traces.c. shm/event.h explains the fields a to d of an event.
- * The "scene" is the present state of all nodes. A "step" is a group of facts that readers see
- * together.
+ * Turns the events of the status table into a recording. This file handles roles and processes, and
+ * passes the other events to recording_cluster.c and recording_traces.c.
  *
- * If a node's votes are seen, its traces explain most changes of role, and record_role() adds the
- * rest. Otherwise record_bare_role() makes a step of each change.
+ * The "scene" is the present state of all nodes, and a node's "info" is what else is remembered
+ * about it. A "fact" is one act of a node, and a "step" is a group of facts that readers see in one
+ * sentence. An act is recorded with three calls: raft_facts_add(), a change of the scene, and
+ * raft_facts_mark_end(). A change without a fact makes no step.
+ *
+ * A change of role takes one of two ways:
+ *   - The node's votes are seen. Then its "traces", the events that say why it acts, make most
+ *     steps. record_role() adds those that no trace makes.
+ *   - Only its state is seen, as for a server that is probed. Then record_bare_role() makes a step
+ *     of each change.
+ *
+ * shm/event.h explains the numbers a to d of an event.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -90,6 +97,7 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     struct raft_recording_info *info = raft_recording_info(recording, id);
+    /* Its pre-vote ends with any other role, but outlasts a pause. */
     info->is_pre_voting &= role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_PAUSED;
     bool is_pre = info->is_pre_voting && role == RAFT_SCENE_CANDIDATE;
     const struct raft_recording_change change = {
@@ -118,7 +126,7 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
     const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                     .node = id,
                                     .term = node->term,
-                                    .step_down = 1 + RAFT_STEP_DOWN_TERM};
+                                    .step_down = 1 + RAFT_STEP_DOWN_TERM}; /* 0 = not known */
     if (term > node->term && node->role == RAFT_SCENE_LEADER) {
         raft_facts_add(recording, &leave);
         raft_recording_set_node(recording, id, RAFT_SCENE_FOLLOWER, term, 0);
@@ -135,6 +143,13 @@ static bool is_running(const struct raft_scene_node *node)
     return node->role >= RAFT_SCENE_FOLLOWER; /* Down and paused come before the roles. */
 }
 
+/* Brings a change of has_role or lacks_role from the node's info into the scene. */
+static void show_whether_role_is_known(struct raft_recording *recording,
+                                       const struct raft_scene_node *node)
+{
+    raft_recording_unknown(recording, node->id, node->unknown);
+}
+
 static enum raft_scene_role role_of(uint64_t role)
 {
     return role == RAFT_ROLE_LEADER      ? RAFT_SCENE_LEADER
@@ -142,6 +157,15 @@ static enum raft_scene_role role_of(uint64_t role)
                                          : RAFT_SCENE_FOLLOWER;
 }
 
+/* Is it a LEADER event that says that the node's role has become unknown, or is known again? Other
+ * LEADER events only say whom the node follows. */
+static bool is_role_notice(const struct raft_shm_event *event)
+{
+    return event->type == RAFT_SHM_EVENT_LEADER && event->b != 0;
+}
+
+/* Records the role of a node whose votes are seen. It makes a step only if a leader steps down, or
+ * if a node leads although its election was not seen. */
 static void record_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
@@ -165,8 +189,9 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
         info->leave = 0;
         info->unelected = 0;
     } else if (role != RAFT_SCENE_CANDIDATE || info->timeout.cause == RAFT_FACT_UNSEEN) {
-        /* A candidate that has timed out is skipped, because the trace of its request follows. Only
-         * etcd shows a new candidate without a timeout and without a higher term: a pre-vote. */
+        /* A candidate that has timed out does not come here: the trace of its request follows, and
+         * sets the role. Only etcd shows a new candidate without a timeout and in the same term. It
+         * then asks for pre-votes. */
         info->is_pre_voting |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
                                recording->has_own_protocol && term == node->term;
         set_role(recording, event->node, role, term);
@@ -180,7 +205,8 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
-    bool reports_role = !is_leader_event || event->b != 0; /* else it only names a leader */
+    bool names_leader = is_leader_event && event->a != 0;
+    bool reports_role = !is_leader_event || is_role_notice(event);
     bool loses_role = is_leader_event && event->b == RAFT_SHM_ROLE_UNKNOWN;
     enum raft_scene_role role = node->role;
     if (loses_role) {
@@ -189,11 +215,12 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
         role = role_of(event->b - (is_leader_event ? RAFT_SHM_ROLE_BASE : 0));
     }
     bool is_known =
-        reports_role ? !loses_role : event->a != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE);
+        reports_role ? !loses_role : names_leader || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
                                    .role = is_known ? role : 0,
                                    .node = node->id,
                                    .term = loses_role ? 0 : term};
+    /* A role that is known again needs a step only if the node has no traces. */
     bool gains_or_loses_role =
         reports_role && loses_role != info->lacks_role && (loses_role || !info->has_traces);
     bool changes_term =
@@ -207,7 +234,7 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     }
     info->has_role |= is_known;
     info->lacks_role = loses_role;
-    raft_recording_unknown(recording, node->id, node->unknown);
+    show_whether_role_is_known(recording, node);
     if (needs_step) {
         raft_recording_set_node(recording, node->id, role, term,
                                 term == node->term ? node->vote : 0);
@@ -229,12 +256,12 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
         return;
     }
     bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
-    if (!shows_votes || (is_leader_event && event->b != 0)) {
+    if (!shows_votes || is_role_notice(event)) {
         record_bare_role(recording, event);
         return;
     }
     info->has_role |= !is_leader_event || leader != 0;
-    raft_recording_unknown(recording, node->id, node->unknown);
+    show_whether_role_is_known(recording, node);
     if (!is_leader_event) {
         record_role(recording, event);
         return;
@@ -275,7 +302,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         bool begins = is_up && role == RAFT_SCENE_DOWN;
         role = begins ? RAFT_SCENE_FOLLOWER : role;
         info->lacks_role |= begins;
-        raft_recording_unknown(recording, node->id, node->unknown);
+        show_whether_role_is_known(recording, node);
         fact = (struct raft_fact){.kind = RAFT_FACT_START, .node = event->node, .is_watched = 1};
     } else if (is_up && role == RAFT_SCENE_PAUSED) {
         role = info->paused >= RAFT_SCENE_FOLLOWER ? info->paused : RAFT_SCENE_FOLLOWER;
@@ -284,7 +311,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         bool is_first = (recording->is_simulated || recording->is_whole) && recording->steps == 0;
         role = RAFT_SCENE_FOLLOWER;
         info->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
-        raft_recording_unknown(recording, node->id, node->unknown);
+        show_whether_role_is_known(recording, node);
         fact.kind = is_first ? RAFT_FACT_START : fact.kind;
         fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
         /* In a simulation, c = 1 marks a restart without an event for the former process's end. */

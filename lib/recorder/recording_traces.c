@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records the trace events of nodes: why they campaign, vote, win and step down. A trace has the
- * numbers a and b of raft/effect.h in the fields c and d of its event. recording_internal.h
- * explains the facts and what is remembered of each node.
+ * Records why nodes campaign, vote, win and step down.
  *
- * Some traces make no fact themselves. They store a reason in the node's info, and a later event
- * uses it: TIMEOUT for the request for votes, STEPPED_DOWN for the change of role.
+ * A "trace" is an event in which a node reports such a reason (raft/effect.h). Most traces become a
+ * "fact", one act of a node (fact.h). Facts that readers see in one sentence form a "step". The
+ * "scene" is the state of all nodes, and a node's "info" is what else is remembered about it.
+ *
+ * Two traces only store their reason in the info, because the act itself comes in a later event:
+ * TIMEOUT comes before the request for votes, and STEPPED_DOWN before the change of role.
  */
 #include "raft/config.h"
 #include "raft/effect.h"
@@ -13,15 +15,13 @@
 #include "shm/event_fields.h"
 #include "shm/timers.h"
 
-/* The values of fact->last in an ANSWER, which does not need that field for an index. They say
- * whether the answer is recorded yet: see record_answers(). */
-enum { HELD_BACK = 0, RECORDED = 1 };
-
 #define REFUSAL(reason) (1 + RAFT_VOTE_REASON_##reason) /* for fact->refusal, where 0 = yes */
 
 /* -- elections ----------------------------------------------------------------------------------*/
 
-/* Records that a candidate asks for votes or pre-votes. Forgets the answers to its last request. */
+/* Records that a candidate asks for votes or pre-votes, and forgets the answers to its last
+ * request. Each node whose timer has ended, and that has not asked yet, notes that this candidate
+ * was earlier. */
 static void record_request(struct raft_recording *recording, const struct raft_shm_event *event,
                            bool is_pre)
 {
@@ -41,7 +41,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     for (uint32_t i = 0; i < recording->present.count; i++) {
         struct raft_fact *timeout = &recording->infos[i].timeout;
         timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
-        raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* = none */
+        raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* no answer */
     }
     raft_facts_add(recording, &fact);
     raft_recording_set_node(recording, event->node, RAFT_SCENE_CANDIDATE,
@@ -49,13 +49,18 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     raft_facts_mark_end(recording);
 }
 
-/* Returns the field `voted_for` or `logs` of an ANSWER (fact.h), as far as the scene shows it. */
-static uint32_t explain_answer(const struct raft_fact *fact, const struct raft_scene_node *voter,
-                               const struct raft_scene_node *candidate)
+/* Returns the other node for which the voter has voted in the term of its answer; 0 = not known. */
+static raft_id find_other_vote(const struct raft_fact *fact, const struct raft_scene_node *voter)
 {
-    if (fact->refusal == REFUSAL(VOTED)) {
-        return voter->term == fact->term && voter->vote != fact->peer ? voter->vote : 0;
-    }
+    return voter->term == fact->term && voter->vote != fact->peer ? voter->vote : 0;
+}
+
+/* Compares the voter's log with that of the candidate. The result is unknown if the scene lacks one
+ * of them, or if they do not explain the answer. */
+static enum raft_fact_logs compare_logs(const struct raft_fact *fact,
+                                        const struct raft_scene_node *voter,
+                                        const struct raft_scene_node *candidate)
+{
     /* After its election a node may have another log than its request described. */
     if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate) ||
         (candidate->role != RAFT_SCENE_CANDIDATE &&
@@ -84,34 +89,58 @@ static bool is_same_answer(const struct raft_fact *before, const struct raft_fac
            before->refusal == answer->refusal && before->is_pre == answer->is_pre;
 }
 
-/* Records this answer, and the equal answers of other voters that were held back. An answer is held
- * back if the voter gave it in its last round too (is_news is false), until another voter's equal
- * answer is recorded. Then one sentence names them all. Returns false if it is held back. */
-static bool record_answers(struct raft_recording *recording, const struct raft_fact *answer,
-                           bool is_news)
+/* An answer is about no entries, so its field `last` is free: 1 = recorded, 0 = held back. */
+static bool is_recorded(const struct raft_fact *answer)
+{
+    return answer->last != 0;
+}
+
+/* Adds the reason that the scene shows to one voter's answer, and records it. */
+static void record_answer(struct raft_recording *recording, struct raft_fact *answer,
+                          const struct raft_scene_node *voter)
 {
     const struct raft_scene_node *candidate = raft_scene_find(&recording->present, answer->peer);
+    if (answer->refusal == REFUSAL(VOTED)) {
+        answer->voted_for = find_other_vote(answer, voter);
+    } else {
+        answer->logs = compare_logs(answer, voter, candidate);
+    }
+    /* Answers share a step only if `first` is equal. So the leader's refusal is told apart. */
+    bool leads = voter->role == RAFT_SCENE_LEADER && answer->refusal == REFUSAL(LEADER);
+    answer->first = leads ? voter->id : 0;
+    raft_facts_record(recording, answer, NULL);
+    answer->last = 1; /* see is_recorded() */
+}
+
+/* Has any voter's equal answer to the candidate's present request been recorded? */
+static bool is_any_recorded(struct raft_recording *recording, const struct raft_fact *answer)
+{
+    bool is_found = false;
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
             &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
-        is_news |= is_same_answer(fact, answer) && fact->last != HELD_BACK;
+        is_found |= is_same_answer(fact, answer) && is_recorded(fact);
     }
-    for (uint32_t i = 0; i < recording->present.count && is_news; i++) {
-        struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
-        const struct raft_scene_node *voter = &recording->present.nodes[i];
-        bool leads = voter->role == RAFT_SCENE_LEADER && fact->refusal == REFUSAL(LEADER);
-        bool runs = voter->role != RAFT_SCENE_DOWN && voter->role != RAFT_SCENE_PAUSED;
-        if (is_same_answer(fact, answer) && fact->last == HELD_BACK &&
-            (voter->id == answer->node || runs)) {
-            fact->way = explain_answer(fact, voter, candidate);
-            fact->first = leads ? voter->id : 0; /* A leader gets a step of its own. */
-            raft_facts_record(recording, fact, NULL);
-            fact->last = RECORDED;
-        }
-    }
-    return is_news;
+    return is_found;
 }
 
+/* Records this answer, and the equal ones that were held back from voters that still run. */
+static void record_equal_answers(struct raft_recording *recording, const struct raft_fact *answer)
+{
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
+        const struct raft_scene_node *voter = &recording->present.nodes[i];
+        bool runs = voter->role != RAFT_SCENE_DOWN && voter->role != RAFT_SCENE_PAUSED;
+        if (is_same_answer(fact, answer) && !is_recorded(fact) &&
+            (voter->id == answer->node || runs)) {
+            record_answer(recording, fact, voter);
+        }
+    }
+}
+
+/* Handles a voter's yes or no. A candidate may ask again and again, and get the same answers. So an
+ * answer that equals the voter's previous one is "held back": stored, but not recorded. It is
+ * recorded after all if an equal answer of another voter is, so that the sentence names both. */
 static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id id = raft_shm_peer_of(event); /* of the candidate */
@@ -127,20 +156,22 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
                              .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
                              .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    struct raft_fact *stored = &raft_recording_peer(info, id)->answer;
+    /* Its answer to this candidate's present request. info->answer is its last one to anybody. */
+    struct raft_fact *to_request = &raft_recording_peer(info, id)->answer;
     bool is_vote = is_yes && !fact.is_pre;
-    if (is_same_answer(stored, &fact) ||
+    if (is_same_answer(to_request, &fact) ||
         (is_vote && info->voted == fact.term && node->vote == id)) {
         return; /* It answers a repeated request. */
     }
-    bool is_news = !is_same_answer(&info->answer, &fact);
+    bool is_as_before = is_same_answer(&info->answer, &fact);
     info->answer = fact;
     info->voted = is_vote ? fact.term : info->voted;
-    *stored = fact;
-    if (!record_answers(recording, &fact, is_news)) {
-        return;
+    *to_request = fact;
+    if (!is_any_recorded(recording, &fact) && is_as_before) {
+        return; /* It is held back. */
     }
-    if (is_vote && fact.term >= node->term) { /* A program may print it late. */
+    record_equal_answers(recording, &fact);
+    if (is_vote && fact.term >= node->term) { /* A user's program may send it late. */
         bool still_asks = node->is_pre && fact.term == node->term; /* for pre-votes */
         raft_recording_set_node(recording, event->node,
                                 still_asks ? node->role : RAFT_SCENE_FOLLOWER, fact.term, id);
@@ -203,6 +234,8 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
 
 /* -- traces -------------------------------------------------------------------------------------*/
 
+/* A trace WON has a peer only if no election was seen: the node that got the new leader's first
+ * append. The event ROLE then records the win. */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     raft_id peer = raft_shm_peer_of(event);
@@ -216,7 +249,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
     info->has_traces = true;
     switch (raft_shm_trace_of(event)) {
     case RAFT_TRACE_TIMEOUT:
-        info->input = recording->count;
+        info->input = recording->count; /* The timeout counts as its last input. */
         info->timeout =
             (struct raft_fact){.peer = peer, .silence_ms = event->c, .rival_left_ms = event->d};
         info->timeout.cause = by_command ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER;
@@ -238,7 +271,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         count_vote(recording, event);
         break;
     case RAFT_TRACE_WON:
-        info->unelected = peer; /* If it is set, no election was seen; ROLE records the win. */
+        info->unelected = peer;
         if (peer == 0) {
             record_win(recording, event);
         }
@@ -247,7 +280,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        info->leave = 1 + event->c; /* c: enum raft_step_down_reason */
+        info->leave = 1 + event->c; /* 1 + enum raft_step_down_reason, because 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);

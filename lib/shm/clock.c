@@ -1,6 +1,15 @@
-/* SPDX-License-Identifier: MIT */
-/* Reads the cluster's clock, which can be slowed down and frozen; "real" is CLOCK_BOOTTIME in ns.
- * Also gives the wall time of events: the boot time plus an offset that the table stores. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the two clocks that the programs of a cluster share.
+ *
+ * The cluster's clock (raft_shm_now(), in us) drives the timers, and can be slowed down and frozen.
+ * The table stores one point of it and a rate: at the boot time base_real it showed base_virtual. A
+ * variable `real` is such a boot time: CLOCK_BOOTTIME in ns.
+ *
+ * The wall time (raft_shm_wall(), in ns) dates the events. It is the boot time plus an offset that
+ * the table stores, so it does not jump when somebody sets the machine's clock. A process that maps
+ * the table later adds that jump, as shm->shift.
+ */
 #include <time.h>
 
 #include "base/assert.h"
@@ -39,11 +48,11 @@ static uint64_t measure_offset(void)
     uint64_t offset = 0;
     for (int i = 0; i < OFFSET_TRIES; i++) {
         uint64_t begin = raft_shm_boottime();
-        uint64_t real = raft_shm_realtime();
+        uint64_t wall = raft_shm_realtime();
         uint64_t taken = raft_shm_boottime() - begin;
         if (taken < shortest) {
             shortest = taken;
-            offset = real - begin - taken / 2;
+            offset = wall - begin - taken / 2;
         }
     }
     return offset;
@@ -104,13 +113,11 @@ raft_time raft_shm_clock_at(const struct raft_shm_clock *clock, uint64_t real)
     return clock->base_virtual + (raft_time)(virtual_ns / NS_PER_US);
 }
 
-/* Reads the clock and a moment at which it was valid. Returns the time at which the cluster was
- * frozen; 0: it runs.
- *
- * The process may be suspended between any two lines, for longer than a freeze lasts. The former
- * clock would then show the end of the freeze as its time. So the clock must be unchanged after the
- * moment was read. `frozen` is read before the clock, because raft_shm_thaw() writes the clock
- * first. */
+/* Returns the cluster's time if that is frozen. Otherwise returns 0, and reads the clock and a boot
+ * time at which this clock was valid. The process may be suspended between the two reads, even for
+ * a whole freeze. The clock from before the freeze would then count the freeze as time that has
+ * passed. So both are read again if the clock has changed meanwhile. `frozen` is read before the
+ * clock, because raft_shm_thaw() writes the clock first. */
 static uint64_t read_moment(const struct raft_shm *shm, struct raft_shm_clock *clock,
                             uint64_t *real)
 {

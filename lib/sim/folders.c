@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Simulates data folders with ids (node/folders.h): the founding options of each node, the loss of
- * a disk, and which disks still count as voters. The "founding" is the bootstrap of the cluster. A
- * disk's label has its own id (folder) and that of the founding; 0 = none. A disk is "registered"
- * if the configuration has its id.
+ * Simulates the ids of data folders (node/folders.h), and the loss of a disk.
+ *
+ * A simulated disk has a "label" with two ids, each 0 if there is none: `folder` is the disk's own,
+ * and `founding` is that of the cluster's bootstrap. A disk is "registered" if the committed
+ * configuration names its id for its node. The "founders" are the first voters, 1 to
+ * options.voters.
+ *
+ * options.founding says how the cluster begins. NONE: there are no such ids. GIVEN: the founders
+ * start with GIVEN_FOUNDING, as after `raftctl up`. ALL: all founders must meet. UPGRADE: the nodes
+ * begin as a version without ids, and found the cluster later. Otherwise a majority founds it.
+ *
+ * A set of nodes is a mask with bit id - 1 for each.
  */
 #include "node/folders.h"
 
@@ -22,7 +30,8 @@ static struct raft_log_label read_label(const struct raft_sim_process *process)
     return label;
 }
 
-/* Returns the id of the disk that has the node's vote; 0 = none. */
+/* Returns the id of the disk that has the node's vote; 0 = none. Until a configuration with disk
+ * ids is applied, it is the id that a founder gets with GIVEN. */
 static uint64_t find_registered_folder(const struct raft_sim *sim, raft_id id)
 {
     return sim->folders_index != 0 ? sim->processes[id - 1].voter_folder
@@ -33,7 +42,8 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
 {
     const struct raft_sim *sim = process->sim;
     enum raft_sim_founding founding = sim->options.founding;
-    bool has_first_disk = process->id <= sim->options.voters && process->facts->wipes == 0;
+    bool is_founder_on_first_disk =
+        process->id <= sim->options.voters && process->facts->wipes == 0;
     /* In an upgrade, a node runs a version without disk ids until it restarts with entries. */
     bool runs_old_version = founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim) &&
                             read_label(process).folder == 0 &&
@@ -41,6 +51,7 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     if (process->id <= sim->options.voters) {
         raft_config_voters(&options->config, sim->options.voters);
     }
+    /* A node uses disk ids only if it exchanges its state with its peers. */
     options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
     if (founding == RAFT_SIM_FOUNDING_NONE || runs_old_version) {
         return;
@@ -58,7 +69,8 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     } else if (founding == RAFT_SIM_FOUNDING_GIVEN) {
         options->founding = RAFT_FOUNDING_NEVER;
     }
-    options->founded = founding == RAFT_SIM_FOUNDING_GIVEN && has_first_disk ? GIVEN_FOUNDING : 0;
+    options->founded =
+        founding == RAFT_SIM_FOUNDING_GIVEN && is_founder_on_first_disk ? GIVEN_FOUNDING : 0;
 }
 
 void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *entry)
@@ -114,8 +126,9 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
     return true;
 }
 
-/* Returns the nodes whose disks are not registered. A node that has not stored the founding
- * counts as empty, unless a founding needs all founders. */
+/* A node is in the set for one of two reasons. It has not stored the founding, and so counts as
+ * empty; that does not apply with ALL. Or it is a founder or has lost a disk, and its present disk
+ * is not registered. */
 uint64_t raft_sim_unregistered(const struct raft_sim *sim)
 {
     enum raft_sim_founding founding = sim->options.founding;
@@ -167,6 +180,8 @@ bool raft_sim_could_found_again(const struct raft_sim *sim, raft_id id)
                                                           : 2 * empty > founders;
 }
 
+/* Crashes the node and gives it an empty disk. Without disk ids it then votes as if nothing were
+ * lost, so safety is not judged any more. */
 void raft_sim_wipe(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
@@ -177,7 +192,7 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
     process->unknown = 0;
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
-        sim->audit->without = RAFT_SIM_UNCHECKED; /* Its votes and acknowledgements are lost. */
+        sim->audit->without = RAFT_SIM_UNCHECKED;
         sim->has_forgotten = true;
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");

@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * raft_view_read() copies the records from the status table. raft_view_judge() derives the rest in
- * this order: members (members.c), leader and quorum (contact.c), each node's state, health. A
- * "polled" node is a server whose state comes only from probes. A "watched" server runs elsewhere:
- * its cluster lacks RAFT_CAN_CONTROL. In a raft_view_node, `service` is the supervisor's record of
- * the process, `node` the node's own record, and `cause` what keeps it from working.
+ * Builds a view: the state of a cluster at one moment. raft_view_read() copies the records from the
+ * status table. raft_view_judge() derives the rest in this order: members (members.c), leader and
+ * quorum (contact.c), each node's state, health.
+ *
+ * In a raft_view_node, `service` is the supervisor's record of the process, `node` is the node's
+ * own record, and `cause` is what keeps it from working. A mask `unknown` has the bit RAFT_KNOWN_X
+ * set if X is NOT known.
+ *
+ * Not all nodes report their state:
+ *   - A "program" is a user's own Raft. Its state is inferred from its messages.
+ *   - A "polled" node is a server, such as etcd, that is asked for its state by probes.
+ *   - A "watched" server also runs elsewhere, so its cluster lacks RAFT_CAN_CONTROL. Its process
+ *     here only probes it. It is "silent" if these probes get no usable answer.
  */
 #include "view/view.h"
 
@@ -199,8 +207,9 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
     }
 }
 
-/* A user's program does not publish its timer; its adapter estimates the election timeout from its
- * heartbeats. Uses the leader's estimate, else the shortest one: a pause makes some too long. */
+/* Sets view->patience, how long a leader may be silent: usually one election timeout. A program
+ * does not publish its timeout, so its adapter estimates it from the heartbeats. The leader's
+ * estimate is used, else the shortest one, because a pause makes some too long. */
 static void find_timing(struct raft_view *view, const struct raft_view_node *leader)
 {
     bool is_estimated = leader != NULL && !raft_view_knows(leader, RAFT_KNOWN_TIMER);
@@ -252,8 +261,22 @@ static bool may_be_foreign(const struct raft_view *view, const struct raft_view_
             !raft_view_follows(leader, node));
 }
 
-/* Finds the highest term and commit index. If no node is known to lead and the role of a running
- * voter is unknown, the leader is unknown too, unless a probe shows whom that voter follows. */
+/* Could there be a leader that the view misses because of this voter? It may lead itself if its
+ * role is unknown, unless a probe shows whom it follows. A watched server may follow one that is
+ * not in the cluster file. Nothing is known of a silent one. */
+static bool may_hide_leader(const struct raft_view *view, const struct raft_view_node *node)
+{
+    bool is_polled = raft_view_is_polled(node);
+    bool shows_leader = raft_view_knows(node, RAFT_KNOWN_LEADER);
+    bool may_lead = raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
+                    !(is_polled && shows_leader);
+    bool may_follow_other = is_polled && !raft_view_can(view, RAFT_CAN_CONTROL) &&
+                            raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && !shows_leader;
+    bool may_vote = raft_view_is_voter(node) || (may_lead && raft_view_has_unknown_voters(view));
+    return may_vote && (may_lead || may_follow_other || node->is_silent);
+}
+
+/* Finds the highest term and commit index, and whether these and the leader are known. */
 static void find_highest(struct raft_view *view)
 {
     view->unknown = RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT;
@@ -271,17 +294,7 @@ static void find_highest(struct raft_view *view)
             view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
             view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
         }
-        bool may_lead = raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
-                        !(raft_view_is_polled(node) && raft_view_knows(node, RAFT_KNOWN_LEADER));
-        /* A watched server may follow one that is not in the file. */
-        bool may_follow_other = raft_view_is_polled(node) &&
-                                !raft_view_can(view, RAFT_CAN_CONTROL) &&
-                                raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-                                !raft_view_knows(node, RAFT_KNOWN_LEADER);
-        bool may_vote =
-            raft_view_is_voter(node) || (may_lead && raft_view_has_unknown_voters(view));
-        if (view->leader == 0 && view->has_quorum && may_vote &&
-            (may_lead || may_follow_other || node->is_silent)) {
+        if (view->leader == 0 && view->has_quorum && may_hide_leader(view, node)) {
             view->unknown |= RAFT_KNOWN_LEADER;
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }
@@ -309,6 +322,8 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
     }
 }
 
+/* Sets for each node whether it is a stale leader, how far its commit index lags behind, and when
+ * it last heard a leader. For the two numbers, -1 = not known. */
 static void judge_nodes(struct raft_view *view)
 {
     find_highest(view);
