@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * raft_probe_take() stores the values of an answer as texts, in the `source` of its probe.
- * raft_probe_conclude() chooses the probe for each field, and converts these texts into the status
- * of a node. reading.h explains probes, rules and `self`.
+ * Turns the answers of a server into the status of its node. reading.h explains probes, rules and
+ * `self`. A "source" holds the latest values of one probe, as texts. There are two stages:
  *
- * Common parameters: `next` is a copy of a source that gets the new values. `is_line` says that the
- * text is one line of a file, not a whole answer.
+ * 1. raft_probe_take() applies the rules of a probe to a text. The text is a whole answer, or one
+ *    line of a file (`is_line`). The values go into `next`, a copy of the source, which replaces
+ *    the source unless the answer needs a confirmation.
+ * 2. raft_probe_conclude() reads each field from the source that gives it. It converts the texts to
+ *    numbers, roles and node ids, and marks the other fields as unknown.
+ *
+ * A role and a term are "paired" if one text gave both. The term of a leader or candidate is shown
+ * only then. The exception is a recipe without a rule for the role: see is_term_loose.
  */
 #include "probe/reading.h"
 
@@ -57,7 +62,8 @@ static bool read_number(const struct raft_recipe *recipe, const char *text, uint
     return is_number;
 }
 
-/* Knows the words of `roles`, and the usual ones, such as LEADER, StateLeader and pre-candidate. */
+/* Translates the word by the `roles` of the recipe. Then it drops the usual prefixes, so that
+ * LEADER, StateLeader and pre-candidate are understood too. Returns false for an unknown word. */
 static bool read_role(const struct raft_recipe *recipe, const char *word, enum raft_role *role)
 {
     static const char *const prefixes[] = {"role", "state", ".", "_", "pre", "-", "_"};
@@ -89,7 +95,7 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     char host[RAFT_PROBE_VALUE_BYTES];
     (void)snprintf(host, sizeof host, "%s:", node->server.host);
     const char *at = strstr(name, host);
-    /* Servers that raftctl runs have the same host, which may have any name. */
+    /* If raftctl runs the servers, they share one host, so only the port is compared. */
     bool is_host =
         spec->program[0] != 0 || (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
     bool is_port = false;
@@ -101,11 +107,12 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     return is_host && is_port;
 }
 
-/* Finds a node by its `self`, name or address, or else by the number in a name such as node-2.
- * *id stays 0 if the name says that there is no leader. Returns false if it is not understood. */
+/* Finds the node that a server means by `name`: by its `self`, its name, its address, or the number
+ * in a name such as node-2. Returns false if the name is not understood. A name for "no leader"
+ * returns true and leaves *id at 0. */
 static bool resolve_name(const struct raft_probe_reading *reading, const char *name, raft_id *id)
 {
-    if (reading->recipe->has_rest && name[0] != 0) { /* A raftnode; our list may lack it yet. */
+    if (reading->recipe->has_rest && name[0] != 0) { /* A raftnode gives the id itself. */
         *id = raft_text_node(name);
         return *id != 0;
     }
@@ -116,8 +123,9 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
     while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
         digits++;
     }
-    /* The number is ambiguous if the program gets both its id and its index, or if the servers run
-     * elsewhere and raftctl has not numbered them. For those, a plain 0 still means no leader. */
+    /* The number is the node's index if the server's command line has {index}, else its id. It is
+     * not used if that line has both, if a probe gives `self`, or if the servers run elsewhere,
+     * where raftctl has not numbered them. For such servers a plain 0 still means no leader. */
     bool is_ambiguous = raft_spec_is_watched(spec)
                             ? strcmp(name, "0") != 0
                             : uses_index && strstr(spec->program, "{id}") != NULL;
@@ -153,11 +161,11 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
 {
     uint32_t found = 0;
     /* A line of a file may be about another node, and an error answer may have zeros. */
-    bool must_rise = is_line || next->is_error;
+    bool must_not_fall = is_line || next->is_error;
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         char *value =
             i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
-        if (value != NULL && !(must_rise && is_regression(recipe, i, value, next->values[i]))) {
+        if (value != NULL && !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
         }
@@ -228,12 +236,25 @@ static bool read_voters(const struct raft_probe_reading *reading, struct raft_pr
     return voters.count > 0;
 }
 
-/* Does `next` change this field, and is it the probe that gives the field? */
+/* Does the probe with this index give the field, and does `next` have a new value for it? */
 static bool is_changed(const struct raft_probe_reading *reading, uint32_t index,
                        const struct raft_probe_source *next, enum raft_recipe_rule rule)
 {
     return raft_probe_find(reading, rule) == index &&
            strcmp(next->values[rule], reading->sources[index].values[rule]) != 0;
+}
+
+/* Sets next->is_paired. `found` has a bit for each rule that found a value in the text. A line
+ * without a role keeps the older pair, unless it changes the term. */
+static void update_pairing(struct raft_probe_source *next, const struct raft_probe_source *source,
+                           uint32_t found, bool is_line)
+{
+    bool has_role = (found & BIT(ROLE)) != 0;
+    if (has_role || !is_line) {
+        next->is_paired = has_role && (found & BIT(TERM)) != 0;
+    } else if (strcmp(next->values[RAFT_RECIPE_TERM], source->values[RAFT_RECIPE_TERM]) != 0) {
+        next->is_paired = false;
+    }
 }
 
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
@@ -248,11 +269,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;
-    if (has_role || !is_line) { /* Notes whether the role and the term came together. */
-        next.is_paired = has_role && (found & BIT(TERM)) != 0;
-    } else if (strcmp(next.values[RAFT_RECIPE_TERM], source->values[RAFT_RECIPE_TERM]) != 0) {
-        next.is_paired = false;
-    }
+    update_pairing(&next, source, found, is_line);
     bool says_leader =
         !is_line && next.is_paired && read_role(recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
         role == RAFT_ROLE_LEADER && read_number(recipe, next.values[RAFT_RECIPE_TERM], &term);
@@ -261,7 +278,8 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         return false;
     }
     bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
-    /* After a change, the term is current only if it came with the role in this answer. */
+    /* A new role or leader may belong to a new term. So the stored term counts as old, unless this
+     * text has the term too and the recipe has a rule for the role. */
     if (is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
         is_changed(reading, index, &next, RAFT_RECIPE_LEADER)) {
         reading->is_term_old = !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == NO_PROBE;
@@ -319,7 +337,7 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
     return found;
 }
 
-/* Returns NULL if the field is unknown. */
+/* Returns the text of a field; NULL = unknown. The leader is "" if the server has none. */
 static const char *find_value(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
     uint32_t index = raft_probe_find(reading, rule);
@@ -330,7 +348,8 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
     if (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER)) {
         return NULL;
     }
-    /* Many servers leave the leader out while they have none. */
+    /* Many servers leave the leader out while they have none. That is assumed only of a server that
+     * has named a leader before, or of a raftnode. */
     bool is_raftnode_answer = reading->recipe->has_rest && source->has != 0;
     bool can_name_leader = (source->had & BIT(LEADER)) != 0 || is_raftnode_answer;
     bool is_left_out = rule == RAFT_RECIPE_LEADER && can_name_leader && !source->is_error &&
@@ -358,9 +377,9 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
     return text != NULL && read_number(reading->recipe, text, number);
 }
 
-/* May the name that matched node `leader` belong to an unknown server? That is so if `leader` is
- * no voter, but an unknown server is one: it may have the address of a node that has left. */
-static bool may_be_other(const struct raft_probe_reading *reading, raft_id leader)
+/* A server that is no node may have taken the address of a node that has left, so its name matches
+ * that node. That is suspected if `leader` is no voter, and some voter is no node. */
+static bool may_be_unknown_server(const struct raft_probe_reading *reading, raft_id leader)
 {
     uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VOTERS);
     if (index == NO_PROBE) {
@@ -371,9 +390,11 @@ static bool may_be_other(const struct raft_probe_reading *reading, raft_id leade
            raft_config_flags(&voters->nodes, leader) == 0;
 }
 
-void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status)
+/* Sets core->role and core->leader; each may complete or correct the other. Returns the
+ * RAFT_KNOWN_ bits of those that are known. */
+static uint32_t conclude_role_and_leader(const struct raft_probe_reading *reading,
+                                         struct raft_status *core, bool *is_paired)
 {
-    struct raft_status *core = &status->core;
     const char *role = find_value(reading, RAFT_RECIPE_ROLE);
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
@@ -381,16 +402,16 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     core->leader = 0;
     bool has_role = role != NULL && read_role(reading->recipe, role, &core->role);
     bool has_leader = leader != NULL && resolve_name(reading, leader, &core->leader);
-    if (may_be_other(reading, core->leader)) {
+    if (may_be_unknown_server(reading, core->leader)) {
         has_leader = false;
         core->leader = 0;
     }
-    bool is_paired = has_role && reading->sources[role_probe].is_paired;
+    *is_paired = has_role && reading->sources[role_probe].is_paired;
     if (role_probe == NO_PROBE) { /* The role follows from the name of the leader. */
         has_role = core->leader != 0;
         core->role = core->leader == reading->id ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
     } else if (role == NULL && reading->recipe->probes[role_probe].source == RAFT_RECIPE_FILE) {
-        /* A server may print its role only when that changes. */
+        /* A server may print only changes of its role. If it names another leader, it follows. */
         has_role = core->leader != 0 && core->leader != reading->id &&
                    !reading->sources[role_probe].has_failed;
     } else if (has_role && (core->role != RAFT_ROLE_FOLLOWER || core->leader == reading->id)) {
@@ -398,20 +419,28 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
         has_leader = core->role != RAFT_ROLE_FOLLOWER;
         core->leader = core->role == RAFT_ROLE_LEADER ? reading->id : 0;
     }
-    /* If no probe has a role, a leader's term comes from the answer that names the leader. It may
-     * be too old: etcd gives the term of its last applied entry. */
+    return (has_role ? RAFT_KNOWN_ROLE : 0U) | (has_leader ? RAFT_KNOWN_LEADER : 0U);
+}
+
+void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status)
+{
+    struct raft_status *core = &status->core;
+    bool is_paired;
+    uint32_t known = conclude_role_and_leader(reading, core, &is_paired);
+    /* If no probe has a role, a leader's term comes from the answer that names the leader. Such a
+     * "loose" term may be too old: etcd gives the term of its last applied entry. */
+    uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
     uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
-    bool is_term_unproven = role_probe == NO_PROBE && core->role == RAFT_ROLE_LEADER &&
-                            term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
-                            reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
+    bool is_term_loose = role_probe == NO_PROBE && core->role == RAFT_ROLE_LEADER &&
+                         term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
+                         reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
     bool has_term = find_number(reading, RAFT_RECIPE_TERM, &core->term) &&
-                    (is_paired || is_term_unproven || core->role == RAFT_ROLE_FOLLOWER);
+                    (is_paired || is_term_loose || core->role == RAFT_ROLE_FOLLOWER);
     bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
     bool has_applied = find_number(reading, RAFT_RECIPE_APPLIED, &status->applied);
     core->term = has_term ? core->term : 0;
-    uint32_t known = (has_role ? RAFT_KNOWN_ROLE : 0U) | (has_term ? RAFT_KNOWN_TERM : 0U) |
-                     (has_leader ? RAFT_KNOWN_LEADER : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
-                     (has_applied ? RAFT_KNOWN_APPLIED : 0U);
+    known |= (has_term ? RAFT_KNOWN_TERM : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
+             (has_applied ? RAFT_KNOWN_APPLIED : 0U);
     status->unknown = RAFT_KNOWN_ALL & ~known;
-    status->unknown |= is_term_unproven && has_term ? RAFT_SHM_LOOSE_TERM : 0;
+    status->unknown |= is_term_loose && has_term ? RAFT_SHM_LOOSE_TERM : 0;
 }
