@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * The kind of node (node/kind.h) that is a server with ports; `server_kind` at the end lists the
- * callbacks. A turn polls the relay, the program's output and the probes. The status comes from the
- * probes, or from etcd's messages (wire.h).
+ * Makes a server with ports, such as etcd, look like a node to the event loop. `server_kind` at the
+ * end lists the callbacks (node/kind.h). They connect four parts:
+ *
+ *     program  the server's own process; adapter.lines.program is NULL if none runs here
+ *     relay    carries its traffic and makes its socket calls; server.relay may be NULL too
+ *     probes   ask it for its state, which becomes the status of the node
+ *     wire     decodes the messages of etcd, if the recipe says so; they add to the status
+ *
+ * A frozen program still runs, but its clock stands still. When the user lets one input pass (a
+ * "step"), the node waits until the program has processed it.
+ *
+ * A leader of etcd hands over before it ends, and its messages pass only while the loop runs. So
+ * terminate() stops such a program first, and poll_parts() ends the node when the program is gone.
+ * destroy() stops any other program.
  */
 #include <poll.h>
 #include <signal.h>
@@ -20,9 +31,9 @@
 #include "shm/limits.h"
 #include "wire.h"
 
-enum { STEP_MS = 200 };     /* the time in which a frozen program must process one input */
+enum { STEP_MS = 200 };     /* the longest wait for a frozen program to process one input */
 enum { CHECK_MS = 10 };     /* between two checks of await_others_if_leader() */
-enum { REQUEST_POLLS = 2 }; /* one opens the connection, and the next sends */
+enum { REQUEST_POLLS = 2 }; /* a request needs one poll to connect, and one to send */
 enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has ended */
 
 struct server server;
@@ -36,8 +47,8 @@ void server_tell_change(uint32_t change, uint64_t a, const char *text)
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }
 
-/* Adds the descriptor server.ready (the program's output and the probes) to the relay's epoll set,
- * or removes it. While it is there, a turn checks both with one call. */
+/* Adds server.ready to the relay's epoll set, or removes it. server.ready is readable when the
+ * program or a probe needs work. While it is in the set, polling the relay finds that work too. */
 static void change_ready_watch(int operation)
 {
     struct epoll_event event = {.events = EPOLLIN};
@@ -207,12 +218,14 @@ static void destroy(struct raft_node *node)
     }
 }
 
+/* Serves the relay, the program's output, the probes and the wire. If the program has ended, it
+ * ends this process too. */
 static void poll_parts(struct raft_node *node)
 {
     char text[RAFT_SHM_TEXT];
     (void)node;
-    /* Most turns only carry a message. But epoll learns late of output to a terminal, and a step
-     * must show it. */
+    /* The output and the probes are read only if server.ready is readable. A frozen node always
+     * reads them: epoll learns late of output to a terminal, and a step must show it. */
     bool has_work = server.relay == NULL ||
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
@@ -224,7 +237,7 @@ static void poll_parts(struct raft_node *node)
             server_end_program();
             adapter_end(reason);
         }
-        kill(getpid(), SIGTERM); /* The second signal ends the node. */
+        kill(getpid(), SIGTERM); /* Repeats the signal that terminate() has put off. */
     }
     if (has_work) {
         probes_poll();
@@ -232,9 +245,9 @@ static void poll_parts(struct raft_node *node)
     wire_poll();
 }
 
-/* Only runs the relay, and returns true if that was all the work. It is not used for decoded
- * messages: they change the facts, so they need a whole turn. */
-static bool pass(struct raft_node *node)
+/* A shortcut for traffic that only needs to be carried. Returns false if a whole turn of the loop
+ * is needed, as it always is with the wire: decoded messages change the status. */
+static bool run_relay_only(struct raft_node *node)
 {
     (void)node;
     return server.relay != NULL && !wire_is_used() && raft_relay_poll(server.relay) == 0;
@@ -275,9 +288,9 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     }
 }
 
-/* Marks the commit index as unknown while it is lower than before a possible restart: a script may
- * restart its server, and Raft does not store that index. The sign of a restart is a newly opened
- * port; without a relay, a probe without an answer. */
+/* Raft does not store the commit index, so a restart lowers it. A script may restart its server
+ * unseen. The sign of that is a newly opened port, or without a relay a probe without an answer.
+ * From then on, the commit index is marked as unknown until it has reached its former value. */
 static void hide_lower_commit(struct raft_node_status *status)
 {
     static raft_index highest;
@@ -305,7 +318,8 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
     wire_status(status);
 }
 
-/* etcd hands over leadership before it ends. Its messages pass only while the node runs. */
+/* A signal asks the node to end. Returns true if that is put off: the program is a leader of etcd,
+ * and gets SIGTERM first. */
 static bool terminate(struct raft_node *node)
 {
     if (is_terminated || !wire_is_used() || !await_others_if_leader(node)) {
@@ -316,7 +330,7 @@ static bool terminate(struct raft_node *node)
     return true;
 }
 
-/* This function and the next one report that a watched raftnode has lost its data, and its vote. */
+/* Whether a raftnode that runs elsewhere has lost its data, and so waits for a new vote. */
 static bool is_unregistered(const struct raft_node *node)
 {
     (void)node;
@@ -350,7 +364,7 @@ const struct raft_node_kind server_kind = {
     .wait = find_wait,
     .fd = get_fd,
     .poll = poll_parts,
-    .pass = pass,
+    .pass = run_relay_only,
     .terminate = terminate,
     .explain = wire_explain,
     .tail = wire_tail,

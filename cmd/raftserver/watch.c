@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks the terms and leaders of a cluster that runs elsewhere. Such a cluster may be restored
- * from a backup or created anew between two probes. So a term that goes back is no mistake: it
- * restarts the checks. Two leaders of one term are a mistake only if they led at the same time.
- * Each node has its own process with this code. They share their periods as notes in the table.
+ * Looks for two leaders of one term in a cluster that runs elsewhere. Each node has its own process
+ * with this code, which sees only the answers to its probes.
+ *
+ * Between two probes, such a cluster may be restored from a backup or created anew. It then uses
+ * old terms again, and that is no mistake. So:
+ *
+ * 1. watch_terms() restarts the checks of the cluster if it sees a sign of a restore.
+ * 2. Each process keeps the latest "period" in which its node certainly led one term, and publishes
+ *    it as a note in the status table.
+ * 3. watch_leaders() reports two leaders of one term only if their periods overlap, and no restore
+ *    may lie between them.
  */
 #include <sys/param.h>
 
@@ -17,10 +24,10 @@
 /* The latest period in which all answers showed this node as the leader of one term. */
 static struct {
     raft_term term;    /* 0 = it has not led */
-    uint64_t from_ms;  /* when the first answer had arrived */
-    uint64_t until_ms; /* when the last request began */
+    uint64_t from_ms;  /* when the first of these answers arrived */
+    uint64_t until_ms; /* when the request for the last one began */
     uint64_t gap_ms;   /* when the node last came back after a possible restore; 0 = never */
-    bool is_present;   /* the period has not ended */
+    bool is_ongoing;   /* the last answer belongs to the period */
 } led;
 
 /* `unknown` is the mask of a node's unknown fields. Has its server answered with some field? */
@@ -29,6 +36,7 @@ static bool has_answer(uint32_t unknown)
     return (unknown & RAFT_SHM_SILENT) == 0 && (unknown & RAFT_KNOWN_ALL) != RAFT_KNOWN_ALL;
 }
 
+/* Returns the node in this slot of the status table; 0 = none, or its process is not up. */
 raft_id watch_find_node(uint32_t slot)
 {
     struct raft_shm_service service;
@@ -51,24 +59,26 @@ static bool has_other_majority(void)
     return answers > nodes / 2;
 }
 
-/* Updates `led` with a new answer. read_ms is when its request began. */
+/* Updates `led` with a new answer. read_ms is when its request began. A possible restore begins a
+ * new period. A term that may be too old (RAFT_SHM_LOOSE_TERM) makes no period. */
 static void update_period(const struct raft_node_status *now, uint64_t read_ms,
                           bool may_be_restored)
 {
     bool leads = now->core.role == RAFT_ROLE_LEADER &&
                  (now->unknown & (RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM)) == 0;
     led.gap_ms = may_be_restored ? raft_clock_ms() : led.gap_ms;
-    if (leads && (may_be_restored || !led.is_present || led.term != now->core.term)) {
+    if (leads && (may_be_restored || !led.is_ongoing || led.term != now->core.term)) {
         led.term = now->core.term;
         led.from_ms = raft_clock_ms();
     }
     led.until_ms = leads ? read_ms : led.until_ms;
-    led.is_present = leads;
+    led.is_ongoing = leads;
 }
 
-/* Restarts the checks if the cluster may be restored or new: its term or commit index went back, or
- * this node returned while no majority answered. An id cannot decide that: a new etcd with the same
- * members has the old id. And a restored cluster may have reached its old term again. */
+/* Restarts the checks if the term or the commit index went back, or if this node answers again and
+ * no majority of others does. Neither the cluster's id nor its term can rule out a restore: a new
+ * etcd with the same members has the old id, and a restored cluster may reach its old term
+ * again. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
 {
     static raft_term term;    /* the last term that was read */
@@ -93,8 +103,8 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     term = has_term ? now->core.term : term;
 }
 
-/* Reports two leaders of a term if their periods overlap, and neither node came back from a
- * possible restore after the earlier period began. */
+/* Adds this node's period to `note`, and compares it with the notes of the other nodes. Reports two
+ * leaders at most once. */
 void watch_leaders(struct raft_json *note)
 {
     static bool is_reported;
@@ -108,15 +118,17 @@ void watch_leaders(struct raft_json *note)
         uint64_t from_ms = (uint64_t)raft_json_integer(other, "from_ms", 0);
         uint64_t until_ms = (uint64_t)raft_json_integer(other, "until_ms", 0);
         uint64_t gap_ms = (uint64_t)raft_json_integer(other, "gap_ms", 0);
-        is_reported = spec->nodes[i].slot != adapter.slot &&
-                      (raft_term)raft_json_integer(other, "led", 0) == led.term &&
-                      MAX(gap_ms, led.gap_ms) <= MIN(from_ms, led.from_ms) &&
-                      MAX(from_ms, led.from_ms) < MIN(until_ms, led.until_ms);
+        bool is_same_term = (raft_term)raft_json_integer(other, "led", 0) == led.term;
+        bool do_overlap = MAX(from_ms, led.from_ms) < MIN(until_ms, led.until_ms);
+        /* Has one of the nodes come back after the earlier period began? */
+        bool may_be_restored = MAX(gap_ms, led.gap_ms) > MIN(from_ms, led.from_ms);
+        is_reported =
+            spec->nodes[i].slot != adapter.slot && is_same_term && do_overlap && !may_be_restored;
         raft_json_free(&other);
         if (is_reported) {
             struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                            .node = adapter.common.id,
-                                           .a = RAFT_LIVE_ELECTION + 1,
+                                           .a = RAFT_LIVE_ELECTION + 1, /* 1 + the check */
                                            .c = led.term,
                                            .data.change = RAFT_SHM_CHANGE_VERDICT};
             (void)snprintf(event.text, sizeof event.text, "n%u and n%u both lead term %llu",

@@ -1,7 +1,16 @@
 /* SPDX-License-Identifier: MIT
- * Repeats a command until its outcome is known: chooses the node for each attempt (attempt.h), and
- * judges the replies. run_call() repeats try_once(), one attempt each. A "hello" is a call without
- * a command (seq 0): it finds the leader, and a committed index for the client's session. */
+ *
+ * Repeats a command until its outcome is known. A "call" is all the work for one command, and an
+ * "attempt" (attempt.h) sends it to one node and waits for the reply. run_call() repeats
+ * try_once(), which makes one attempt and chooses the node for the next. After a round of all nodes
+ * it pauses.
+ *
+ * A failed call has an unknown outcome if a node may have accepted an attempt (may_have_run).
+ *
+ * A "hello" is a call without a command (seq 0). It finds the leader, and a recent committed index
+ * for the client's session (client->known). call->target, call->from and client->leader are
+ * positions in the list of members, not ids.
+ */
 #include "client/client.h"
 
 #include <stdio.h>
@@ -131,8 +140,9 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     return false;
 }
 
-/* Whether to skip the wait for a silent target while others answer, as for a dead leader. Its reply
- * still counts in the next pause. Large commands keep the wait: the leader may only be slow. */
+/* The target seems dead if it has missed a wait, while some node has refused the call. The attempt
+ * then does not wait; a reply still counts if it comes in the next pause. A large command always
+ * waits: the leader may only be slow. */
 static bool seems_dead(const struct client_call *call)
 {
     return call->is_refused && (call->silent >> call->target & 1) != 0 &&

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
- * Compares the states of the replicas. After the same entry all of them must have the same digest.
+ * Finds replicas whose state machines differ. A "digest" is a hash of the state after an entry, so
+ * all nodes must have the same digest for the same entry.
  *
- * The leader compares its followers' digests with its own. If one differs, the state of the
- * majority is right, so the leader waits a while for the other digests. Without a majority no state
- * counts as right, and the leader only reports the difference.
+ * 1. The followers send their newest digests to the leader in state packets (state_packets.c).
+ * 2. The leader compares them with its own. If one differs, either node may be wrong.
+ * 3. So the leader counts the members with its own state, and those with the peer's state. If one
+ *    group is a majority, the difference is "sure", and the node outside of it has "diverged".
+ * 4. Without a majority, the leader reports the difference when all members are heard or a wait is
+ *    over. It then blames no node.
  *
- * A node that differs from the majority has "diverged". It still stores entries and votes. It does
- * not lead, answer from its state, or send snapshots. This lasts, also after a restart, until a
- * leader finds the states equal or a snapshot of another node replaces the state. Then the
- * observers' differs() is called with is_over.
+ * A diverged node still stores entries and votes. It does not lead, answer from its state, or send
+ * snapshots. This lasts, also after a restart, until a leader finds the states equal or a snapshot
+ * of another node replaces the state. Then the observers' differs() is called with is_over.
  *
  * A peer that says that it came back without its data is reported as a difference too.
- * peer_info.h explains the fields and the public functions. In a difference, node 0 means none.
+ *
+ * node->divergence and node->data_loss are about this node; each is unset while its `node` is 0. A
+ * peer learns a verdict from state packets, which resends_left repeats.
  */
 #include "node/internal.h"
 
@@ -146,7 +151,8 @@ bool raft_node_has_diverged(const struct raft_native *node)
     return node->divergence.node != 0 && !node->verdicts.are_ignored;
 }
 
-/* Tells the core which nodes have diverged. Notifies the observers when this node has recovered. */
+/* Tells the core which nodes have diverged, and also when none is left. Notifies the observers when
+ * this node has recovered. */
 void raft_node_compare_update_core(struct raft_native *node)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
@@ -164,9 +170,9 @@ void raft_node_compare_update_core(struct raft_native *node)
         node->verdicts.had_diverged = false;
         NOTIFY(node, differs, &over);
     }
-    bool was_in_core = node->verdicts.are_in_core;
+    bool core_knew_of_divergence = node->verdicts.are_in_core;
     node->verdicts.are_in_core = event.differs.self || event.differs.peers != 0;
-    if (was_in_core || node->verdicts.are_in_core) {
+    if (core_knew_of_divergence || node->verdicts.are_in_core) {
         raft_node_step(node, &event);
     }
 }
@@ -179,7 +185,7 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
 {
     if (2 * counts->like_peer > counts->members) {
         struct raft_node_difference divergence = describe_difference(node, peer_info);
-        divergence.other = divergence.node;
+        divergence.other = divergence.node; /* Swaps the two nodes. */
         divergence.node = node->options.core.id;
         divergence.is_sure = true;
         peer_info->is_reportable = false;
@@ -192,7 +198,7 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
                                node->now >= peer_info->decide_at;
     peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
     const struct raft_node_difference found = describe_difference(node, peer_info);
-    /* Reports once for each process of the peer, and again if a majority confirms it. */
+    /* Reports once for each process (state_sender) of the peer, and again if it becomes sure. */
     bool is_new = peer_info->difference_reported != peer_info->state_sender ||
                   found.is_sure != peer_info->was_sure;
     if (peer_info->is_reportable && is_new) {

@@ -1,12 +1,26 @@
 /* SPDX-License-Identifier: MIT
  *
- * Adds a stamp to Raft messages and state packets, and checks the stamps of received ones. The
- * checks drop packets of another cluster, and votes and acknowledgements of a wrong data folder.
+ * Drops the packets of another cluster, and keeps a node that has lost its data from voting and
+ * acknowledging. Both are recognized by random ids (folders.h): each data folder has one, and each
+ * cluster has one, its "founding". A configuration names the folder of each voter. A node stores
+ * both ids in the "label" of its log, the founding only once it is committed.
  *
- *     folder      the id of the sender's data folder (folders.h); 0 = there is no stamp
- *     founding    the id of the sender's cluster; a packet with another one may be "foreign"
- *     is_settled  that founding is committed, and stored in the label of the sender's log
- *     expects     the folder that has the receiver's vote, in the sender's configuration
+ * Raft messages and state packets (state_packets.c) carry these ids in a "stamp":
+ *
+ *     folder      the sender's folder; 0 = there is no stamp, as from an older version
+ *     founding    the sender's founding; 0 = it has none yet
+ *     is_settled  that founding is in the sender's label
+ *     expects     the folder that the sender's configuration names for the receiver; 0 = none
+ *
+ * raft_node_folders_admit() checks a received packet in three steps:
+ *
+ * 1. A message is dropped if it is "foreign": its founding must not mix with this node's.
+ * 2. Otherwise this node may adopt the sender's settled founding.
+ * 3. If the sender has a founding, its request for a vote must expect this node's folder. A voter's
+ *    append reply must come from the folder that the configuration names.
+ *
+ * A node is "empty" if its log has never had entries. voter_folders.founding is this node's
+ * founding, committed or not; label.founding is 0 until it is settled.
  */
 #include "log/origin.h"
 #include "node/internal.h"
@@ -22,7 +36,8 @@ static void report_own_loss(struct raft_native *node, const struct raft_packet *
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info,
                         uint64_t folder);
 
-/* Reports a refused peer once for each of its processes, and sends it this node's stamp. */
+/* Tells the observers why a peer is refused, once for each of its processes. Sends it a state
+ * packet, so that it sees this node's stamp too. */
 static void report_refused(struct raft_native *node, struct raft_peer_info *peer_info,
                            enum raft_wait_kind kind)
 {
@@ -34,9 +49,10 @@ static void report_refused(struct raft_native *node, struct raft_peer_info *peer
     }
 }
 
-/* Whether the packet is from another founding. An uncommitted founding is an ordinary entry, which
- * a later leader may replace. But two foundings must not mix if they have the same term, or if one
- * is committed: Raft would treat their entries as equal. An empty node follows any founding. */
+/* Whether the packet has another founding that must not mix with this node's. A founding that is
+ * not committed is an ordinary entry, which a later leader may replace. That is impossible if this
+ * node has committed entries, or if both foundings have the same term: Raft would take the two
+ * entries for equal. Term 0 marks a founding that was added to an existing log. */
 static bool is_foreign(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -44,7 +60,7 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
     if (stamp->founding == 0 || stamp->founding == folders->voter_folders.founding) {
         return false;
     }
-    if (folders->label.founding != 0) { /* Only an empty node may change its stored founding. */
+    if (folders->label.founding != 0) { /* Only an empty node may change a settled founding. */
         bool is_empty = !folders->has_entries && node->fetch.from == 0; /* fetches no snapshot */
         bool may_adopt = is_empty && stamp->is_settled && packet->kind != RAFT_PACKET_STATE;
         return !may_adopt;
@@ -54,9 +70,10 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
            (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
 }
 
-/* Older versions cannot read a stamped message. So without a founding, a node with entries stamps a
- * message only if the peer sends stamps. An empty node stamps it unless the peer is known to be
- * older: otherwise the empty node would look like an older version. */
+/* Adds the stamp. Older versions cannot read a stamped message, so a node without a founding is
+ * careful. If it has entries, it stamps only for a peer that sends stamps. If it is empty, it
+ * stamps unless the peer is known to be older: without a stamp it would look like an older version
+ * itself. */
 void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
 {
     const struct raft_node_folders *folders = &node->folders;
@@ -144,6 +161,7 @@ bool raft_peer_is_older_version(const struct raft_peer_info *peer_info)
     return peer_info->stamp_sender != peer_info->incarnation;
 }
 
+/* Records a new folder of a peer, and has folders.c examine the configurations again. */
 static void update_peer_folder(struct raft_native *node, struct raft_peer_info *peer_info,
                                uint64_t folder)
 {
@@ -156,7 +174,7 @@ static void update_peer_folder(struct raft_native *node, struct raft_peer_info *
     }
 }
 
-/* Reports the sender of a foreign packet if both nodes have entries. */
+/* Reports the sender of a foreign packet if its founding is settled and both nodes have entries. */
 static void report_foreign(struct raft_native *node, struct raft_peer_info *peer_info,
                            const struct raft_packet *packet)
 {
@@ -172,9 +190,10 @@ static void report_foreign(struct raft_native *node, struct raft_peer_info *peer
     }
 }
 
-/* A foreign state packet is accepted if one of the two nodes will adopt the other's founding: that
- * node is empty, or its founding was never committed. Copies (copies.c) need these packets, because
- * they campaign only after all members have answered. */
+/* Whether to accept a foreign state packet: one of the two nodes can still adopt the founding of
+ * the other. That is this node if it is empty, or the sender if it has committed nothing. A node on
+ * a copied folder (copies.c) needs these packets: it campaigns only after all members have
+ * answered. */
 static bool may_share_founding(const struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_state *state = &packet->state;
@@ -187,9 +206,10 @@ static bool may_share_founding(const struct raft_native *node, const struct raft
     return state->commit == 0 && (!packet->stamp.is_settled || state->extent == RAFT_EXTENT_NONE);
 }
 
-/* Stores the sender's committed founding in the label, before the first entry is stored. So a node
- * that lost its data has no vote in the old configurations without folders, which it replays while
- * it catches up. Returns false if the packet must be dropped. */
+/* Stores the sender's settled founding in the label, even before the first entry. The reason: a
+ * node that lost its data replays old configurations, which name no folders. With a founding in its
+ * label it has no vote in them (folders.h). Returns false if the packet must be dropped, because
+ * the label could not be written. */
 static bool adopt_founding(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_stamp *stamp = &packet->stamp;
@@ -209,16 +229,17 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
     const struct raft_node_folders *folders = &node->folders;
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
     if (packet->stamp.founding == 0) { /* The sender has no founding, so it checks no folders. */
-        /* An empty node votes only as a founder, or for the one founder that it waits for. */
+        /* If this node has a settled founding, it ignores the sender. If it is empty, it votes only
+         * if it may found the cluster itself, or waits for the sender to do so (founding.c). */
         return folders->label.founding == 0 &&
                (!is_vote || folders->has_entries || raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
     }
-    raft_node_copies_trust(node, packet->stamp.expects);
+    raft_node_copies_trust(node, packet->stamp.expects); /* It may change label.folder. */
     if (packet->stamp.expects == folders->label.folder) {
         return true;
     }
-    if (!raft_folder_is_related(packet->stamp.expects, folders->label.folder)) {
+    if (!raft_folder_is_related(packet->stamp.expects, folders->label.folder)) { /* no copy */
         report_own_loss(node, packet);
     }
     return !is_vote;
@@ -237,17 +258,19 @@ static void report_own_loss(struct raft_native *node, const struct raft_packet *
         node->data_loss.node != 0 || !node->folders.is_unregistered) {
         return;
     }
-    node->data_loss = (struct raft_node_difference){.node = node->options.core.id,
-                                                    .other = packet->from,
-                                                    .is_sure = true,
-                                                    .lost = commit > 0 ? commit : 1, /* not 0 */
-                                                    .heals = true};
+    node->data_loss =
+        (struct raft_node_difference){.node = node->options.core.id,
+                                      .other = packet->from,
+                                      .is_sure = true,
+                                      .lost = commit > 0 ? commit : 1, /* 0 would mean no loss */
+                                      .heals = true};
     node->resends_left = RAFT_NODE_STATE_REPEATS;
     NOTIFY(node, differs, &node->data_loss);
 }
 
-/* Lets the core count the append replies of only one folder of each member: for a voter, the one in
- * the configuration. Another folder causes RAFT_EVENT_REPLACED. Only for replies of this term. */
+/* Decides about an append reply of this term. A voter's reply counts only from the folder that the
+ * configuration names. Other members may change their folder. In both cases another folder has
+ * another log, and RAFT_EVENT_REPLACED tells that to the core. */
 static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_info, uint64_t folder)
 {
     const struct raft_voter_folder *voter =

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The branches of a player: each is a script, a list of commands with their positions (`at`). A
- * position counts the steps played: commands and events. A script can be saved as a story.
+ * The branches of a player. A "step" is one command of the user or one event of the simulation, and
+ * a position (`at`) counts the steps played. The events follow from the commands, so a branch is
+ * stored as a "script": its commands with their positions. A script can be saved as a story.
+ *
+ * A script also lists its "places": the steps that have marks (enum raft_player_mark), for a search
+ * backwards. player->present is the index of the branch that is played; users count from 1.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -81,6 +85,7 @@ void raft_player_branch(const struct raft_player *player, uint32_t number,
     branch->next = command < script->count ? script->commands[command].text : NULL;
 }
 
+/* Selects another branch. A player that has passed the fork of the two goes back to it first. */
 void raft_player_switch(struct raft_player *player, uint32_t number)
 {
     struct raft_player_branch branch;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * The invariants of one instance that hold after each raft_step. Those between nodes or over time
- * are checked by lib/check.
+ * are checked by lib/check. Each check_*() returns the sentence of the first broken one, or NULL.
+ *
+ * A "persist" is one write to the log; it is open until the disk has confirmed it. A "run" is
+ * consecutive entries of one term. A "flight" is the appends that a peer has not answered yet. A
+ * leader is `forced` if a start state has made it one without an election.
  */
 #include "raft/state.h"
 
@@ -130,6 +134,7 @@ static const char *check_candidate(const struct raft *r)
         FAIL_IF(!raft_ids_has(&candidate->answered, candidate->granted.ids[i]),
                 "a granted vote is not marked as answered");
     }
+    /* vote_seq is 0 once its own vote is on disk. */
     FAIL_IF(candidate->vote_seq == 0 && raft_persist_has_slot(r) && raft_election_has_votes(r),
             "a candidate has a majority and does not continue");
     return NULL;

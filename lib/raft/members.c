@@ -1,5 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Tracks the configurations in the log, and whether this node may campaign. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Tracks the configurations in the log, and runs the election timer, because they decide whether
+ * this node may campaign.
+ *
+ * r->configs is a ring. Its slot 0 has the newest committed configuration, and the uncommitted ones
+ * follow in the order of the log. The last one is in force, committed or not (Raft thesis 4.1).
+ */
 #include "raft/members.h"
 
 #include "raft/state.h"
@@ -57,6 +63,8 @@ struct raft_config_at *raft_members_at(const struct raft *r, uint32_t slot)
     return &r->configs.ring[at < r->configs.max ? at : at - r->configs.max];
 }
 
+/* A snapshot replaces the configurations up to its index, or all of them without keep_suffix. Its
+ * own configuration becomes slot 0. */
 void raft_members_install(struct raft *r, raft_index index, const struct raft_config *config,
                           bool keep_suffix)
 {
@@ -112,8 +120,9 @@ bool raft_members_may_campaign(const struct raft *r)
 }
 
 /* Raft paper 5.2: each election timeout is drawn at random from [T, 2T). It must be much longer
- * than sending a request and storing the answer (5.6), so T is longer while the disk is slow. A
- * candidate also waits for the disks of its voters, and knows of them only by late votes. */
+ * than sending a request and storing the answer (5.6). So T grows while this node's disk is slow. A
+ * candidate also raises T if votes came too late in several elections (late_count): the disks of
+ * its voters may be slow. */
 void raft_members_reset_timer(struct raft *r)
 {
     raft_time factor = raft_persist_is_slow(r) ? SLOW_FACTOR : 1;

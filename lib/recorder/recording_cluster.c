@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records what happens to the cluster as a whole: network faults, frozen nodes, dropped messages
- * and changes of the members. shm/event.h explains the fields a to d of each event, and
- * recording_internal.h the facts and changes that are made of them.
+ * and changes of the members.
+ *
+ * The "scene" is the state of all nodes; recording->present is the newest one. A "change" edits the
+ * scene. A "fact" says what has happened, and one or more facts become a "step": one sentence for
+ * the user. So a change without a fact is shown, but gets no sentence of its own. The changes of a
+ * fact stand between raft_facts_add() and raft_facts_mark_end().
+ *
+ * The input is events of the status table. shm/event.h explains their fields a to d.
+ * event->data.change is the subtype of an event, and no change of the scene.
  */
 #include "faults/split.h"
 #include "raft/config.h"
@@ -13,6 +20,8 @@
 
 /* -- faults -------------------------------------------------------------------------------------*/
 
+/* A partition divides the nodes into "sides". All have side 0 while the network is whole. A cut
+ * link that the sides do not show, such as one within a side, is a "hidden cut". */
 void raft_recording_update_sides(struct raft_recording *recording)
 {
     const struct raft_scene *scene = &recording->present;
@@ -48,14 +57,16 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
     bool has_begun = event->b == 1;
     struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !has_begun};
     bool has_sides = data->network.count > 0;
-    /* Are links cut that the sides do not show? has_cuts is 2 if they show only some cuts. */
+    /* has_cuts is no bool: 0 = no link is cut, 1 = some are, 2 = more than the sides show. */
     bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0;
+    bool makes_no_sides = data->nodes.count == 0;
     bool needs_text =
-        data->nodes.count == 0 || has_hidden_cuts || (!has_begun && recording->has_hidden_cuts);
+        makes_no_sides || has_hidden_cuts || (!has_begun && recording->has_hidden_cuts);
     recording->sides = data->network;
     recording->has_hidden_cuts = has_hidden_cuts;
     raft_recording_update_sides(recording);
-    bool runs_program = recording->present.count > 0 && /* Our own Raft shows its timer. */
+    /* A user's program is recognized by its unknown election timer. */
+    bool runs_program = recording->present.count > 0 &&
                         !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER);
     bool may_describe = !recording->is_simulated || (data->detail[0] != '\0' && runs_program);
     if (needs_text && may_describe && data->change != RAFT_SHM_CHANGE_EXTENDED) {
@@ -67,6 +78,7 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
 
 /* -- time ---------------------------------------------------------------------------------------*/
 
+/* Freezes or thaws one node. A thaw also clears recording->hit, the breakpoint that froze it. */
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
                            uint64_t time)
 {
@@ -85,7 +97,8 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     bool is_start_step =
         recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START;
     if (is_frozen && !recording->is_simulated && recording->hit == 0 && is_start_step) {
-        /* Adds no fact, which could end this step: it must stay open for the loaded logs. */
+        /* A real node is frozen while the step of a start collects facts. A new fact could end that
+         * step before the loaded logs are in it, so only the scene changes. */
         raft_recording_change(recording, &change);
         raft_facts_mark_end(recording);
     } else {
@@ -96,7 +109,7 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
 static void record_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_sides *named = &event->data.nodes;
-    bool is_all = event->b == 0;
+    bool is_all = event->b == 0; /* b: the mask of the nodes */
     bool is_frozen = event->a == 1;
     bool is_overflow = event->a > 1; /* too many messages wait */
     uint32_t count = is_all ? recording->present.count : named->nodes_count;
@@ -106,6 +119,7 @@ static void record_freeze(struct raft_recording *recording, const struct raft_sh
     }
 }
 
+/* A user has dropped a held message. fact.node is its receiver, and fact.peer its sender. */
 static void record_drop(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_fact fact = {
@@ -129,7 +143,7 @@ static void record_hit(struct raft_recording *recording, const struct raft_shm_e
     if (event->data.action != RAFT_BREAK_FREEZE) {
         return;
     }
-    recording->hit = event->a;
+    recording->hit = event->a; /* the id of the breakpoint */
     for (uint32_t i = 0; i < recording->present.count && !recording->is_simulated; i++) {
         raft_recording_freeze(recording, recording->present.nodes[i].id, true, recording->now);
     }
@@ -144,6 +158,7 @@ static enum raft_recording_member member_of(uint32_t flags)
                                                 : RAFT_RECORDING_NO_MEMBER;
 }
 
+/* Without a known configuration, every node counts as a voter. */
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id)
 {
     return config->count == 0 ? RAFT_RECORDING_VOTER : member_of(raft_config_flags(config, id));
@@ -158,13 +173,15 @@ static void set_member(struct raft_recording *recording, const struct raft_scene
     }
 }
 
+/* From here on, no sentence counts a majority. */
 static void mark_voters_unknown(struct raft_recording *recording)
 {
     recording->has_other_voters = true;
     raft_recording_hide_majorities(recording, true);
 }
 
-/* Probes take the place of a node's messages. They show neither its votes nor its log. */
+/* From here on, the state of this node comes from probes and not from its messages. Probes show
+ * neither votes nor a log, so its log is removed from the scene. */
 static void record_probed(struct raft_recording *recording, raft_id id)
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_PROBED, .node = id};
@@ -176,8 +193,8 @@ static void record_probed(struct raft_recording *recording, raft_id id)
     info->is_probed = true;
     info->has_traces = false;
     raft_recording_unknown(recording, id, raft_scene_find(&recording->present, id)->unknown);
-    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1); /* removes all its entries */
-    raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0);
+    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1);  /* removes all its entries */
+    raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0); /* clears "may be longer" */
     raft_facts_mark_end(recording);
 }
 
@@ -190,12 +207,14 @@ static bool has_probed_node(const struct raft_scene *scene)
     return is_found;
 }
 
-/* Records that a change of a member is committed. The scene has shown the change since its entry
- * was appended, unless that trace is lost. Adds no step if the members have changed again since. */
+/* Records that the change of one member is committed. Usually the scene shows it already, since its
+ * entry was appended. If that was not seen (probes, or lacks_configs), it is set here. There is no
+ * step if the member has changed again since. */
 static void record_member(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     enum raft_recording_member member = member_of(event->data.member_now);
+    /* 1 is added because .member = 0 stands for a whole configuration. */
     const struct raft_fact fact = {
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .member = 1 + (uint32_t)member};
     bool is_joining =
@@ -231,8 +250,8 @@ void raft_recording_use_config_of(struct raft_recording *recording, raft_id id)
     }
 }
 
-/* A real node reports no members when it starts. If its events are seen and none has changed its
- * members, it has those of the scene. */
+/* A real node does not report its configuration when it starts. So each node that has shown a role
+ * but no configuration is assumed to have that of the scene. */
 static void infer_configs(struct raft_recording *recording)
 {
     const struct raft_scene *scene = &recording->present;
@@ -263,6 +282,7 @@ void raft_recording_config_event(struct raft_recording *recording,
     }
     infer_configs(recording);
     raft_recording_info(recording, event->node)->config = config;
+    /* A newer configuration whose members are not listed leaves the voters unknown. */
     if (config.count == 0 && raft_shm_index_of(event) > recording->config_index) {
         raft_recording_hide_majorities(recording, true);
     }
@@ -270,16 +290,17 @@ void raft_recording_config_event(struct raft_recording *recording,
                           recording->now);
 }
 
-/* The scene shows the configuration of the leader, or the newest one if there is no leader. A real
- * cluster may report a change after its commit; such a change gets no step. */
+/* Node `id` uses the configuration of entry `index`. The scene shows it in three cases: it is the
+ * initial one (index 0), the leader has changed to it, or it is the newest and there is no leader.
+ * It gets a step unless it is the initial one, or a real node has committed it already. */
 void raft_recording_config(struct raft_recording *recording, raft_id id, raft_index index,
                            const struct raft_config *config, uint64_t time)
 {
     raft_recording_advance(recording, time);
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
-    bool is_first = recording->config_index == 0 && index == 0;
-    bool is_current = leader != NULL ? leader->id == id && index != recording->config_index
-                                     : index > recording->config_index;
+    bool is_initial = recording->config_index == 0 && index == 0;
+    bool replaces_shown = leader != NULL ? leader->id == id && index != recording->config_index
+                                         : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
     struct raft_recording_info *info =
         recording->is_simulated ? raft_recording_info(recording, id) : NULL;
@@ -287,20 +308,20 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
         info->config = *config;
         info->config_index = index;
     }
-    if (config->count == 0 || (!is_first && !is_current)) {
+    if (config->count == 0 || (!is_initial && !replaces_shown)) {
         return;
     }
-    bool needs_step = !is_first;
+    bool needs_step = !is_initial;
     for (uint32_t i = 0; i < recording->present.count && !recording->is_simulated; i++) {
         needs_step &= recording->present.nodes[i].commit < index;
     }
-    if (is_first) {
+    if (is_initial) {
         recording->members = *config; /* for nodes that start later and do not know it yet */
     } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
-    recording->lacks_configs &= is_first; /* A later configuration clears it. */
-    for (uint32_t i = 0; i < config->count && !is_first; i++) {
+    recording->lacks_configs &= is_initial; /* A later configuration clears it. */
+    for (uint32_t i = 0; i < config->count && !is_initial; i++) {
         (void)raft_recording_info(recording, config->members[i].id); /* adds a new node */
     }
     show_config(recording, index, config);

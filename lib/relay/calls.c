@@ -1,11 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Makes the socket calls of the program, on a copy of its descriptor; begin reading at the end.
+ * Makes the socket calls of the program in its place, on a copy of its descriptor. So the relay
+ * learns which node has which port, and can put itself between two nodes. Begin reading at the end.
+ *
  * Each make_*() function returns the result of its call, -errno, or RAFT_SOCKETS_PASS to leave the
  * call to the kernel. call->made is the system call as the program has made it.
  *
- * A "port" is an IP address, a port number and a protocol; a "name" is the same as a sockaddr. A
- * "claim" is an entry of the status table that says which node has a port.
+ *     port    an IP address, a port number and a protocol; call->port is the one in the call
+ *     name    the same as a sockaddr
+ *     any     the address 0.0.0.0 or ::, which stands for all interfaces
+ *     local   an address of this machine
+ *     claim   an entry of the status table that says which node has a port: its "owner"
+ *     peer    an owner other than this node; only traffic with a peer meets faults
+ *     proxy   a socket of the relay, to which a UDP socket connects instead of its target
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,9 +29,9 @@ enum { CALLS_MAX = 64, CONTROL_BYTES = 1024, UDP_BYTES_MAX = 65507 };
 
 /* -- bind and listen --------------------------------------------------------------------------- */
 
-/* Calls listen() for TCP or bind() for UDP. Claims the port first, so that no other node can reach
- * it without the relay. If another node has the port open, claims it only after a successful call.
- * is_any: the program asked for all interfaces. */
+/* Calls listen() for TCP or bind() for UDP, and claims the port. The claim comes first, so that no
+ * other node can reach the port without the relay; an error takes it back. But if another node has
+ * the port open (a "sharer"), it is claimed only after a successful call. */
 static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port, bool is_any)
 {
     struct raft_relay *relay = call->relay;
@@ -126,6 +133,7 @@ static struct raft_relay_name name_target(const struct raft_relay_call *call,
     return target->node != 0 ? raft_relay_make_name(call->fd, &target->port) : call->name;
 }
 
+/* Connects to a peer through the relay, and to any other target directly. */
 static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_target target)
 {
     struct tcp_info info = {.tcpi_state = TCP_CLOSE};
@@ -153,9 +161,9 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
     return must_wait ? RAFT_SOCKETS_PASS : result;
 }
 
-/* A UDP socket can connect to a port that a node opens later. So each local target gets a proxy,
- * except the node's own ports and the system's services, such as DNS. A node that opens one of
- * those later finds the socket by its claim, and reports it. */
+/* A UDP socket may connect to a port that a peer opens only later. So it gets a proxy also if the
+ * port has no owner yet, except for the ports of system services such as DNS. If a peer opens one
+ * of those later, it finds this socket by its claim, and reports that faults miss it. */
 static int64_t make_connect(struct raft_relay_call *call)
 {
     const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
@@ -204,8 +212,8 @@ static int64_t read_datagram(const struct raft_relay_call *call)
     return (int64_t)bytes;
 }
 
-/* Of sendmmsg() only the first datagram is sent; the program repeats the call for the others.
- * more: MSG_MORE or 0. The relay does not see the end of a datagram that is built in parts. */
+/* Sends one datagram. Of sendmmsg() that is the first; the program repeats the call for the others.
+ * `more` is MSG_MORE or 0. */
 static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
 {
     char control[CONTROL_BYTES];
@@ -240,8 +248,9 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
     if (call->made.number != SYS_sendmmsg || bytes < 0) {
         return bytes;
     }
-    uint64_t length = call->made.arguments[1] + offsetof(struct mmsghdr, msg_len);
-    return raft_sockets_write(&call->made, length, (uint32_t)bytes) ? 1 : -EFAULT;
+    /* sendmmsg() stores the bytes sent in msg_len, and returns the number of datagrams. */
+    uint64_t length_at = call->made.arguments[1] + offsetof(struct mmsghdr, msg_len);
+    return raft_sockets_write(&call->made, length_at, (uint32_t)bytes) ? 1 : -EFAULT;
 }
 
 static int64_t make_send(struct raft_relay_call *call, bool is_local)

@@ -1,10 +1,18 @@
-/* SPDX-License-Identifier: MIT */
-/* Freezes and thaws the cluster or single nodes, sets the rate of its clock, and shares the
- * breakpoints.
+/* SPDX-License-Identifier: MIT
  *
- * gate.frozen is the time at which the clock stopped, or 0. gate.epoch grows with each freeze and
- * thaw. A node that has stopped ("parked") publishes the epoch. It counts as parked only if that is
- * later than the epoch of its last thaw (gate.opened). */
+ * Freezes and thaws the cluster or single nodes, sets the rate of its clock, and shares the
+ * breakpoints. The state is in `gate` of the status table:
+ *
+ *     frozen   the time at which the cluster's clock stopped; 0 = it runs
+ *     slots    a bit for each node that is frozen alone
+ *     asked    counts the calls of raft_shm_freeze(), so that a thaw does not swallow one
+ *     epoch    grows with each freeze and thaw; the clock and the breakpoints have their own
+ *     opened   for each node, the epoch of its last thaw
+ *
+ * A node is "gated" if it is told to stop, and "parked" once it has stopped. It then writes the
+ * epoch into its record. That value may be left from an earlier freeze, so it counts only if it is
+ * above `opened`.
+ */
 #include "base/assert.h"
 #include "shm/layout.h"
 
@@ -46,6 +54,7 @@ static uint64_t set_clock(struct raft_shm *shm, raft_time now, uint64_t rate)
     return clock.base_real;
 }
 
+/* Begins a new epoch. The nodes in `slots` are not parked until they publish a later one. */
 static void record_thaw(struct raft_shm *shm, uint64_t slots)
 {
     increment_epoch(shm);
@@ -56,7 +65,8 @@ static void record_thaw(struct raft_shm *shm, uint64_t slots)
     }
 }
 
-/* A reader that finds `frozen` cleared must see the new clock, so the clock comes first. */
+/* Lets the clock go on from the time at which it stopped. A reader that finds `frozen` cleared must
+ * see the new clock, so the clock is written first. */
 void raft_shm_thaw(struct raft_shm *shm)
 {
     ASSERT(shm->writable);
@@ -93,7 +103,7 @@ void raft_shm_forward(struct raft_shm *shm, raft_time now)
     }
 }
 
-/* If the cluster is frozen, raft_shm_thaw() replaces the time. */
+/* It also works on a frozen cluster: raft_shm_thaw() keeps this rate and corrects the time. */
 void raft_shm_set_rate(struct raft_shm *shm, uint64_t ppm)
 {
     uint64_t rate = (ppm / PPM << RATE_SHIFT) + ((ppm % PPM << RATE_SHIFT) + PPM / 2) / PPM;
@@ -165,7 +175,7 @@ void raft_shm_breaks_write(struct raft_shm *shm, const struct raft_breaks *break
     struct raft_shm_breaks_cell *cell = &shm->table->breaks;
     (void)raft_shm_pair_read(&cell->pair, cell->words[0], &former, sizeof former);
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        if (breaks->list[i].id != former.list[i].id) {
+        if (breaks->list[i].id != former.list[i].id) { /* A new breakpoint has no hits. */
             atomic_store(&shm->table->gate.hits[i], 0);
         }
     }

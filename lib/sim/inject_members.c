@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Injects changes of the members. The fault "member" asks the leader for a random change, of one
- * member or of many; added nodes get ids that were never used. The second half of the file has
- * the fault "schism". In a set of nodes, bit id - 1 stands for a node.
+ * Injects two faults that change the members:
+ *
+ *     member  asks the leader for a random change; added nodes get ids that were never used
+ *     schism  makes several leaders change the members at once; the code calls it "split"
+ *
+ * A `target` is the configuration that is asked for. In a set of nodes, bit id - 1 stands for a
+ * node. A node is "gone" if its disk is lost.
  */
 #include "sim/inject.h"
 
@@ -51,9 +55,11 @@ void raft_sim_inject_add_member(struct raft_sim *sim)
     request_change(sim, ADD_JOINING);
 }
 
-/* Asks the leader for the change, but only if the voters with intact disks are still a quorum. The
- * change is forced, so the leader does not check that. A new voter that the leader has not heard
- * from joins as a learner first (node/folders.h), so the quorum must also exist without it. */
+/* Asks the leader for the change, unless the cluster could not go on after it. The change is
+ * forced, so the leader does not check that. Two configurations need a quorum of nodes that can
+ * vote: the target, and the target without the new voters that the leader has not heard from,
+ * because those join as learners first (node/folders.h). The second matters only if some voter
+ * cannot vote. */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)
 {
     struct raft_check_config config = {0};
@@ -70,7 +76,8 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
         bool is_new = (raft_config_flags(&status.core.config, id) & RAFT_MEMBER_VOTER) == 0;
         config.voters |= (target->members[i].flags & RAFT_MEMBER_VOTER) != 0 ? bit : 0;
         config.joining |= (target->members[i].flags & RAFT_MEMBER_JOINING) != 0 ? bit : 0;
-        bool is_unheard = is_new && raft_node_features(node, id) == 0; /* A reply has features. */
+        /* The leader knows the features of a node only if it has heard from it. */
+        bool is_unheard = is_new && raft_node_features(node, id) == 0;
         unheard |= is_unheard ? bit : 0;
     }
     uint64_t no_vote = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
@@ -180,6 +187,7 @@ static void shuffle_roles(struct raft_sim *sim, struct raft_config *target)
     }
 }
 
+/* Returns the set of members in the leader's configuration; empty without a leader. */
 uint64_t raft_sim_members(struct raft_sim *sim)
 {
     struct raft_node_status status;

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story that react to what the nodes do. `until` runs until a node does
- * something, such as voting. `elect` tries to make a node the leader, by cutting links and moving
- * its clock. `verify` ends the faults and demands that requests succeed; only it can fail a run.
- * They work for every kind of node, because they use only its observer.
+ * The commands of a story that react to what the nodes do:
+ *
+ *     until   runs until a node does something, such as voting; `sender` then names that node
+ *     elect   tries to make a node the leader: cuts it off with its voters, and moves its `clock`
+ *     verify  ends the faults and demands that requests succeed; only it can fail a run
+ *
+ * They act by playing other commands of the story (play_command). They work for every kind of node,
+ * also for a user's program (the "guest"), because they only observe it. story->why is empty until
+ * the story has failed.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -16,7 +21,7 @@
 
 enum {
     UNTIL_TIMEOUTS = 3,   /* the default of within= */
-    CLOCK_JUMPS_MAX = 20, /* of elect */
+    CLOCK_JUMPS_MAX = 20, /* elect gives up after so many */
     QUICK_JUMPS = 8,      /* after more jumps, elect waits longer: pre-voters must time out first */
     VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts or slower exchanges */
     QUICK_READS = 20      /* after so many tries, verify pauses longer between them */
@@ -108,7 +113,8 @@ bool raft_story_elect(struct raft_story *story)
         !raft_story_nodes(story, word != NULL ? word : "all", &voters)) {
         return false;
     }
-    bool leads = raft_sim_leader(sim) == id; /* and no voter may have a higher term */
+    /* No election is needed if it leads already, and no voter has a higher term. */
+    bool leads = raft_sim_leader(sim) == id;
     for (raft_id voter = 1; voter <= story->options.nodes; voter++) {
         if (voter != id && (voters >> (voter - 1) & 1) != 0) {
             raft_text_append(group, sizeof group, ",n%u", voter);
@@ -244,19 +250,21 @@ static const char *describe_faults(struct raft_sim *sim)
     return "without faults";
 }
 
-/* Reads or writes a key until that succeeds, at the leader and at each node in turn. Fails the run
- * when the time is over. A program may answer the read of a missing key with any error. So such a
- * key is written too, but never one with a confirmed write: that would hide its loss. */
+/* Reads or writes a key until that succeeds, and fails the run if `time` is not enough. Every
+ * second try goes to the leader, the others to each node in turn.
+ *
+ * A program may answer the read of a missing key with any error. So after errors the key is written
+ * before the read. A key with a confirmed write is not: that would hide the loss of the write. */
 static bool demand_success(struct raft_story *story, bool is_read, unsigned key, raft_time time)
 {
     struct raft_story_asked *asked = raft_story_asked(story);
     struct raft_story_errors *errors = &asked->errors[is_read];
-    const uint32_t *newest = &(is_read ? asked->answered : asked->written)[key];
-    uint32_t before = asked->count; /* *newest exceeds it once a new request has succeeded. */
+    const uint32_t *last_success = &(is_read ? asked->answered : asked->written)[key];
+    uint32_t before = asked->count; /* Requests are numbered; ours get higher numbers. */
     raft_time pause = 2 * story->options.heartbeat_interval + round_trip(story);
     raft_time until = raft_sim_now(story->sim) + time;
     *errors = (struct raft_story_errors){.count = 0};
-    for (uint32_t i = 0; *newest <= before; i++) {
+    for (uint32_t i = 0; *last_success <= before; i++) {
         raft_id leader = i % 2 == 0 ? raft_sim_leader(story->sim) : 0;
         raft_id id = leader != 0 ? leader : 1 + i / 2 % story->options.nodes;
         raft_time next = raft_sim_now(story->sim) + pause + (i < QUICK_READS ? 0 : time / 100);
@@ -267,10 +275,10 @@ static bool demand_success(struct raft_story *story, bool is_read, unsigned key,
             (is_read && !play_command(story, "ask n%u read key=%u", id, key))) {
             break;
         }
-        while (*newest <= before && raft_story_step(story, next)) {
+        while (*last_success <= before && raft_story_step(story, next)) {
         }
     }
-    if (*newest <= before && story->why[0] == '\0') {
+    if (*last_success <= before && story->why[0] == '\0') {
         char seen[sizeof errors->last + 160] = "";
         describe_leader(story->sim, seen, sizeof seen);
         if (errors->count > 0) {
@@ -285,7 +293,7 @@ static bool demand_success(struct raft_story *story, bool is_read, unsigned key,
                       (double)(raft_sim_now(story->sim) + time - until) / 1e6,
                       describe_faults(story->sim), seen);
     }
-    return *newest > before;
+    return *last_success > before;
 }
 
 /* Reads key 1 and each key that the story has used. A program must also write key 1 and read it. */
@@ -331,7 +339,8 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
         watcher->offered = has_entries ? message->append.prev_index + 1 : watcher->offered;
         return;
     }
-    /* In both kinds of reply, hint_term is RAFT_UNREAD if a program's result is unknown. */
+    /* hint_term is RAFT_UNREAD if a program's reply does not show its result. A vote reply has
+     * this mark in the same place. */
     const struct raft_append_reply *reply = &message->append_reply;
     const bool happened[EVENTS] = {
         [CAMPAIGN] = message->type == RAFT_MESSAGE_VOTE && !message->vote.pre,

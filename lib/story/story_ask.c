@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The command `ask`: reads and writes at any node, and the check of their answers.
+ * The command `ask`: sends reads and writes to any node, and checks that the answers are
+ * linearizable (history/history.h).
  *
- * Each request is sent once, by a client of its own. A write has its number as its value. The check
- * needs no log entries, so it works for every kind of node. It runs after each result of a read.
- * That is enough: only a read can show that the answer to a write was wrong.
+ * Each request is sent once, by a client of its own. The requests are numbered from 1, and a write
+ * has its number as its value, so a read shows which write it has seen. A request that certainly
+ * had no effect stays in the history as a read without a result, which fits any order.
+ *
+ * The check needs no log entries, so it works for every kind of node. It runs after each result of
+ * a read. That is enough: only a read can show that the answer to a write was wrong.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -26,14 +30,14 @@ struct asked_request {
     bool is_read;
     raft_time sent;
     raft_time answered;
-    uint64_t call, answer;   /* the same two as values of raft_story_asks.moment; 0 = none */
+    uint64_t call, answer;   /* the moments of sending and of the answer; 0 = none */
     char result[VALUE_TEXT]; /* "7", "nothing", "ok", a refusal; empty = none yet */
 };
 
 struct raft_story_asks {
     struct raft_story_asked asked;
     struct raft_history *history;
-    uint64_t moment; /* logical clock: counts calls and answers */
+    uint64_t moment; /* counts calls and answers, which gives each its own time */
     struct asked_request requests[REQUESTS_MAX];
 };
 
@@ -90,8 +94,7 @@ void raft_story_asks_finish(struct raft_story *story)
     }
 }
 
-/* A node that is down or paused gets nothing. The history then has a read without a result, which
- * has no effect. */
+/* A node that is down or paused gets nothing, so the request has no effect. */
 static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key)
 {
     struct raft_story_asks *asks = story->asks;
@@ -161,6 +164,7 @@ static void count_error(struct raft_story_errors *errors, const struct raft_sim_
     }
 }
 
+/* Records a success: in the newest numbers by key, as text, and in the history. */
 static void record_result(struct asked_request *request, const struct raft_kv_result *result,
                           struct raft_history_operation *operation)
 {
@@ -232,7 +236,8 @@ static void check_key(const struct asked_request *read)
     if (report.verdict != RAFT_HISTORY_ILLEGAL) {
         return;
     }
-    /* Lists the calls and answers of the conflict in order: times in ms may be equal. */
+    /* Lists the calls and answers of the conflict by their moments, since times in ms may be equal.
+     * An answer right after its own call continues that phrase: "n1 got .. and answered ..". */
     const struct asked_request *before = NULL;
     for (uint64_t moment = 1; moment <= read->asks->moment; moment++) {
         for (uint32_t i = 0; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
@@ -254,7 +259,7 @@ static void check_key(const struct asked_request *read)
         }
     }
     raft_text_append_more(text, sizeof text, "; ", raft_history_unlisted(&report));
-    /* Adds a remark if the read has returned the value of a refused write. */
+    /* Adds a remark if the value is that of a refused write, which the history has as a GET. */
     uint64_t value = raft_history_at(read->asks->history, read->number - 1)->result;
     const struct asked_request *write =
         value != 0 && value <= read->asks->asked.count ? &read->asks->requests[value - 1] : NULL;

@@ -1,5 +1,12 @@
-/* SPDX-License-Identifier: MIT */
-/* Draws the faults of `chaos`. A change in the order of the draws gives each seed other faults. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Draws the faults of `chaos`. The parameter `faults` is the mask of those that the user allows
+ * (CHAOS_BIT); a drawn fault outside of it is drawn again. `words` gets the arguments of the
+ * command `partition` or `link` that makes a fault.
+ *
+ * Some values are drawn although they may not be used. A change in the number or the order of the
+ * draws gives each seed other faults.
+ */
 #include "chaos/chaos_plan.h"
 
 #include <inttypes.h>
@@ -9,8 +16,8 @@
 /* Times in election timeouts: between two faults, and how long one lasts. */
 enum { GAP_MIN = 1, GAP_MAX = 8, DURATION_MIN = 1, DURATION_MAX = 14 };
 
-/* For a user's program the unit of time is at most the run's length divided by UNITS, or
- * UNIT_MS_MIN if that is longer. */
+/* A user's program may have a long election timeout. So that a short run has enough faults,
+ * plan->timeout_ms is cut to the run's length / UNITS, but not below UNIT_MS_MIN. */
 enum { UNITS = 40, UNIT_MS_MIN = 500 };
 
 /* Every fifth fault of a program isolates its leader, for four election timeouts. */
@@ -72,7 +79,7 @@ static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
     }
 }
 
-/* Returns false if none of the drawn qualities is among the faults. */
+/* Draws a bad link. Returns false if none of its qualities is allowed. */
 static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, size_t bytes)
 {
     bool is_everywhere = draw_below(plan, 3) == 0;
@@ -125,7 +132,7 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
            (faults & (CHAOS_BIT(DUPLICATE) | CHAOS_BIT(REORDER))) != 0;
 }
 
-/* Returns false if the drawn fault is not among the faults. */
+/* Returns false if the drawn fault is not allowed. */
 static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
