@@ -62,7 +62,10 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
 @test "own nodes: only a program that fails after it has read init gets init with fewer keys" {
   echo 'read -r init; echo "$init" >> inits; exit "$1"' > strict.sh
   run -1 raftctl up 1 -d --folder . -- sh strict.sh 3
-  run -0 jq -r '"\(has("id")) \(.body | keys - ["type", "msg_id", "node_id", "node_ids"] != [])"' inits
+  run -0 python3 -c 'import json
+for line in map(json.loads, open("inits")):
+    more = set(line["body"]) - {"type", "msg_id", "node_id", "node_ids"}
+    print(json.dumps("id" in line), json.dumps(bool(more)))'
   assert_equal "${lines[*]}" 'true true false true true false false false'
   raftctl down --wipe --yes
   rm inits

@@ -28,7 +28,8 @@ EOF
     columns=id,process,state,term,vote,commit,applied,log,digest,member,udp,http
     nodes=$(raftctl status -o "$columns")
     play_version "$difference"
-    assert_equal "$(raftctl status -o "$columns" 2> /dev/null)" "$nodes"
+    # A node that stalls for 2 s is shown as unknown.
+    until [[ $(raftctl status -o "$columns" 2> /dev/null) == "$nodes" ]]; do poll_pause; done
     run -0 raftctl status
     assert_output --partial "this version cannot read the table of cluster default"
     assert_output --partial "healthy, leader $leads"

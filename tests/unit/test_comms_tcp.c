@@ -230,7 +230,7 @@ static void a_reply_that_exceeds_the_socket_buffer_arrives_whole(void **state)
         got += part > 0 ? (size_t)part : 0;
         raft_comms_counters(fixture->comms, &counters);
     } while ((counters.sent == 0 || got < RAFT_STREAM_LENGTH_BYTES + counters.bytes_sent) &&
-             counters.dropped[RAFT_DROP_SEND] == 0);
+             counters.dropped[RAFT_DROP_SEND] == 0 && raft_clock_ms() - began < 1500);
     /* The kernel ends a connection whose reader stalls for 1.5 s. */
     assert_true(got > sizeof bytes || raft_clock_ms() - began >= 1500);
     close(fd);
