@@ -358,7 +358,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Returns false and sets `why` if the server may be of another cluster, or has the wrong role.
+/* False: the server may be of another cluster (sets `why`), or has the wrong role (may set it).
  * `answer` is that of the probe of confirm_cluster(), or NULL before that probe. */
 static bool may_ask(const struct kv_request *request, struct raft_probe_answer *answer,
                     char why[TEXT_BYTES])

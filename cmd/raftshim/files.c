@@ -3,7 +3,7 @@
  * Emulates the system calls on standard streams, pipes, socket pairs, eventfd, timerfd, epoll and
  * /dev/urandom. They are in our memory, so a fork shares none of them. A real descriptor of the
  * same kind reserves the number and answers fstat(). A write never waits. `a` is the
- * arguments of a system call; the result NOT_OURS passes the call to the real kernel.
+ * arguments of a system call; the result NOT_OURS passes the call on (calls.c).
  */
 #include <fcntl.h>
 #include <poll.h>

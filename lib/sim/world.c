@@ -357,7 +357,7 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
         raft_sim_network_arrive(sim, event->datagram);
         break;
     case RAFT_SIM_EVENT_DISK:
-        if (event->epoch == raft_sim_process(sim, event->number)->lives) { /* no crash since */
+        if (event->epoch == raft_sim_process(sim, event->number)->lives) { /* no restart since */
             raft_sim_disk_due(&raft_sim_process(sim, event->number)->disk);
         }
         break;

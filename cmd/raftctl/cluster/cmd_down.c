@@ -86,7 +86,7 @@ static int stop_cluster(struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
-    if (call->view != NULL && call->view->is_probed) { /* Another version wrote the table. */
+    if (call->view != NULL && call->view->is_probed) { /* The table cannot be read. */
         return down_other_version(call, grace);
     }
     if (!view_runs(call->view)) {

@@ -293,7 +293,7 @@ static int run_member(struct call *call)
         return complain(call, EXIT_USAGE, "%s takes no node%s", verbs[i].name,
                         verbs[i].run == run_add ? " (the next id is given to it)" : "");
     }
-    if (!view_runs(call->view)) { /* Ends with an error, except for ls without a status table. */
+    if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
         must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
     }
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};

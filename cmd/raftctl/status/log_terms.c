@@ -128,7 +128,7 @@ static void print_table(const struct call *call, const struct logs *logs)
     table_print(&table, stdout, call->colour);
 }
 
-/* A stopped cluster has no view. Its nodes are then read from its cluster file. */
+/* Without a status table, the nodes are read from the cluster file. */
 static void list_nodes(const struct call *call, struct logs *logs)
 {
     static struct raft_spec spec; /* too large for a stack */
