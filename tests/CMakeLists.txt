@@ -49,7 +49,7 @@ if(CMOCKA_FOUND)
     # These test the code of three programs that is not in raft_all.
     target_sources(test_raftnode PRIVATE $<TARGET_OBJECTS:raftnode_parts>)
     target_include_directories(test_raftnode BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/cmd/raftnode)
-    foreach(name test_raftadapter test_raftserver_clients test_raftserver_state)
+    foreach(name test_raftadapter test_raftserver_clients test_raftserver_state test_raftserver_stop)
         target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts> $<TARGET_OBJECTS:raftadapter_parts>
             $<TARGET_OBJECTS:raftserver_parts>)
         target_include_directories(${name} BEFORE PRIVATE

@@ -332,12 +332,18 @@ static void check_futex(void)
     pthread_join(thread, NULL);
 }
 
+static void *await_signal(void *name)
+{
+    return poll(NULL, 0, 9000) < 0 && errno == EINTR ? print_name(name) : NULL;
+}
+
 /* These results are those of virtual time only. */
 static void check_machine(void)
 {
     struct stat about = {0};
     struct statx more = {0};
     struct timeval left = {5, 0};
+    pthread_t waiter = 0;
     char *heap = sbrk(3 * 4096);
     heap[8192] = 1;
     EXPECT(brk(heap) == 0 && brk(heap + 3 * 4096) == 0 && heap[8192] == 0, 1);
@@ -356,6 +362,8 @@ static void check_machine(void)
     EXPECT(stat(".", &about) ? 0 : about.st_size, 4096);
     EXPECT(dup2(open("/dev/stderr", O_WRONLY), 9) == 9 && write(9, "e\n", 2) == 2, 1);
     EXPECT(dup2(open("/dev/null", O_WRONLY), 9) == 9 && write(9, "x\n", 2) == 2, 1);
+    EXPECT(signal(SIGVTALRM, recover) || pthread_create(&waiter, NULL, await_signal, "i"), 0);
+    EXPECT(usleep(1000) || pthread_kill(waiter, SIGVTALRM) || pthread_join(waiter, NULL), 0);
     check_futex();
     puts("");
 }

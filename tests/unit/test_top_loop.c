@@ -26,6 +26,7 @@ static struct happening present;
 static struct top_model *model;
 static char notes[1024];
 static bool notes_frames;
+static int lines_below; /* how far the last frame can still be scrolled down */
 
 /* Notes "TIME WHAT". */
 static void note(const char *what, const char *more)
@@ -91,7 +92,8 @@ void top_screen_resize(struct top_screen *screen)
 
 void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
 {
-    (void)screen, (void)frame;
+    (void)screen;
+    lines_below = frame->scroll_max - model->text.scroll;
     if (notes_frames) {
         note("draw", "");
     } else if (model->notice[0] != '\0') {
@@ -266,6 +268,17 @@ static void the_wheel_selects_only_while_the_mouse_is_on(void **state)
                   "1 run kill n1, 1 mouse on, 1 run kill n2, 1 mouse off, 1 close");
 }
 
+static void one_key_scrolls_back_after_many_beyond_the_end(void **state)
+{
+    (void)state;
+    expect_run_of(usual,
+                  HAPPENINGS({.ms = 1, .keys = "?"},
+                             {.ms = 2, .keys = "\033[6~\033[6~\033[6~\033[6~\033[6~\033[6~"},
+                             {.ms = 3, .keys = "k"}, {.ms = 4, .signal = SIGTERM}),
+                  EXIT_SIGNAL + SIGTERM, "4 close");
+    assert_int_equal(lines_below, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +289,7 @@ int main(void)
         cmocka_unit_test(signals_repaint_suspend_or_end_it),
         cmocka_unit_test(keys_reach_the_source_and_the_screen),
         cmocka_unit_test(the_wheel_selects_only_while_the_mouse_is_on),
+        cmocka_unit_test(one_key_scrolls_back_after_many_beyond_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

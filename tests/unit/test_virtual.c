@@ -203,7 +203,7 @@ static void futexes_signals_memory_and_dates_are_emulated(void **state)
 {
     (void)state;
     begin(WORDS(probe));
-    assert_string_equal(order("machine"), "!e\nbac\n");
+    assert_string_equal(order("machine"), "!e\nibac\n"); /* i: a signal has ended a wait */
 }
 
 static void each_change_of_a_file_after_a_line_ends_the_turn(void **state)
