@@ -100,7 +100,7 @@ struct change {
     uint32_t election_ms;
     bool has_heard;           /* `heard` is set */
     raft_time heard;          /* when another member with the same address last replied */
-    bool is_appended;         /* the change is in the log */
+    bool is_in_log;           /* by this call or an earlier one */
     raft_index index;         /* of its entry; 0 = an earlier call appended it */
     raft_term term;           /* in which it was appended */
     bool needs_step;          /* the outcome is not known yet */
@@ -163,10 +163,11 @@ static raft_id find_address_owner(const struct change *change, const struct raft
     return 0;
 }
 
-/* Returns whether the new member may use its address. If another member has it, that member must be
- * silent for an election timeout; until then this sets needs_step. If it replies, this fails. */
-static bool is_address_free(struct change *change, const struct raft_node *node,
-                            const struct raft_status *status)
+/* One step of the wait for the new member's address. If another member has it, that member must be
+ * silent for an election timeout. Returns true if the address is free. Else it sets the outcome:
+ * INVALID if that member is alive, or BUSY and needs_step. */
+static bool poll_address(struct change *change, const struct raft_node *node,
+                         const struct raft_status *status)
 {
     struct raft_peer_status peers[RAFT_NODES_MAX];
     raft_id owner = find_address_owner(change, &status->config);
@@ -182,9 +183,12 @@ static bool is_address_free(struct change *change, const struct raft_node *node,
             change->has_heard = true;
         }
     }
+    if (!is_alive && raft_clock_ms() - change->began_ms >= change->election_ms) {
+        return true;
+    }
     change->error = is_alive ? RAFTCTL_INVALID : RAFTCTL_BUSY;
-    change->needs_step = !is_alive && raft_clock_ms() - change->began_ms < change->election_ms;
-    return !is_alive && !change->needs_step;
+    change->needs_step = !is_alive;
+    return false;
 }
 
 /* Adds a member, changes its address in the log, or removes it. */
@@ -195,6 +199,7 @@ static void request_change(struct change *change, struct raft_node *node,
     const struct raft_member_places places = {.list = member, .count = 1};
     const bool adds = member->endpoint.port != 0;
     struct raft_config target = status->config;
+    /* Only replies since the call began show that a voter is up. With 0 the change is forced. */
     const struct raft_change_request request = {
         .target = &target,
         .places = adds ? &places : NULL,
@@ -207,15 +212,16 @@ static void request_change(struct change *change, struct raft_node *node,
         return;
     }
     if (adds && is_in_config(node, status, member)) {
-        /* A former leader may have removed this member, in an entry that can still be committed. An
-         * empty change is refused with NOT_READY until this leader has committed in its term. */
-        const struct raft_change_request same = {.target = &target};
-        change->needs_step = raft_node_request_change(node, &same, NULL) == RAFT_REFUSAL_NOT_READY;
-        change->is_appended = !change->needs_step;
+        /* A former leader may have removed this member, in an entry that can still be committed.
+         * The empty change is only a probe: it gets NOT_READY until this leader commits in its
+         * term. */
+        const struct raft_change_request probe = {.target = &target};
+        change->needs_step = raft_node_request_change(node, &probe, NULL) == RAFT_REFUSAL_NOT_READY;
+        change->is_in_log = !change->needs_step;
         change->error = RAFTCTL_BUSY; /* in case the time runs out */
         return;
     }
-    if (adds && !is_address_free(change, node, status)) {
+    if (adds && !poll_address(change, node, status)) {
         return;
     }
     if (!raft_config_set(&target, member->id, adds ? flags : 0)) {
@@ -224,7 +230,7 @@ static void request_change(struct change *change, struct raft_node *node,
     }
     enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
     change->term = status->term;
-    change->is_appended = refusal == RAFT_REFUSAL_NONE;
+    change->is_in_log = refusal == RAFT_REFUSAL_NONE;
     change->needs_step = refusal == RAFT_REFUSAL_NOT_HEARD_YET || refusal == RAFT_REFUSAL_NOT_READY;
     /* The last voter can be removed later, when a joining node has caught up. */
     bool is_too_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
@@ -246,13 +252,13 @@ static void step_change(void *context, struct raft_node *node)
     struct raft_node_status status;
     change->needs_step = false;
     if (node == NULL) { /* The loop has ended. */
-        change->error = change->is_appended ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
+        change->error = change->is_in_log ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
     } else {
         raft_node_status(node, &status);
-        if (!change->is_appended) {
+        if (!change->is_in_log) {
             request_change(change, node, &status.core);
         }
-        if (change->is_appended) {
+        if (change->is_in_log) {
             raft_node_status(node, &status); /* The request has changed it. */
             change->needs_step = !is_committed(change, node, &status.core);
             change->error = change->needs_step ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
@@ -271,7 +277,7 @@ static void await_step(struct raft_server *server, struct change *change)
     enum raft_error error = raft_server_post(server, step_change, change);
     if (error != RAFT_OK) {
         change->needs_step = false;
-        change->error = change->is_appended ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
+        change->error = change->is_in_log ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
         return;
     }
     raft_lock(&change->lock);
@@ -281,6 +287,7 @@ static void await_step(struct raft_server *server, struct change *change)
     const struct timespec until = raft_clock_after(POLL_MS);
     while (change->needs_step &&
            pthread_cond_timedwait(&change->stepped, &change->lock, &until) == 0) {
+        /* Only sleeps for POLL_MS: no other thread signals the condition. */
     }
     raft_unlock(&change->lock);
 }
@@ -298,7 +305,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     if (change.election_ms == 0) {
         change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
     }
-    uint64_t limit_ms = (uint64_t)ELECTIONS * node->config.election_ms;
+    uint64_t limit_ms = (uint64_t)ELECTIONS * change.election_ms;
     limit_ms = limit_ms > WAIT_MS_MIN ? limit_ms : WAIT_MS_MIN;
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         return RAFTCTL_INVALID; /* The node's own thread would wait for itself. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes events to lock-free rings (layout.h), and reads them in the order of their seq. The seq
  * counts the events of the cluster, an "ordinal" the records of one ring. Each node and the
- * supervisor has its own ring. The "head" of a ring is the ordinal of its next record. */
+ * supervisor has its own ring. The "head" of a ring is the ordinal of its next record.
+ * `ring` is always the index of a ring, and `cell` points to its memory. */
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -40,33 +41,33 @@ static size_t part_bytes(uint64_t offset)
     return DATA_BYTES - offset < PART_BYTES ? DATA_BYTES - offset : PART_BYTES;
 }
 
-static uint64_t read_first_word(const struct raft_shm_ring_cell *ring, uint64_t ordinal)
+static uint64_t read_first_word(const struct raft_shm_ring_cell *cell, uint64_t ordinal)
 {
-    return atomic_load_explicit(&ring->records[ordinal % RAFT_SHM_RING_EVENTS][0],
+    return atomic_load_explicit(&cell->records[ordinal % RAFT_SHM_RING_EVENTS][0],
                                 memory_order_acquire);
 }
 
-static void write_first_word(struct raft_shm_ring_cell *ring, uint64_t ordinal, uint64_t word)
+static void write_first_word(struct raft_shm_ring_cell *cell, uint64_t ordinal, uint64_t word)
 {
-    atomic_store_explicit(&ring->records[ordinal % RAFT_SHM_RING_EVENTS][0], word,
+    atomic_store_explicit(&cell->records[ordinal % RAFT_SHM_RING_EVENTS][0], word,
                           memory_order_release);
 }
 
 /* Returns the seq of a record; 0 if there is none or it is being written. */
-static uint64_t read_seq(const struct raft_shm_ring_cell *ring, uint64_t ordinal)
+static uint64_t read_seq(const struct raft_shm_ring_cell *cell, uint64_t ordinal)
 {
-    uint64_t seq = read_first_word(ring, ordinal);
+    uint64_t seq = read_first_word(cell, ordinal);
     return seq == WRITING ? 0 : seq;
 }
 
 /* Returns the head of a ring. Includes a complete event whose writer has not yet moved the head. */
-static uint64_t read_head(const struct raft_shm_ring_cell *ring)
+static uint64_t read_head(const struct raft_shm_ring_cell *cell)
 {
-    uint64_t head = atomic_load_explicit(&ring->head, memory_order_acquire);
-    uint64_t newest = head == 0 ? 0 : read_seq(ring, head - 1);
-    uint64_t seq = read_seq(ring, head);
+    uint64_t head = atomic_load_explicit(&cell->head, memory_order_acquire);
+    uint64_t newest = head == 0 ? 0 : read_seq(cell, head - 1);
+    uint64_t seq = read_seq(cell, head);
     bool is_uncounted = seq > newest; /* Else the record is unused, or left from the last round. */
-    for (uint32_t i = 0; is_uncounted && i <= PARTS_MAX && read_seq(ring, head) == seq; i++) {
+    for (uint32_t i = 0; is_uncounted && i <= PARTS_MAX && read_seq(cell, head) == seq; i++) {
         head++;
     }
     return head;
@@ -88,16 +89,16 @@ static uint32_t cut_parts(const struct raft_shm_event *event, struct part parts[
     return count;
 }
 
-/* Marks the records that are written next, oldest first. Clears the parts behind them that a killed
- * writer has left. */
-static void claim_records(struct raft_shm_ring_cell *ring, uint64_t head, uint32_t count)
+/* Marks `count` records from the head on as WRITING, oldest first. A killed writer may have left
+ * marks or parts of a longer event in the records that follow: sets their first word to 0. */
+static void claim_records(struct raft_shm_ring_cell *cell, uint64_t head, uint32_t count)
 {
-    uint64_t newest = head == 0 ? 0 : read_seq(ring, head - 1);
+    uint64_t newest = head == 0 ? 0 : read_seq(cell, head - 1);
     for (uint32_t i = 0; i <= PARTS_MAX; i++) {
         if (i < count) {
-            write_first_word(ring, head + i, WRITING);
-        } else if (read_first_word(ring, head + i) > newest) {
-            write_first_word(ring, head + i, 0);
+            write_first_word(cell, head + i, WRITING);
+        } else if (read_first_word(cell, head + i) > newest) {
+            write_first_word(cell, head + i, 0);
         }
     }
 }
@@ -146,14 +147,14 @@ struct search_result {
 
 /* Returns the first ordinal whose record has a seq >= next; head if there is none. Records are
  * ascending. The oldest may have been overwritten in the meantime: those count as too low. */
-static uint64_t search_ring(const struct raft_shm_ring_cell *ring, uint64_t head, uint64_t next)
+static uint64_t bisect_records(const struct raft_shm_ring_cell *cell, uint64_t head, uint64_t next)
 {
-    uint64_t newest = read_seq(ring, head - 1);
+    uint64_t newest = read_seq(cell, head - 1);
     uint64_t low = head > RAFT_SHM_RING_EVENTS ? head - RAFT_SHM_RING_EVENTS : 0;
     uint64_t high = head;
     while (low < high) {
         uint64_t middle = low + (high - low) / 2;
-        uint64_t seq = read_seq(ring, middle);
+        uint64_t seq = read_seq(cell, middle);
         if (seq >= next && seq <= newest) {
             high = middle;
         } else {
@@ -164,7 +165,7 @@ static uint64_t search_ring(const struct raft_shm_ring_cell *ring, uint64_t head
 }
 
 /* Were the records before this one overwritten? */
-static bool is_after_gap(const struct raft_shm_ring_cell *ring, uint64_t head, uint64_t ordinal)
+static bool is_after_gap(const struct raft_shm_ring_cell *cell, uint64_t head, uint64_t ordinal)
 {
     if (ordinal == 0) {
         return false;
@@ -172,8 +173,8 @@ static bool is_after_gap(const struct raft_shm_ring_cell *ring, uint64_t head, u
     if (head > RAFT_SHM_RING_EVENTS && ordinal <= head - RAFT_SHM_RING_EVENTS) {
         return true;
     }
-    uint64_t seq = read_seq(ring, ordinal - 1);
-    return seq == 0 || seq > read_seq(ring, head - 1);
+    uint64_t seq = read_seq(cell, ordinal - 1);
+    return seq == 0 || seq > read_seq(cell, head - 1);
 }
 
 /* Adds what one ring has to the result. Returns false if it was overwritten during the search. */
@@ -187,7 +188,7 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
         result->behind_mask |= UINT64_C(1) << ring;
         return head == 0 || newest != 0; /* newest is 0 if it is being overwritten. */
     }
-    uint64_t ordinal = search_ring(cell, head, next);
+    uint64_t ordinal = bisect_records(cell, head, next);
     uint64_t seq = ordinal < head ? read_seq(cell, ordinal) : 0;
     if (seq < next || seq > newest) {
         return false;
@@ -257,17 +258,18 @@ static void clamp_sides(struct raft_sides *sides)
     }
 }
 
-/* False if the event was overwritten in the meantime. Its parts are overwritten after it. */
+/* False if the event was overwritten in the meantime. A writer reaches the first record before the
+ * parts, so an unchanged first record proves that the parts were intact too. */
 static bool copy_event(const struct raft_shm *shm, const struct search_result *result,
                        struct raft_shm_event *event)
 {
-    const struct raft_shm_ring_cell *ring = &shm->table->rings[result->ring];
+    const struct raft_shm_ring_cell *cell = &shm->table->rings[result->ring];
     struct part part;
-    raft_shm_words_load(ring->records[result->ordinal % RAFT_SHM_RING_EVENTS], event, RECORD_BYTES);
+    raft_shm_words_load(cell->records[result->ordinal % RAFT_SHM_RING_EVENTS], event, RECORD_BYTES);
     memset(&event->data, 0, sizeof event->data);
-    for (uint32_t i = 1; i <= PARTS_MAX && read_seq(ring, result->ordinal + i) == result->found;
+    for (uint32_t i = 1; i <= PARTS_MAX && read_seq(cell, result->ordinal + i) == result->found;
          i++) {
-        raft_shm_words_load(ring->records[(result->ordinal + i) % RAFT_SHM_RING_EVENTS], &part,
+        raft_shm_words_load(cell->records[(result->ordinal + i) % RAFT_SHM_RING_EVENTS], &part,
                             sizeof part);
         if (part.offset < DATA_BYTES) {
             memcpy((char *)&event->data + part.offset, part.bytes, part_bytes(part.offset));
@@ -281,7 +283,7 @@ static bool copy_event(const struct raft_shm *shm, const struct search_result *r
     event->data.detail[RAFT_SHM_DETAIL - 1] = '\0';
     clamp_sides(&event->data.nodes);
     clamp_sides(&event->data.network);
-    return read_seq(ring, result->ordinal) == result->found;
+    return read_seq(cell, result->ordinal) == result->found;
 }
 
 /* Waits for the bell if a live writer may still publish the missing seq. The first call sets the
@@ -312,6 +314,8 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
         if (result.found == UINT64_MAX) {
             return false;
         }
+        /* The wanted seq is missing, but not overwritten: its writer is still busy, or was killed.
+         * Only overwritten events count as lost. */
         if (result.found > cursor->next && !result.is_overrun && !given_up) {
             given_up = !wait_for_missing_seq(shm, &result, bell, &deadline);
             continue;

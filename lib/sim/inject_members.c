@@ -3,7 +3,7 @@
  * Injects two faults that change the members:
  *
  *     member  asks the leader for a random change; added nodes get ids that were never used
- *     schism  makes several leaders change the members at once; the code calls it "split"
+ *     schism  makes several leaders change the members at once; "split" in identifiers
  *
  * A `target` is the configuration that is asked for. In a set of nodes, bit id - 1 stands for a
  * node. A node is "gone" if its disk is lost.
@@ -56,10 +56,10 @@ void raft_sim_inject_add_member(struct raft_sim *sim)
 }
 
 /* Asks the leader for the change, unless the cluster could not go on after it. The change is
- * forced, so the leader does not check that. Two configurations need a quorum of nodes that can
- * vote: the target, and the target without the new voters that the leader has not heard from,
- * because those join as learners first (node/folders.h). The second matters only if some voter
- * cannot vote. */
+ * forced, so the leader does not check that. The nodes that can vote must be a quorum of the
+ * target. But a new voter that the leader has not heard from is a learner at first
+ * (node/folders.h). So if some voter cannot vote, the target without such new voters needs a
+ * quorum too. */
 void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct raft_config *target)
 {
     struct raft_check_config config = {0};
@@ -80,13 +80,14 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
         bool is_unheard = is_new && raft_node_features(node, id) == 0;
         unheard |= is_unheard ? bit : 0;
     }
-    uint64_t no_vote = raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
+    uint64_t unable_to_vote =
+        raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
     struct raft_check_config without_unheard = config;
-    if ((config.voters & no_vote) != 0) {
+    if ((config.voters & unable_to_vote) != 0) {
         without_unheard.voters &= ~unheard;
     }
-    if (raft_check_config_can_go_on(&config, ~no_vote) &&
-        raft_check_config_can_go_on(&without_unheard, ~no_vote)) {
+    if (raft_check_config_can_go_on(&config, ~unable_to_vote) &&
+        raft_check_config_can_go_on(&without_unheard, ~unable_to_vote)) {
         raft_sim_change(sim, leader, target);
     }
 }
@@ -205,8 +206,8 @@ uint64_t raft_sim_members(struct raft_sim *sim)
 
 /* -- several leaders ----------------------------------------------------------------------------*/
 
-/* The fault SPLIT ("schism"): a leader, usually a new one, reaches only some nodes and is asked to
- * add or remove one voter. The others elect their own leader, which may get the same fault. So
+/* The fault "schism": a leader, usually a new one, reaches only some nodes and is asked to
+ * add or demote one voter. The others elect their own leader, which may get the same fault. So
  * several leaders each change the same configuration by one step. One such change is safe; two
  * together are not. */
 
@@ -220,8 +221,9 @@ static uint32_t split_stream(void)
 }
 
 /* Cuts off the leader with some other nodes, and schedules requests to it. Each node is on its side
- * with a chance of density / DENSITIES. The event of a request carries 1 + the leader's id in its
- * "epoch", and raft_sim_inject_split_step() handles it. */
+ * with a chance of density / DENSITIES. raft_sim_inject_split_step() makes each request. It gets
+ * the leader's id in the event's `epoch`, added to RAFT_SIM_SINGLE_FAULT: only higher values mean
+ * a later step of a fault (inject.c). */
 static void cut_off_leader(struct raft_sim *sim, raft_id leader)
 {
     raft_time timeout = sim->options.election_timeout;
@@ -235,7 +237,8 @@ static void cut_off_leader(struct raft_sim *sim, raft_id leader)
     raft_sim_inject_divide(sim, side, raft_sim_draw(sim, split_stream(), timeout, 8 * timeout));
     while (requests-- > 0) {
         raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, split_stream(), 0, within),
-                          RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_SPLIT, 1 + (uint64_t)leader);
+                          RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_SPLIT,
+                          RAFT_SIM_SINGLE_FAULT + (uint64_t)leader);
     }
 }
 
@@ -258,7 +261,7 @@ void raft_sim_inject_split_elected(struct raft_sim *sim, raft_id id)
 void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
 {
     struct raft_node_status status;
-    raft_id leader = (raft_id)(epoch - 1);
+    raft_id leader = (raft_id)(epoch - RAFT_SIM_SINGLE_FAULT);
     if (raft_sim_awake(sim, leader) == NULL) {
         return;
     }

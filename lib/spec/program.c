@@ -16,10 +16,10 @@
 
 #define NO_SHELL "no shell reads this command line (for ~, $, > and | write sh -c '..')"
 
-/* Makes the absolute path of a name relative to `folder`; returns whether it is a regular file.
- * Only the folder and leading ./ and ../ are resolved. Symbolic links in the rest stay: the link of
+/* Makes the absolute path of a name relative to base_dir; returns whether it is a regular file.
+ * Only base_dir and leading ./ and ../ are resolved. Symbolic links in the rest stay: the link of
  * a virtualenv selects its packages, and other links may change before the next start. */
-static bool find_file(const char *folder, const char *name, char path[PATH_MAX])
+static bool find_file(const char *base_dir, const char *name, char path[PATH_MAX])
 {
     char dots_path[PATH_MAX];
     char directory[PATH_MAX] = "";
@@ -28,7 +28,7 @@ static bool find_file(const char *folder, const char *name, char path[PATH_MAX])
     while (strncmp(name + dots, "./", 2) == 0 || strncmp(name + dots, "../", 3) == 0) {
         dots += (int)strcspn(name + dots, "/") + 1;
     }
-    (void)snprintf(dots_path, sizeof dots_path, "%s/%.*s", folder, dots, name);
+    (void)snprintf(dots_path, sizeof dots_path, "%s/%.*s", base_dir, dots, name);
     if (name[0] != '/' && realpath(dots_path, directory) == NULL) {
         return false;
     }
@@ -86,14 +86,14 @@ bool raft_spec_program_append(char *line, size_t room, const char *word)
     return true;
 }
 
-enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *folder,
+enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *base_dir,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                        size_t message_bytes)
 {
     line[0] = 0;
     for (size_t i = 0; i < count; i++) {
         char path[PATH_MAX];
-        bool is_file = find_file(folder, words[i], path);
+        bool is_file = find_file(base_dir, words[i], path);
         bool is_bare_program = i == 0 && strchr(words[0], '/') == NULL;
         bool is_in_path = is_bare_program && is_installed(words[0]);
         /* Debian has some servers in a folder that only the PATH of root lists. */
@@ -145,7 +145,8 @@ bool raft_spec_program_is_same(const char *line, const char *stored)
     return true;
 }
 
-/* Replaces a word that names one of the recipe's files by its path in the node's folder. */
+/* Replaces a word that names one of the recipe's files by {folder}/NAME. When a node starts, the
+ * placeholder {folder} becomes its folder. */
 static void expand_recipe_file(const struct raft_recipe_pairs *files, char **word)
 {
     const char *name = *word + (strncmp(*word, "./", 2) == 0 ? 2 : 0);
@@ -160,7 +161,7 @@ static void expand_recipe_file(const struct raft_recipe_pairs *files, char **wor
     }
 }
 
-enum raft_error raft_spec_program_settle(const char *folder, const struct raft_recipe *recipe,
+enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft_recipe *recipe,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                          size_t message_bytes)
 {
@@ -172,12 +173,13 @@ enum raft_error raft_spec_program_settle(const char *folder, const struct raft_r
         for (size_t i = 1; i < words.count; i++) {
             expand_recipe_file(&recipe->files, &words.words[i]);
         }
-        error =
-            raft_spec_program_make(words.words, words.count, folder, line, message, message_bytes);
+        error = raft_spec_program_make(words.words, words.count, base_dir, line, message,
+                                       message_bytes);
     }
     for (size_t i = 1; error == RAFT_OK && i < words.count; i++) {
         char *word = words.words[i];
-        /* Detects a missing package by its files in /usr. Of a list a:b, checks only the first. */
+        /* An argument in /usr, such as a jar, is a file of the recipe's package: it is missing if
+         * the package is not installed. Of a class path A:B, only A is checked. */
         if (recipe->package[0] != 0 && strncmp(word, "/usr/", 5) == 0 &&
             strchr(word, '{') == NULL) {
             word[strcspn(word, ":")] = 0;

@@ -11,17 +11,18 @@
 /* Appends a word to a line, quoted for base/words.h if necessary. False: there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
 
-/* Joins the words into a line. Each node runs in its own folder, so a word that names a file
- * in `folder` gets its absolute path. RAFT_NOT_FOUND: there is no such program. RAFT_TOO_LARGE: the
- * line is too long. */
-enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *folder,
+/* Joins the words into a line. A word that names a file relative to base_dir gets its absolute
+ * path, because each node runs in another folder. A program without a slash is looked up in PATH
+ * (then it stays as it is), then in base_dir, then in /usr/sbin.
+ * RAFT_NOT_FOUND: there is no such program. RAFT_TOO_LARGE: the line is too long. */
+enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *base_dir,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                        size_t message_bytes) RAFT_MUST_USE;
 
 /* The same for the line of a cluster file, in place. With RAFT_OK, message is "", or warns of a
- * word that is meant for a shell, such as 2>log. A word that names one of the recipe's files gets
- * the path of that file in the node's folder. */
-enum raft_error raft_spec_program_settle(const char *folder, const struct raft_recipe *recipe,
+ * word that is meant for a shell, such as 2>log. A word that names one of the recipe's files
+ * becomes {folder}/NAME, with the placeholder for the node's folder. */
+enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft_recipe *recipe,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                          size_t message_bytes) RAFT_MUST_USE;
 

@@ -5,8 +5,8 @@
  * A state machine: parse_byte() gives each byte to the function of the present state. Such a
  * function returns true if the byte completes a key, which is then in *key. A special key is a
  * "control sequence": ESC [ (CSI) or ESC O (SS3), parameters, and a final byte. ESC [ A is Up.
- * A sequence is "bare" while it has no parameter. A "burst" is a paste that the terminal has not
- * enclosed in the brackets ESC [ 200 ~ and ESC [ 201 ~.
+ * A "burst" is a paste that the terminal has not enclosed in the brackets ESC [ 200 ~ and
+ * ESC [ 201 ~.
  */
 #include "top/keyboard.h"
 
@@ -79,7 +79,7 @@ uint32_t top_keyboard_patience_ms(const struct top_keyboard *keyboard)
         return ESCAPE_MS;
     case TOP_KEYBOARD_CONTROL:
     case TOP_KEYBOARD_STRING:
-        return keyboard->is_bare ? UNFINISHED_MS : 0;
+        return keyboard->ends_at_pause ? UNFINISHED_MS : 0;
     case TOP_KEYBOARD_SKIPPED:
         return UNFINISHED_MS;
     case TOP_KEYBOARD_BRACKETED:
@@ -141,7 +141,7 @@ static void begin_escape(struct top_keyboard *keyboard, bool in_string)
 {
     keyboard->state = TOP_KEYBOARD_ESCAPE;
     keyboard->in_string = in_string;
-    keyboard->with_alt = false;
+    keyboard->drops_character = false;
     keyboard->character_bytes = 0;
 }
 
@@ -162,7 +162,9 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         return false;
     }
     if (!is_continuation) {
-        keyboard->with_alt &= keyboard->character_bytes == 0; /* A broken character ends Alt. */
+        if (keyboard->character_bytes > 0) { /* Alt was for the previous, broken character. */
+            keyboard->drops_character = false;
+        }
         keyboard->character_bytes = 0;
     } else if (keyboard->character_bytes == 0) {
         if (byte < C1_END) { /* a C1 character as one byte, not as UTF-8 */
@@ -172,7 +174,9 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
     }
     keyboard->character[keyboard->character_bytes++] = byte;
     if (raft_text_decode(keyboard->character, keyboard->character_bytes, &code) == 0) {
-        keyboard->character_bytes %= sizeof keyboard->character; /* Drops 4 invalid bytes. */
+        if (keyboard->character_bytes == sizeof keyboard->character) { /* invalid UTF-8 */
+            keyboard->character_bytes = 0;
+        }
         return false;
     }
     keyboard->character_bytes = 0;
@@ -181,8 +185,8 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         return false;
     }
     *key = code;
-    bool is_key = !keyboard->with_alt;
-    keyboard->with_alt = false;
+    bool is_key = !keyboard->drops_character;
+    keyboard->drops_character = false;
     return is_key;
 }
 
@@ -197,7 +201,7 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     if (byte == '[' || byte == 'O' || is_string) {
         keyboard->state = is_string ? TOP_KEYBOARD_STRING : TOP_KEYBOARD_CONTROL;
         keyboard->is_ss3 = byte == 'O';
-        keyboard->is_bare = true;
+        keyboard->ends_at_pause = true;
         keyboard->is_unknown = false;
         keyboard->is_mouse = false;
         keyboard->number = 0;
@@ -207,9 +211,9 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     }
     /* A key with Alt. If it is not ASCII, parse_typed() reads its other bytes and drops it. */
     keyboard->state = TOP_KEYBOARD_TYPED;
-    keyboard->with_alt = byte >= UTF8_LEAD_FIRST;
+    keyboard->drops_character = byte >= UTF8_LEAD_FIRST;
     keyboard->character[0] = byte;
-    keyboard->character_bytes = keyboard->with_alt ? 1 : 0;
+    keyboard->character_bytes = keyboard->drops_character ? 1 : 0;
     *key = TOP_KEY_ALT + byte;
     bool ends_string = keyboard->in_string || byte == '\\';
     return !ends_string && byte > ' ' && byte < DEL;
@@ -255,7 +259,7 @@ static uint32_t key_without_parameters(const struct top_keyboard *keyboard, uint
 static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     bool is_csi = !keyboard->is_ss3;
-    bool is_bare = keyboard->is_bare;
+    bool is_bare = keyboard->ends_at_pause; /* no parameter, or rxvt's '$' has ended them */
     keyboard->state = TOP_KEYBOARD_TYPED;
     if (keyboard->is_mouse && !keyboard->is_unknown) {
         const uint32_t *report = keyboard->report;
@@ -305,21 +309,21 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     }
     if (keyboard->is_mouse && byte != '<') {
         parse_mouse_report(keyboard, byte);
-    } else if (byte == '<' && keyboard->is_bare && !keyboard->is_ss3) {
+    } else if (byte == '<' && keyboard->ends_at_pause && !keyboard->is_ss3) {
         keyboard->is_mouse = true;
         keyboard->place = 0;
         memset(keyboard->report, 0, sizeof keyboard->report);
     } else if (byte >= '0' && byte <= '9') {
-        bool is_first = !keyboard->has_separator && keyboard->number < 1000;
-        keyboard->number = is_first ? keyboard->number * 10 + byte - '0' : keyboard->number;
+        bool extends_number = !keyboard->has_separator && keyboard->number < 1000;
+        keyboard->number = extends_number ? keyboard->number * 10 + byte - '0' : keyboard->number;
     } else if (byte == ';' || byte == ':') {
         keyboard->has_separator = true;
     } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
         keyboard->is_unknown = true;
     }
-    /* rxvt ends a key with Shift by '$', but other sequences go on after it. With is_bare set, a
-     * pause ends the sequence. */
-    keyboard->is_bare = byte == '$' && keyboard->number > 0;
+    /* rxvt ends a key with Shift by '$', but other sequences go on after it. Only a pause tells
+     * them apart. */
+    keyboard->ends_at_pause = byte == '$' && keyboard->number > 0;
     return false;
 }
 
@@ -333,7 +337,7 @@ static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     } else if (byte == BELL || (byte == C1_ST && keyboard->last == C1_LEAD)) {
         keyboard->state = TOP_KEYBOARD_TYPED;
     }
-    keyboard->is_bare = false;
+    keyboard->ends_at_pause = false;
     keyboard->last = byte;
     return false;
 }

@@ -52,12 +52,12 @@ struct top_keyboard {
 
     uint8_t character[4]; /* the beginning of a UTF-8 character */
     size_t character_bytes;
-    bool with_alt;  /* that character is typed with Alt */
-    bool in_string; /* the ESC is part of a string */
-    uint8_t last;   /* the previous byte, in a string or in skipped characters */
+    bool drops_character; /* that character is no key: it is typed with Alt */
+    bool in_string;       /* the ESC is part of a string */
+    uint8_t last;         /* the previous byte, in a string or in skipped characters */
 
     bool is_ss3;            /* the sequence began with ESC O */
-    bool is_bare;           /* no parameter so far */
+    bool ends_at_pause;     /* nothing has followed its start, or rxvt's '$' came last */
     bool is_unknown;        /* it has private or intermediate bytes: not a key */
     uint32_t number;        /* the first parameter */
     bool has_separator;     /* the first parameter has ended */
