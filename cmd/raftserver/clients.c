@@ -5,7 +5,7 @@
  * answer. A request goes through begin_request(), send_command(), take_answer() and finish(). For a
  * server that runs elsewhere, confirm_cluster() comes before and after the command.
  *
- * A write goes to the server once, and has one of three outcomes:
+ * Unless it gets RAFT_REPLY_BUSY, a write goes to the server once, and has one of three outcomes:
  * - RAFT_REPLY_OK: the answer matches `ok`, `missing` or `differs`; the result says which.
  * - RAFT_REPLY_NO_LEADER: it was not sent, or matches `refused`. Here this status means "not done,
  *   try again", whatever the cause.

@@ -224,8 +224,8 @@ static void poll_parts(struct raft_node *node)
 {
     char text[RAFT_SHM_TEXT];
     (void)node;
-    /* The output and the probes are read only if server.ready is readable. A frozen node always
-     * reads them: epoll learns late of output to a terminal, and a step must show it. */
+    /* With a relay, output and probes are read only if server.ready is readable. A frozen node
+     * always reads them: epoll learns late of output to a terminal, and a step must show it. */
     bool has_work = server.relay == NULL ||
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();

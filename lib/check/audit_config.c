@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Configurations as sets of nodes: what makes a quorum, and which quorums intersect. To check the
- * core, this file does not use its functions, but decodes CONFIG entries and counts by itself.
+ * core, this file decodes CONFIG entries and counts by itself.
  *
  * A set is a mask with the bit id - 1 for each node. A joint configuration has two "halves":
  * config->voters and config->old. Otherwise config->old is 0. A "chain" is the checker's copy of a

@@ -3,7 +3,7 @@
  * Sends and receives the datagrams of a client. A `slot` is a node's index in wire->members.
  *
  * Each datagram has a checksum or, if the cluster has a key, a "seal" that authenticates it
- * (comms/seal.h). Seals need a handshake: the node sends a "greeting", and the client answers it.
+ * (comms/seal.h). Seals need a handshake: the client sends a "greeting", and the node answers it.
  *
  * Over UDP, a large packet travels in fragments. wire->bulk sends and repeats them, and reassembles
  * those of a reply. Their receiver acknowledges them with "reports" (comms/fragment.h).

@@ -10,7 +10,7 @@
  *    Otherwise its outcome is unknown.
  * 4. When all commands are answered or expired, the next batch begins.
  *
- * The same timer serves the reads that wait, and the pending commands of a former leader.
+ * Other timers here serve the reads that wait, and the pending commands of a former leader.
  */
 #include <stdlib.h>
 #include <string.h>

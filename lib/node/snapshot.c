@@ -11,7 +11,7 @@
  *   3. The writer stores the image, and removes the entries before taking.first (`storing`).
  *   4. raft_native_stored() tells the core.
  *
- * taking.bytes is not about the image: it counts the entries applied since the last snapshot.
+ * taking.bytes is not about the image: it is the size of the entries applied since the last one.
  */
 #include "node/snapshot.h"
 

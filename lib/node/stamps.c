@@ -10,7 +10,7 @@
  *     folder      the sender's folder; 0 = there is no stamp, as from an older version
  *     founding    the sender's founding; 0 = it has none yet
  *     is_settled  that founding is in the sender's label
- *     expects     the folder that the sender's configuration names for the receiver; 0 = none
+ *     expects     the folder that the sender expects of the receiver; 0 = none
  *
  * raft_node_folders_admit() checks a received packet in three steps:
  *

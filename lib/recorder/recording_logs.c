@@ -7,7 +7,7 @@
  * the reader (fact.h). One or more facts make a "step" of the recording, which gets one sentence.
  *
  * A raftnode reports its log itself. The log of a user's program is inferred from its messages,
- * which may repeat entries or have gaps. Only for such a node is the timer unknown
+ * which may repeat entries or have gaps. Such a node is recognised by its unknown timer
  * (RAFT_KNOWN_TIMER).
  */
 #include "recorder/recording_internal.h"

@@ -6,7 +6,7 @@
  * "fact", one act of a node (fact.h). Facts that readers see in one sentence form a "step". The
  * "scene" is the state of all nodes, and a node's "info" is what else is remembered about it.
  *
- * Two traces only store their reason in the info, because the act itself comes in a later event:
+ * Some traces only store their reason in the info, because the act itself comes in a later event:
  * TIMEOUT comes before the request for votes, and STEPPED_DOWN before the change of role.
  */
 #include "raft/config.h"

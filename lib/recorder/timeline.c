@@ -2,7 +2,7 @@
  *
  * Builds each node's list of spans. A span is a time with one state and one term; term 0 = unknown.
  * raft_timeline_event() reads an event (shm/event.h explains its fields a to d), and
- * raft_timeline_sample() the present state. A leader becomes "stale" in three ways:
+ * raft_timeline_sample() the present state. Events make a leader "stale" in three ways:
  * - another node leads a higher term: add_role().
  * - the nodes show no terms, and another one became leader later: make_others_stale().
  * - an event says that no majority follows it: handle_cluster().

@@ -100,7 +100,7 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
     bool has_skipped = false;
     bool risks_second_cluster = false;
     /* A clog tests that a majority of empty founders still waits for a founder with data. That
-     * needs FOUNDING_MAJORITY: otherwise a majority may not create a cluster anyway. */
+     * is done only with FOUNDING_MAJORITY; with FOUNDING_ALL a majority creates no cluster. */
     bool may_clog =
         sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
     uint32_t extra_count = (uint32_t)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);

@@ -2,7 +2,8 @@
  *
  * Runs a trial phase by phase; a "play" is a trial in progress. Its time has three parts:
  * 1. Up to 4/6: faults happen.
- * 2. Up to 5/6: a quorum is healed, and must "settle": have one leader and equal logs.
+ * 2. Up to 5/6: a quorum is healed, and must "settle": have one leader and equal logs. This part
+ *    is left out if members change.
  * 3. Up to the end: all nodes are healed, and must settle.
  * Parts 2 and 3 each have the phases WORK (half of the part), REST (a quarter) and SETTLE (the
  * rest, or less if the nodes settle early). The "swarm" is the settings and faults drawn for this

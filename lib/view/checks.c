@@ -99,8 +99,8 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     }
 }
 
-/* Tells the checks what the adapters have noted: that their nodes are programs, and, under the name
- * of a check, why it cannot be made. Then loads or stores the verdict of each check. */
+/* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
+ * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
