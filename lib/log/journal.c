@@ -23,7 +23,8 @@
 enum { BLOCK = RAFT_JOURNAL_BLOCK_BYTES, SYNC_BYTES = 256 * 1024 };
 
 /* The size of the writes that fill a new file. The kernel may cache the file in units of this size,
- * and it visits all blocks of a unit for each frame. So larger writes slow down every sync. */
+ * and it visits all blocks of a unit for each frame. So larger writes slow down every sync. Smaller
+ * ones slow down large frames. */
 enum { ZEROS_BYTES = 32 * 1024 };
 
 /* A frame takes at most a quarter of the ring: a larger one leaves too much unused at the end. */
