@@ -295,11 +295,9 @@ static int check_answer(struct call *call, const struct raft_json *answer)
         return EXIT_DONE;
     }
     int64_t code = raft_json_integer(answer, "exit", EXIT_FALSE);
-    /* complain() prints the command's name, so it is removed from the start of the error. */
-    const char *error = raft_json_string(answer, "error", "it failed, no reason given");
-    size_t length = strlen(call->command->name);
-    if (strncmp(error, call->command->name, length) == 0 && strncmp(error + length, ": ", 2) == 0) {
-        error += length + 2;
-    }
+    /* complain() prints the command's name, so a verb of the same name is left out. */
+    bool is_own = strcmp(raft_json_string(answer, "verb", ""), call->command->name) == 0;
+    const char *error =
+        raft_json_string(answer, is_own ? "reason" : "error", "it failed, no reason given");
     return complain(call, code > 0 && code < 256 ? (int)code : EXIT_FALSE, "%s", error);
 }

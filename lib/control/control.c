@@ -240,3 +240,16 @@ struct raft_json *raft_control_error(int exit_code, const char *format, ...)
     raft_json_add_string(answer, "error", text);
     return answer;
 }
+
+struct raft_json *raft_control_fail(const char *verb, int exit_code, const char *format, ...)
+{
+    char reason[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+    struct raft_json *answer = raft_control_error(exit_code, "%s: %s", verb, reason);
+    raft_json_add_string(answer, "verb", verb);
+    raft_json_add_string(answer, "reason", reason);
+    return answer;
+}

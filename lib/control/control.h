@@ -96,5 +96,8 @@ enum raft_error raft_control_send(const char *path, const struct raft_json *requ
 struct raft_json *raft_control_ok(uint64_t seq);
 struct raft_json *raft_control_error(int exit_code, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Makes the error "VERB: REASON". The answer also has these two parts as "verb" and "reason". */
+struct raft_json *raft_control_fail(const char *verb, int exit_code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 #endif

@@ -248,9 +248,9 @@ static struct raft_json *run_verb(const struct node_verb *verb, struct raft_serv
                                   const struct raft_json *request, struct pending *pending)
 {
     if (verb->needs_running && raft_gate_is_closed(server->gate)) {
-        return raft_control_error(EXIT_REFUSED,
-                                  "%s: n%u is frozen; let it go on first: raftctl thaw", verb->name,
-                                  server->options.node.core.id);
+        return raft_control_fail(verb->name, EXIT_REFUSED,
+                                 "n%u is frozen; let it go on first: raftctl thaw",
+                                 server->options.node.core.id);
     }
     if (verb->start != NULL) {
         return verb->start(server, request, pending);
@@ -274,7 +274,7 @@ static struct raft_json *start_request(void *context, uint32_t client,
         }
         const char *refusal = raft_node_refusal(control->server->node, name);
         if (refusal != NULL) {
-            return raft_control_error(EXIT_REFUSED, "%s: %s", name, refusal);
+            return raft_control_fail(name, EXIT_REFUSED, "%s", refusal);
         }
         raft_server_turn_begin(control->server);
         struct raft_json *answer =

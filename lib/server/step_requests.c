@@ -40,8 +40,8 @@ static void collect_inputs(struct raft_server *server)
 
 static struct raft_json *refuse_running(const struct raft_server *server, const char *verb)
 {
-    return raft_control_error(EXIT_FALSE, "%s: n%u is not frozen (raftctl freeze stops time)", verb,
-                              server->options.node.core.id);
+    return raft_control_fail(verb, EXIT_FALSE, "n%u is not frozen (raftctl freeze stops time)",
+                             server->options.node.core.id);
 }
 
 /* -- held ---------------------------------------------------------------------------------------*/
@@ -216,10 +216,10 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
         return refuse_running(server, "step");
     }
     if (kinds_mask == 0) {
-        return raft_control_error(EXIT_USAGE,
-                                  "step: expected any, message, write, request or timer, not "
-                                  "\"%s\"",
-                                  wanted);
+        return raft_control_fail("step", EXIT_USAGE,
+                                 "expected any, message, write, request or timer, not "
+                                 "\"%s\"",
+                                 wanted);
     }
     collect_inputs(server);
     struct raft_step *step = raft_step_begin(server);
@@ -243,9 +243,9 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     const char *why = raft_shm_is_frozen(server->options.shm)
                           ? ""
                           : ", and its timer is not due yet: only this node is frozen";
-    return raft_control_error(EXIT_FALSE, "step: no %s waits at n%u%s",
-                              strcmp(wanted, "any") == 0 ? "input" : wanted,
-                              server->options.node.core.id, why);
+    return raft_control_fail("step", EXIT_FALSE, "no %s waits at n%u%s",
+                             strcmp(wanted, "any") == 0 ? "input" : wanted,
+                             server->options.node.core.id, why);
 }
 
 /* -- pass ---------------------------------------------------------------------------------------*/
@@ -287,8 +287,8 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     uint32_t action = read_action(word);
     struct raft_gate_message message;
     if (action == NO_ACTION) {
-        return raft_control_error(EXIT_USAGE, "pass: expected deliver, drop or copy, not \"%s\"",
-                                  word);
+        return raft_control_fail("pass", EXIT_USAGE, "expected deliver, drop or copy, not \"%s\"",
+                                 word);
     }
     if (action == RAFT_GATE_LOSE && raft_json_bool(request, "delayed", false)) {
         return raft_step_drop_delayed(server);
@@ -335,8 +335,8 @@ static struct raft_json *refuse_campaign(struct raft_node *node, const struct ra
         why = "its data folder is new or may be a copy, and has no vote until a leader has sent it "
               "all entries";
     }
-    return raft_control_error(EXIT_FALSE, "campaign: n%u cannot begin an election: %s", status->id,
-                              why);
+    return raft_control_fail("campaign", EXIT_FALSE, "n%u cannot begin an election: %s", status->id,
+                             why);
 }
 
 struct raft_json *raft_server_answer_campaign(struct raft_server *server,
@@ -466,13 +466,14 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
         return refuse_running(server, "poke");
     }
     if (raft_server_log_work(server->log_thread) == RAFT_SERVER_WORKS) {
-        return raft_control_error(EXIT_FALSE, "poke: n%u still writes to its log; try again", self);
+        return raft_control_fail("poke", EXIT_FALSE, "n%u still writes to its log; try again",
+                                 self);
     }
     struct raft_node_status now;
     raft_node_status(server->node, &now);
     const char *problem = read_edit(request, now.core.term, terms, &edit);
     if (problem != NULL) {
-        return raft_control_error(EXIT_USAGE, "poke: %s", problem);
+        return raft_control_fail("poke", EXIT_USAGE, "%s", problem);
     }
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
@@ -481,8 +482,8 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
     problem = edit_node(server, &edit);
     if (problem != NULL) {
         raft_step_cancel(step);
-        return raft_control_error(EXIT_FALSE, "poke: n%u cannot have this state: %s", self,
-                                  problem);
+        return raft_control_fail("poke", EXIT_FALSE, "n%u cannot have this state: %s", self,
+                                 problem);
     }
     publish_edit(server);
     return raft_step_end(step, raft_shm_seq(server->options.shm));

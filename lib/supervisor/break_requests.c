@@ -135,7 +135,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     if (!read_texts(json, &breakpoint, message) ||
         !read_number(json, "skip", &breakpoint.skip, message) ||
         !read_number(json, "count", &breakpoint.count, message)) {
-        return raft_control_error(EXIT_USAGE, "break: %s", message);
+        return raft_control_fail("break", EXIT_USAGE, "%s", message);
     }
     if (raft_json_bool(json, "once", false)) {
         breakpoint.is_once = raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED : ONCE_ARMED;
@@ -149,8 +149,8 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     enum raft_error added =
         raft_breaks_add(&supervisor->breaks, &breakpoint, &breakpoint.id, message, sizeof message);
     if (added != RAFT_OK) {
-        return raft_control_error(added == RAFT_LIMIT ? EXIT_FALSE : EXIT_USAGE, "break: %s",
-                                  message);
+        return raft_control_fail("break", added == RAFT_LIMIT ? EXIT_FALSE : EXIT_USAGE, "%s",
+                                 message);
     }
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
@@ -168,7 +168,7 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     int64_t id = raft_json_integer(json, "id", -1);
     uint32_t removed = 0;
     if (id < 0) {
-        return raft_control_error(EXIT_USAGE, "break: give the id of a breakpoint, or 0 for all");
+        return raft_control_fail("break", EXIT_USAGE, "give the id of a breakpoint, or 0 for all");
     }
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
@@ -179,8 +179,8 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
         }
     }
     if (removed == 0 && id != 0) {
-        return raft_control_error(EXIT_NO_SUCH, "break: no breakpoint b%lld in cluster %s",
-                                  (long long)id, supervisor->spec.name);
+        return raft_control_fail("break", EXIT_NO_SUCH, "no breakpoint b%lld in cluster %s",
+                                 (long long)id, supervisor->spec.name);
     }
     raft_shm_breaks_write(supervisor->shm, breaks);
     struct raft_json *answer = raft_control_ok(seq);
@@ -199,6 +199,6 @@ struct raft_json *raft_request_break(struct raft_supervisor *supervisor,
     if (strcmp(name, "rm") == 0) {
         return remove_breaks(supervisor, json);
     }
-    return raft_control_error(EXIT_USAGE, "break: no operation \"%.40s\"; there are add and rm",
-                              name);
+    return raft_control_fail("break", EXIT_USAGE, "no operation \"%.40s\"; there are add and rm",
+                             name);
 }

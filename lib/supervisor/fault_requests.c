@@ -215,7 +215,7 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     struct raft_fault fault;
     int64_t for_ms = raft_json_integer(json, "for_ms", 0);
     if (!read_fault(json, &fault) || for_ms < 0) {
-        return raft_control_error(EXIT_USAGE, "%s: malformed request", request->verb);
+        return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
     }
     follow_members(supervisor, json, &fault);
     former = supervisor->faults;
@@ -224,8 +224,8 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     fault.since = raft_supervisor_report_command(supervisor, json);
     bool replaces = !raft_json_bool(json, "add", false);
     if (raft_faults_add(&supervisor->faults, &fault, replaces, &fault.id) != RAFT_OK) {
-        return raft_control_error(EXIT_FALSE, "%s: %d faults are active already; heal some",
-                                  request->verb, RAFT_FAULTS_MAX);
+        return raft_control_fail(request->verb, EXIT_FALSE,
+                                 "%d faults are active already; heal some", RAFT_FAULTS_MAX);
     }
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_REPLACED);
     report_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
@@ -247,11 +247,11 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
         return error;
     }
     if (id > 0 && (uint64_t)id >= supervisor->faults.next_id) {
-        return raft_control_error(EXIT_NO_SUCH, "heal: there never was a fault f%lld",
-                                  (long long)id);
+        return raft_control_fail("heal", EXIT_NO_SUCH, "there never was a fault f%lld",
+                                 (long long)id);
     }
     if (id <= 0 && mask == 0 && !raft_json_bool(json, "all", false)) {
-        return raft_control_error(EXIT_USAGE, "heal: give a fault, nodes or all");
+        return raft_control_fail("heal", EXIT_USAGE, "give a fault, nodes or all");
     }
     former = supervisor->faults;
     uint64_t seq = raft_supervisor_report_command(supervisor, json);

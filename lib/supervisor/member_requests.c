@@ -56,7 +56,7 @@ static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
         request->want++;
     }
     if ((int)request->want == RAFT_SPEC_MEMBER_KINDS || timeout < 1) {
-        return raft_control_error(EXIT_USAGE, "member: no such kind of member or timeout");
+        return raft_control_fail("member", EXIT_USAGE, "no such kind of member or timeout");
     }
     request->goal = RAFT_GOAL_MEMBER;
     request->seq = raft_shm_seq(supervisor->shm);
@@ -74,7 +74,7 @@ struct raft_json *raft_request_member(struct raft_supervisor *supervisor,
     bool is_touch = strcmp(op, "touch") == 0;
     bool is_expel = strcmp(op, "expel") == 0;
     if (!is_add && !is_touch && !is_expel && strcmp(op, "settle") != 0) {
-        return raft_control_error(EXIT_USAGE, "member: no such request");
+        return raft_control_fail("member", EXIT_USAGE, "no such request");
     }
     if ((is_add || is_touch) && raft_shm_is_frozen(supervisor->shm)) {
         return raft_control_error(EXIT_REFUSED,

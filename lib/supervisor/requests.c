@@ -72,8 +72,8 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     bool needs_nodes = verb->begin == begin_nodes || verb->begin == raft_request_time ||
                        verb->begin == raft_request_member;
     if (needs_nodes && supervisor->leaving) {
-        return raft_control_error(EXIT_FALSE, "%s: cluster %s is going down", name,
-                                  supervisor->spec.name);
+        return raft_control_fail(name, EXIT_FALSE, "cluster %s is going down",
+                                 supervisor->spec.name);
     }
     *request = (struct raft_client_request){
         .verb = verb->name, .goal = verb->goal, .signal = verb->signal};
@@ -165,7 +165,7 @@ static struct raft_json *read_nodes(struct raft_supervisor *supervisor,
     const struct raft_json *nodes = raft_json_get(json, "nodes");
     size_t count = raft_json_count(nodes);
     if (count < 1 || count > RAFT_NODES_MAX) {
-        return raft_control_error(EXIT_USAGE, "%s: no nodes given", request->verb);
+        return raft_control_fail(request->verb, EXIT_USAGE, "no nodes given");
     }
     for (request->count = 0; request->count < count; request->count++) {
         request->ids[request->count] = (raft_id)raft_json_integer_at(nodes, request->count, 0);
@@ -222,7 +222,7 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         return error;
     }
     if (timeout < 0 || (request->signal == SIGKILL && !read_signal(request, json))) {
-        return raft_control_error(EXIT_USAGE, "%s: no such signal or timeout", request->verb);
+        return raft_control_fail(request->verb, EXIT_USAGE, "no such signal or timeout");
     }
     request->restart = strcmp(request->verb, "restart") == 0;
     char why[2 * RAFT_CHILD_TEXT];
@@ -434,8 +434,8 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         return NULL;
     }
     if (request->restart && supervisor->leaving) {
-        return raft_control_error(EXIT_FALSE, "restart: cluster %s is going down",
-                                  supervisor->spec.name);
+        return raft_control_fail("restart", EXIT_FALSE, "cluster %s is going down",
+                                 supervisor->spec.name);
     }
     if (request->restart) {
         start_again(supervisor, request);
@@ -447,8 +447,8 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
                        request->want == RAFT_SPEC_GONE;
     for (uint32_t i = 0; i < request->count; i++) {
         if (!may_be_gone && raft_members_find(supervisor, request->ids[i]) == RAFT_SPEC_GONE) {
-            return raft_control_error(EXIT_FALSE, "%s: n%u was removed from the cluster",
-                                      request->verb, request->ids[i]);
+            return raft_control_fail(request->verb, EXIT_FALSE, "n%u was removed from the cluster",
+                                     request->ids[i]);
         }
         fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
@@ -466,8 +466,8 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
                                         : "";
     struct raft_json *answer =
         is_ok ? raft_control_ok(request->seq)
-              : raft_control_error(goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s: %s%s", request->verb,
-                                   request->refused, rest);
+              : raft_control_fail(request->verb, goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s%s",
+                                  request->refused, rest);
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);
     }

@@ -32,8 +32,8 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
         const struct raft_child *child =
             id > 0 && id <= UINT32_MAX ? raft_child_find(supervisor, (raft_id)id) : NULL;
         if (child == NULL) {
-            return raft_control_error(EXIT_NO_SUCH, "%s: no node n%lld in cluster %s",
-                                      request->verb, (long long)id, supervisor->spec.name);
+            return raft_control_fail(request->verb, EXIT_NO_SUCH, "no node n%lld in cluster %s",
+                                     (long long)id, supervisor->spec.name);
         }
         *slots |= UINT64_C(1) << child->slot;
     }
@@ -117,8 +117,9 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
         return error;
     }
     if (!is_freeze && slots != 0 && raft_shm_is_frozen(supervisor->shm)) {
-        return raft_control_error(EXIT_FALSE, "thaw: the whole cluster is frozen; raftctl thaw "
-                                              "without a node lets it go on");
+        return raft_control_fail("thaw", EXIT_FALSE,
+                                 "the whole cluster is frozen; raftctl thaw "
+                                 "without a node lets it go on");
     }
     request->seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -220,9 +221,9 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
     struct raft_json *answer =
         late[0] == 0 ? raft_control_ok(request->seq)
         : is_overtaken
-            ? raft_control_error(EXIT_FALSE, "freeze: a thaw came before %s had parked", late)
-            : raft_control_error(EXIT_FALSE, "%s: after %d s %s %s", request->verb, WAIT_MS / 1000,
-                                 late, late_text);
+            ? raft_control_fail("freeze", EXIT_FALSE, "a thaw came before %s had parked", late)
+            : raft_control_fail(request->verb, EXIT_FALSE, "after %d s %s %s", WAIT_MS / 1000, late,
+                                late_text);
     if (late[0] != 0) {
         raft_json_add_count(answer, "seq", request->seq);
     }
@@ -276,9 +277,9 @@ struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
     int64_t permille_max = ppm_max / 1000;
     int64_t ppm = raft_json_integer(json, "ppm", -1);
     if (ppm < PPM_MIN || ppm > ppm_max) {
-        return raft_control_error(
-            EXIT_USAGE,
-            "rate: %g is out of bounds: 0.001 to %g with an election timeout of %g ms; raftctl "
+        return raft_control_fail(
+            "rate", EXIT_USAGE,
+            "%g is out of bounds: 0.001 to %g with an election timeout of %g ms; raftctl "
             "freeze stops time",
             (double)ppm / PPM, (double)permille_max / 1000, (double)timeout / 1000);
     }

@@ -234,6 +234,12 @@ static void standard_answers_have_their_fields(void **state)
     assert_string_equal(text, "{\"ok\":false,\"exit\":4,\"error\":\"no node n9\"}");
     free(text);
     raft_json_free(&answer);
+    answer = raft_control_fail("kill", 4, "no node n%d", 9);
+    assert_int_equal(raft_json_integer(answer, "exit", 0), 4);
+    assert_string_equal(raft_json_string(answer, "error", ""), "kill: no node n9");
+    assert_string_equal(raft_json_string(answer, "verb", ""), "kill");
+    assert_string_equal(raft_json_string(answer, "reason", ""), "no node n9");
+    raft_json_free(&answer);
 }
 
 int main(void)
