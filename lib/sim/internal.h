@@ -177,7 +177,7 @@ void raft_sim_read_by_lease(struct raft_sim *sim);
 bool raft_sim_traces(const struct raft_sim *sim, enum raft_sim_topic topic);
 void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id, const char *format,
                     ...) __attribute__((format(printf, 4, 5)));
-void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb,
+void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, bool is_input,
                             const struct raft_message *message);
 
 #endif

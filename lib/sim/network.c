@@ -45,7 +45,8 @@ static bool can_send(struct raft_sim_process *process, const struct raft_packet 
     }
     bool is_known = packet->to == 0 || raft_sim_addresses_has(process, packet->to);
     if (!is_known && packet->kind == RAFT_PACKET_MESSAGE) {
-        raft_sim_trace_message(process->sim, process->id, "has no address for", &packet->message);
+        raft_sim_trace_message(process->sim, process->id, "has no address for", false,
+                               &packet->message);
     }
     return is_known;
 }
@@ -258,7 +259,7 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
     struct raft_packet packet;
     if (raft_sim_datagram_unpack(datagram, &packet, NULL) &&
         raft_sim_packet_message(&packet) != NULL) {
-        raft_sim_trace_message(sim, id, verb, raft_sim_packet_message(&packet));
+        raft_sim_trace_message(sim, id, verb, false, raft_sim_packet_message(&packet));
     }
 }
 
@@ -318,7 +319,7 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
         raft_audit_fail(sim->audit, "wire: damage of a packet is not found out");
     }
     if (packet->kind == RAFT_PACKET_MESSAGE) {
-        raft_sim_trace_message(sim, packet->from, "damaged", &packet->message);
+        raft_sim_trace_message(sim, packet->from, "damaged", false, &packet->message);
     }
     raft_sim_hash_add(sim, damage_seed);
 }

@@ -139,7 +139,8 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
     struct raft_sim_process *process = context;
     struct raft_check_event event = {.term = message->term,
                                      .peer = outgoing ? message->to : message->from};
-    raft_sim_trace_message(process->sim, process->id, outgoing ? "sends" : "gets", message);
+    raft_sim_trace_message(process->sim, process->id, outgoing ? "sends" : "gets", !outgoing,
+                           message);
     if (message->type == RAFT_MESSAGE_VOTE && !outgoing) {
         event.kind = RAFT_ON_ASKED;
     } else if (message->type == RAFT_MESSAGE_VOTE && !message->vote.pre) {

@@ -5,7 +5,6 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "gate/gate.h"
 #include "sim/internal.h"
@@ -40,14 +39,14 @@ void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id,
     sim->options.line(sim->options.line_context, line);
 }
 
-void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb,
+void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, bool is_input,
                             const struct raft_message *message)
 {
     char text[LINE_BYTES / 2];
     if (!raft_sim_traces(sim, RAFT_SIM_MESSAGES)) {
         return;
     }
-    bool is_received = message->to == id && strcmp(verb, "gets") == 0;
+    bool is_received = message->to == id && is_input;
     if (is_heartbeat(message) && (sim->options.topics & RAFT_SIM_BEATS) == 0) {
         return;
     }

@@ -220,8 +220,8 @@ static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
 
 static void take_base_ports(struct raft_fields *fields, const struct raft_tree *value)
 {
-    static const struct raft_fields_range range = {1, UINT16_MAX,
-                                                   "a port 1..65535, or a list of at most 6"};
+    static const struct raft_fields_range range = {
+        1, UINT16_MAX, "a port 1..65535, or a list of at most 6", .names_max = true};
     struct raft_recipe *recipe = fields->into;
     bool is_list = value->kind == RAFT_TREE_LIST && value->count <= RAFT_SPEC_SERVER_PORTS;
     const struct raft_tree *at = is_list ? value->first : value;

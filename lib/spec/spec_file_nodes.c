@@ -27,7 +27,7 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
             : NULL;
     if (reading->file->is_course) {
         struct raft_fields_range range = {0, RAFT_NODES_MAX - 1,
-                                          "the number of an address, from 0"};
+                                          .what = "the number of an address, from 0"};
         *id = raft_fields_number(fields, value, range, &number) ? (raft_id)number + 1 : 0;
         return *id != 0;
     }
@@ -97,7 +97,7 @@ static void take_http(struct raft_fields *fields, const struct raft_tree *value)
     if (value->kind == RAFT_TREE_TEXT && strcmp(value->text, "none") == 0) {
         reading->file->without_http |= UINT64_C(1) << (reading->node - spec->nodes);
     } else if (value->kind == RAFT_TREE_INTEGER || is_number) {
-        struct raft_fields_range range = {1, UINT16_MAX, PORT_WANTED};
+        struct raft_fields_range range = {1, UINT16_MAX, PORT_WANTED, .names_max = true};
         uint64_t port = 0;
         (void)raft_fields_number(fields, value, range, &port); /* 0 after an error */
         reading->node->http.port = (uint16_t)port;
@@ -114,8 +114,9 @@ static void defer_start(struct raft_fields *fields, const struct raft_tree *valu
     reading->starts[reading->node - reading->file->spec.nodes] = value;
 }
 
-#define NODE(member)   RAFT_FIELD_MEMBER(raft_spec_node, member)
-#define SERVER_PORT(i) 0, 0, NODE(server.ports[i]), 1, UINT16_MAX, .wanted = PORT_WANTED
+#define NODE(member) RAFT_FIELD_MEMBER(raft_spec_node, member)
+#define SERVER_PORT(i)                                                                             \
+    0, 0, NODE(server.ports[i]), 1, UINT16_MAX, .wanted = PORT_WANTED, .names_max = true
 
 #define X(name, text) text,
 static const char *const members[] = {RAFT_SPEC_MEMBERS(X) NULL};
@@ -137,7 +138,7 @@ static const struct raft_fields_row rows[] = {
     {"name", RAFT_FIELD_TEXT, IN_BOTH, 0, 0, NODE(name), .is_fine = raft_spec_is_node_name,
      .wanted = RAFT_SPEC_NODE_NAME_RULE},
     {"slot", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(slot), 0, RAFT_NODES_MAX - 1,
-     .wanted = "0 to 62"},
+     .wanted = "0 to 62", .names_max = true},
     {"member", RAFT_FIELD_WORD, IN_STORE, 0, 0, NODE(member), .words = members,
      .wanted = "voter, learner, joining, new or gone"},
     {"ip", .forms = IN_COURSE, .needed = IN_COURSE, .take = take_host,
@@ -146,13 +147,13 @@ static const struct raft_fields_row rows[] = {
     {"host", RAFT_FIELD_TEXT, IN_STORE, IN_STORE, 0, NODE(endpoint.host),
      .wanted = "an address or a host name"},
     {"port", RAFT_FIELD_NUMBER, IN_BOTH, IN_STORE, 0, NODE(endpoint.port), 1, UINT16_MAX,
-     .wanted = PORT_WANTED},
+     .wanted = PORT_WANTED, .names_max = true},
     {"port", RAFT_FIELD_NUMBER, IN_COURSE, IN_COURSE, 0, NODE(http.port), 1, UINT16_MAX,
-     .wanted = PORT_WANTED},
+     .wanted = PORT_WANTED, .names_max = true},
     {"internal_port", RAFT_FIELD_NUMBER, IN_COURSE, 0, 0, NODE(endpoint.port), 1, UINT16_MAX,
-     .wanted = PORT_WANTED},
+     .wanted = PORT_WANTED, .names_max = true},
     {"http_port", RAFT_FIELD_NUMBER, IN_STORE, 0, 0, NODE(http.port), 0, UINT16_MAX,
-     .wanted = "0 to 65535"},
+     .wanted = "0 to 65535", .names_max = true},
     {"http_host", RAFT_FIELD_TEXT, IN_STORE, 0, 0, NODE(http.host),
      .wanted = "an address or a host name"},
     {"server_host", RAFT_FIELD_TEXT, IN_STORE, 0, 0, NODE(server.host),
@@ -221,10 +222,9 @@ void raft_spec_take_nodes(struct raft_fields *fields, const struct raft_tree *va
                              value->count);
         return;
     }
-    if (!raft_fields_number(fields, value,
-                            (struct raft_fields_range){1, RAFT_NODES_MAX,
-                                                       "a number of nodes 1..63 or a list of them"},
-                            &count)) {
+    const struct raft_fields_range range = {
+        1, RAFT_NODES_MAX, "a number of nodes 1..63 or a list of them", .names_max = true};
+    if (!raft_fields_number(fields, value, range, &count)) {
         return;
     }
     spec->nodes_count = (uint32_t)count;

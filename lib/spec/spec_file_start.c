@@ -44,7 +44,7 @@ static struct raft_start_peer *find_or_add_peer(struct raft_start_state *start, 
 static void take_progress_of(struct raft_fields *fields, const struct raft_tree *value, raft_id id)
 {
     struct raft_start_peer *peer = find_or_add_peer(raft_spec_reading_of(fields)->start, id);
-    struct raft_fields_range range = {0, NUMBER_MAX, "an index, 0 or more"};
+    struct raft_fields_range range = {0, NUMBER_MAX, .what = "an index, 0 or more"};
     bool is_match = strcmp(value->parent->key, "match_index") == 0;
     (void)raft_fields_number(fields, value, range, is_match ? &peer->match : &peer->next);
 }
@@ -125,7 +125,7 @@ static const struct raft_fields_row entry_rows[] = {
 static void take_entry(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_start_state *start = raft_spec_reading_of(fields)->start;
-    struct raft_fields_range range = {1, NUMBER_MAX, "a term, 1 or more"};
+    struct raft_fields_range range = {1, NUMBER_MAX, .what = "a term, 1 or more"};
     bool is_map = value->kind == RAFT_TREE_MAP;
     uint64_t term = 0;
     if (is_map && !raft_fields_read(fields, value, ROWS(entry_rows))) {

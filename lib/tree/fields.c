@@ -91,8 +91,8 @@ static void read_number(struct raft_fields *fields, const struct raft_tree *valu
                         const struct raft_fields_row *row)
 {
     uint64_t number = 0;
-    if (raft_fields_number(fields, value,
-                           (struct raft_fields_range){row->min, row->max, row->wanted}, &number)) {
+    const struct raft_fields_range range = {row->min, row->max, row->wanted, row->names_max};
+    if (raft_fields_number(fields, value, range, &number)) {
         store_number(row, fields->into, number * unit_of(row));
     }
 }
@@ -434,14 +434,13 @@ bool raft_fields_digits(const char *text, uint64_t max, uint64_t *number)
 static void expect_number(struct raft_fields *fields, const struct raft_tree *value,
                           const struct raft_fields_range *range)
 {
-    char max[24];
     uint64_t number;
     bool is_number = value->text[0] != 0 && value->text[strspn(value->text, "0123456789")] == 0;
-    snprintf(max, sizeof max, "%llu", (unsigned long long)range->max);
     bool is_too_large =
         is_number && value->text[0] != '0' && !raft_fields_digits(value->text, range->max, &number);
-    if (is_too_large && strstr(range->what, max) == NULL) {
-        raft_fields_expect(fields, value, "%s, at most %s", range->what, max);
+    if (is_too_large && !range->names_max) {
+        raft_fields_expect(fields, value, "%s, at most %llu", range->what,
+                           (unsigned long long)range->max);
     } else {
         raft_fields_expect(fields, value, "%s", range->what);
     }

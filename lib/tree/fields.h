@@ -64,6 +64,7 @@ struct raft_fields_row {
     const char *const *words;          /* ends with NULL */
     bool (*is_fine)(const char *text); /* checks a text; NULL = printable and not empty */
     bool is_lower;                     /* a text: capital letters mean the same as small ones */
+    bool names_max;                    /* a number: `wanted` states `max` */
     const struct raft_fields_rows *rows;
     void (*take)(struct raft_fields *fields, const struct raft_tree *value);
 };
@@ -103,6 +104,7 @@ struct raft_fields_range {
     uint64_t min;
     uint64_t max;
     const char *what;
+    bool names_max; /* `what` states `max` */
 };
 
 /* Reads decimal digits within the range, also in quotes. Else reports an error: false. */

@@ -350,7 +350,7 @@ static bool read_limited(const char *text, struct limited *into)
     static const struct raft_fields_row rows[] = {
         {"text", RAFT_FIELD_TEXT, RAFT_FIELD_MEMBER(limited, text), .wanted = "a text"},
         {"number", RAFT_FIELD_NUMBER, RAFT_FIELD_MEMBER(limited, number), .min = 2, .max = 9,
-         .wanted = "2 to 9"},
+         .wanted = "2 to 9", .names_max = true},
         {"hex", RAFT_FIELD_HEX, RAFT_FIELD_MEMBER(limited, hex)}};
     char why[256] = "";
     struct raft_fields fields = {
