@@ -104,7 +104,7 @@ async function holdHeartbeats(node) {
   if (await act("freeze")) stepOn();
 }
 
-// The buttons for the present state, in their groups: [text, what a click does, whether it is possible].
+// The buttons for the present state, in their groups: [text, what a click does, whether it is possible, CSS class].
 function describeButtons() {
   const { frozen, nodes, can_control: canControl, can_manage: canManage } = live.present;
   const node = lists.node.value;
@@ -116,16 +116,17 @@ function describeButtons() {
   const { world } = live.steps;
   const leads = world.nodes.some((one) => one.name === node && one.role === "leader");
   const send = (word, more) => () => act(word, more);
+  const toggle = (text, onclick, isPossible = true) => [text, onclick, isPossible, "switch"];
   // A client that gets no answer tries all nodes, which would fill the picture.
   const write = frozen && leaderOf(world) ? send("write_to", { node: leaderOf(world).name }) : send("write");
   if (!canControl) return [[["Write", write]], [], []];
   return [
-    [["Write", write], isFrozen ? ["Thaw", send("thaw")] : ["Freeze", send("freeze")], ["Step", stepOn, isFrozen],
+    [["Write", write], isFrozen ? toggle("Thaw", send("thaw")) : toggle("Freeze", send("freeze")), ["Step", stepOn, isFrozen],
       ["Split", () => askForSide(node), nodes.length > 1], ["Heal", send("heal")]],
-    [isUp || isPaused ? ["Kill", send("kill", { node })] : ["Start", send("start", { node })],
-      isPaused ? ["Resume", send("resume", { node })] : ["Suspend", send("pause", { node }), isUp],
+    [isUp || isPaused ? toggle("Kill", send("kill", { node })) : toggle("Start", send("start", { node })),
+      isPaused ? toggle("Resume", send("resume", { node })) : toggle("Suspend", send("pause", { node }), isUp),
       ["Time out", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Cut off", send("split", { node }), nodes.length > 1]],
-    ["Deliver", "Drop", "Copy"].map((text) => [text, send(text.toLowerCase(), { message }), message !== ""]),
+    [["Deliver", "deliver"], ["Drop", "drop"], ["Copy", "copy"]].map(([text, word]) => [text, send(word, { message }), message !== ""]),
   ];
 }
 
@@ -146,8 +147,8 @@ function showButtons() {
   fillList(lists.message, held.length > 0 ? options : [new Option("no message is held", "")], held.find((item) => item.to === lists.node.value)?.name);
   lists.message.disabled = held.length === 0;
   lists.node.hidden = lists.message.hidden = !live.present.can_control;
-  describeButtons().forEach((group, g) => group.forEach(([text, onclick, isPossible = true], b) => {
-    const button = buttons[g][b] ??= add($("acts").children[g], "button", "", /Freeze|Thaw|Kill|Start|Suspend|Resume/.test(text) && "switch");
+  describeButtons().forEach((group, g) => group.forEach(([text, onclick, isPossible = true, style], b) => {
+    const button = buttons[g][b] ??= add($("acts").children[g], "button", "", style);
     if (button.textContent !== text) button.textContent = text;
     Object.assign(button, { onclick, disabled: !isPossible || live.trouble !== "" });
   }));
@@ -271,18 +272,18 @@ function takeLines([first, ...lines]) {
   }
 }
 
-// Returns what is wrong: a few words for the clock, and a sentence.
+// Returns what is wrong: a few words for the clock, a sentence, and how the request has failed, if it has.
 async function ask() {
   try {
     const reply = await fetch(`now?run=${live.present?.run ?? 0}&from=${live.lines}`, { headers: live.headers, signal: AbortSignal.timeout(60000) });
-    if (reply.status === 403) return ["no access", `No access: ${(await reply.json()).error}.`];
+    if (reply.status === 403) return ["no access", `No access: ${(await reply.json()).error}.`, "refused"];
     if (!reply.ok) throw new Error(reply.statusText);
     takeLines((await reply.text()).split("\n").slice(0, -1).filter(Boolean)); // The last line may be cut.
     if (!live.present.runs && live.present.exists === false) return ["deleted", "The cluster was deleted. If you have started another one and it does not appear, run raftctl web again."];
     if (!live.present.runs && live.present.is_elsewhere) return ["not watched", "The cluster is not watched. The page goes on after raftctl connect FILE."];
     return live.present.runs ? ["", ""] : ["stopped", "The cluster is stopped. The page goes on after raftctl up."];
   } catch {
-    return ["no connection", "No connection: is raftctl web still running?"];
+    return ["no connection", "No connection: is raftctl web still running?", "unanswered"];
   }
 }
 
@@ -302,13 +303,15 @@ function update(trouble, sentence) {
 
 // A tab that nobody sees asks nothing.
 async function watch() {
+  let former = null; // how the last request has failed
   for (;;) {
     const hurried = new Promise((done) => { live.hurry = done; });
-    let [trouble, sentence] = await ask();
+    let [trouble, sentence, failure] = await ask();
     // The server ends all answers when the cluster starts anew.
-    if (trouble === "no connection" && trouble !== live.trouble) [trouble, sentence] = await ask();
+    if (failure === "unanswered" && failure !== former) [trouble, sentence, failure] = await ask();
+    former = failure;
     update(trouble, sentence);
-    const ms = pollMs[trouble.startsWith("no ") ? "failed" : key ? "commanding" : "watching"];
+    const ms = pollMs[failure ? "failed" : key ? "commanding" : "watching"];
     await Promise.race([hurried, new Promise((done) => document.hidden || setTimeout(done, ms))]);
   }
 }

@@ -120,15 +120,18 @@ function ballots(film, m, node, x, y, quorum) {
   return out;
 }
 
-function roleText(world, node, i) {
+// Returns the role, followed by the side and "frozen" if they apply.
+function listRoleParts(world, node, i) {
   const isVoter = !world.voters || world.voters.includes(i + 1);
   const isDown = node.role === "down";
   const outside = node.source === "probes" ? "no vote" : "no member"; // A server lists only its voters.
-  if (isDown && !isMember(world, i)) return outside;
-  const role = isVoter || isDown && node.term !== 0 ? (node.isPre ? "pre-candidate" : node.role) : node.role === "leader" ? "leader, no voter" : isMember(world, i) ? "learner" : outside;
-  const side = world.nodes.some((one) => one.side > 1) ? `, side ${node.side + 1}` : node.side > 0 ? ", cut off" : "";
-  return (role ?? "-") + side + (!world.frozen && !isDown && world.still.includes(i + 1) ? ", frozen" : "");
+  if (isDown && !isMember(world, i)) return [outside];
+  const role = isVoter || isDown && node.term !== 0 ? (node.isPre ? "pre-candidate" : node.role) : node.role === "leader" ? ["leader", "no voter"] : isMember(world, i) ? "learner" : outside;
+  const side = world.nodes.some((one) => one.side > 1) ? `side ${node.side + 1}` : node.side > 0 && "cut off";
+  return [role ?? "-", side, !world.frozen && !isDown && world.still.includes(i + 1) && "frozen"].flat().filter(Boolean);
 }
+
+const roleText = (world, node, i) => listRoleParts(world, node, i).join(", ");
 
 function drawNode(film, m, node, i, view) {
   const [began, length] = node.timer;
@@ -141,8 +144,7 @@ function drawNode(film, m, node, i, view) {
   const state = film.values?.length > 0 && !hasBallots && stateOf(film, node);
   const vote = state ? `${m.isNarrow ? "" : "state "}${state}` : node.vote && node.role === "follower" ? `voted ${film.nodes[node.vote - 1]}` : isAsking && !hasBallots ? `${node.votes.length} of ${view.quorum} votes` : "";
   const about = [node.role === "down" && !node.term ? "" : `term ${node.term ?? "-"}`, vote, film.names?.[i]].filter(Boolean);
-  const whole = roleText(view.world, node, i);
-  const [role, cut] = m.isNarrow || node.isPre && node.role === "candidate" ? whole.split(", ") : [whole];
+  const [role, cut] = m.isNarrow || node.isPre && node.role === "candidate" ? listRoleParts(view.world, node, i) : [roleText(view.world, node, i)];
   const lines = m.isNarrow ? [about[0] || "", hasBallots ? "" : state || cut || about.slice(1).join(", ")] : [[...about, cut].filter(Boolean).join(", ")];
   const gap = size * (m.isNarrow ? 1.12 : 1.02);
   const up = y + size * 0.34 - gap * (lines[1] || m.isNarrow && hasBallots ? 1 : 0.55);
