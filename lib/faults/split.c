@@ -211,6 +211,8 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     }
 }
 
+/* The arguments have no field of their own: the layout of a fault is part of RAFT_SHM_ABI, and a
+ * supervisor of an older version stores only the rule. */
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes)
 {
     char prefix[RAFT_FAULT_KIND + sizeof "partition  "] = "";

@@ -30,6 +30,18 @@ static void describe(const struct raft_view *view, const struct raft_fault *faul
     }
 }
 
+/* Writes the rule for a shell, which would take the ">" of a link for a redirection. */
+static void quote_rule(const char *rule, char *text, size_t bytes)
+{
+    text[0] = '\0';
+    while (*rule != '\0') {
+        int length = (int)strcspn(rule, " ");
+        const char *quote = memchr(rule, '>', (size_t)length) != NULL ? "'" : "";
+        append(text, bytes, "%s%s%.*s%s", text[0] != '\0' ? " " : "", quote, length, rule, quote);
+        rule += length + (rule[length] == ' ' ? 1 : 0);
+    }
+}
+
 static void print_faults(const struct call *call)
 {
     struct table table;
@@ -53,7 +65,8 @@ static void print_faults(const struct call *call)
             table_add(&table, PLAIN, "in %.1f s", (double)(fault->until - view->now) / 1e6);
         }
         if (call->verbose) {
-            table_add(&table, PLAIN, "%s", fault->rule);
+            quote_rule(fault->rule, text, sizeof text);
+            table_add(&table, PLAIN, "%s", text);
         }
     }
     if (table.count > table.columns) { /* more than the headings */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/quote.h"
 #include "chaos/fault_make.h"
 #include "command.h"
 
@@ -89,7 +90,7 @@ static _Noreturn void refuse_kind(const struct call *call)
         raft_target_is_well_formed(sides.from, &no_names) &&
         raft_target_is_well_formed(sides.to, &no_names)) {
         fatal(call, EXIT_USAGE, "\"%s\" is a link: raftctl partition %s %s", text,
-              sides.both ? "cut" : "one-way", text);
+              sides.both ? "cut" : "one-way", raft_quote_word(text).text);
     }
     for (uint32_t i = 0; i < RAFT_PARTITION_COUNT; i++) {
         append(kinds, sizeof kinds, "%s%s", i == 0 ? "" : ", ",
@@ -194,7 +195,7 @@ static void cut_given_links(const struct call *call, struct shape *shape)
             fatal(call, EXIT_USAGE,
                   "cut: \"%s\" is one way, cut is both ways: write n1-n2, or partition "
                   "one-way %s",
-                  call->argv[i], call->argv[i]);
+                  call->argv[i], raft_quote_word(call->argv[i]).text);
         }
         cut_between(call, shape, sides.from, sides.to);
     }
