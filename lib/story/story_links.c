@@ -205,7 +205,7 @@ static void handle_held_message(struct raft_story *story, raft_id from, raft_id 
     }
     if (nth < 1 || nth > UINT32_MAX ||
         !raft_sim_link_nth(raft_story_world(story), from, to, (uint32_t)nth, fate)) {
-        (void)raft_story_fail(story, "n%u>n%u holds no %llu messages", from, to,
+        (void)raft_story_fail(story, "n%u>n%u holds no message number %llu", from, to,
                               (unsigned long long)nth);
     }
 }
