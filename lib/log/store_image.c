@@ -56,6 +56,13 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done, bool is_last_attempt)
 {
     raft_lock(&self->mutex);
+    /* Pieces are named by their index, so these could replace an image that the log needs. */
+    bool is_new = snapshot->index > self->summary.snapshot.index && snapshot->index > self->claimed;
+    if (!is_new && !is_read_only(self)) {
+        *done = snapshot->bytes;
+        raft_unlock(&self->mutex);
+        return RAFT_OK;
+    }
     if (!raft_log_is_same_snapshot(&self->image, snapshot)) {
         *done = 0; /* Starts again: pieces from earlier calls may have been removed. */
         self->image = *snapshot;

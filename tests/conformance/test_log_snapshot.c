@@ -361,6 +361,21 @@ static void a_prepared_image_changes_nothing(void **state)
     check_snapshot(fixture, 6, 2);
 }
 
+/* In the first round a log with a journal has the snapshot only there. */
+static void preparing_the_stored_index_keeps_the_stored_image(void **state)
+{
+    struct fixture *fixture = *state;
+    fill_log(fixture);
+    assert_int_equal(compact(fixture, 6, 2, 4), RAFT_OK);
+    for (int round = 0; round < 2; round++) {
+        struct raft_snapshot other = make_snapshot(7, 2, IMAGE_BYTES);
+        other.index = 6;
+        prepare(fixture, &other);
+        reopen(fixture);
+        check_snapshot(fixture, 6, 2);
+    }
+}
+
 static void a_memory_log_can_be_made_to_fail_to_compact(void **state)
 {
     struct fixture *fixture = *state;
@@ -387,6 +402,7 @@ int main(void)
         BOTH(a_refused_batch_leaves_the_snapshot),
         BOTH(an_image_is_read_in_ranges),
         BOTH(a_prepared_image_changes_nothing),
+        BOTH(preparing_the_stored_index_keeps_the_stored_image),
         BOTH(runs_begin_where_the_log_does),
         BOTH(random_snapshots_agree_with_a_model),
         cmocka_unit_test_setup_teardown(a_memory_log_can_be_made_to_fail_to_compact, setup_memory,

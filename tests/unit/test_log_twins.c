@@ -109,12 +109,11 @@ static struct raft_snapshot draw_snapshot(struct raft_log *twin, const struct ra
     return snapshot;
 }
 
-/* Like a node, it prepares only a snapshot that is newer than the stored one. */
 static const void *prepare_image(struct raft_log *const logs[2],
                                  const struct raft_snapshot *snapshot)
 {
     const void *image = payloads + snapshot->checksum % 800;
-    bool prepares = draw(3) != 0 && snapshot->index > load(logs[1]).snapshot.index;
+    bool prepares = draw(3) != 0;
     for (uint64_t done = 0; prepares && done < snapshot->bytes;) {
         assert_int_equal(raft_log_prepare(logs[0], snapshot, image, &done), RAFT_OK);
     }
