@@ -207,13 +207,17 @@ static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiv
 
 /* An append shows that the program leads its term. Updates log, role and commit index. */
 static void on_append(struct raft_facts *facts, const struct raft_program_message *message,
-                      struct raft_program_peer *peer)
+                      struct raft_program_peer *peer, bool is_snapshot)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
     bool is_new_leader = meaning->term > facts->term || facts->role != RAFT_ROLE_LEADER;
     if (meaning->term < facts->term) {
         return; /* It was printed late, or the program has not noticed the new term. */
+    }
+    if (is_snapshot && append->commit > facts->commit) { /* Its index is only a lower bound. */
+        bool is_beyond_log = append->prev_index > raft_program_log_last(&facts->log);
+        facts->known &= ~(uint32_t)(RAFT_KNOWN_COMMIT | (is_beyond_log ? RAFT_KNOWN_LOG : 0));
     }
     /* The program may never have asked for votes in this term, so the last seen role is kept. */
     raft_facts_raise_term(facts, meaning->term, facts->role);
@@ -347,6 +351,7 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     }
     if (!is_reliable) {
         facts->following = RAFT_SUBSTATE_JOINED;
+        facts->is_commit_doubted |= request->is_snapshot && request->commit > facts->commit;
         return;
     }
     facts->following = reply->ok ? RAFT_SUBSTATE_SYNCED : RAFT_SUBSTATE_OUT_OF_SYNC;
@@ -369,6 +374,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_peer *peer = raft_facts_peer(facts, message->to);
     struct raft_program_request *request = NULL;
+    bool is_snapshot = message != whole; /* Only a snapshot is copied. */
     facts->now = now;
     facts->seq++;
     if (meaning->type == RAFT_MESSAGE_VOTE) {
@@ -384,7 +390,6 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         return;
     }
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
-        bool is_snapshot = message != whole; /* Only a snapshot is copied. */
         raft_program_requests_add(&peer->sent, message, facts->seq)->is_snapshot = is_snapshot;
     } else {
         request = raft_program_requests_find(&peer->received, message);
@@ -396,7 +401,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         on_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        on_append(facts, message, peer);
+        on_append(facts, message, peer, is_snapshot);
     } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         on_vote_reply(facts, message, request);
     } else {

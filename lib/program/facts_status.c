@@ -56,10 +56,6 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     if (!note_state_known(facts, message, request)) {
         return;
     }
-    if (meaning->type == RAFT_MESSAGE_SNAPSHOT && meaning->term == facts->term &&
-        meaning->snapshot.index > raft_program_log_last(&facts->log)) {
-        facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT); /* Both are stale. */
-    }
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;

@@ -382,6 +382,38 @@ static void snapshot_with_another_type(void **state)
     program_end(&p, "");
 }
 
+/* Returns which of the log and the commit index are not known. */
+static uint32_t find_unknown_indexes(const struct program *p)
+{
+    struct raft_node_status status;
+    raft_facts_status(p->facts, &status);
+    return status.unknown & (RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
+}
+
+#define SNAPSHOT "'type': 'install_snapshot', 'msg_id': 8, 'term': 4, 'last_included_term': 3, "
+
+static void snapshot_shows_only_a_lower_bound(void **state)
+{
+    (void)state;
+    struct program p;
+    lead(&p);
+    program_sends(&p, 4, SNAPSHOT "'last_included_index': 3");
+    assert_int_equal(find_unknown_indexes(&p), RAFT_KNOWN_COMMIT);
+    program_sends(&p, 2,
+                  "'type': 'append_entries', 'msg_id': 4, 'term': 4, 'prev_log_index': 3, "
+                  "'prev_log_term': 3, 'entries': [], 'leader_commit': 3");
+    program_sends(&p, 4, SNAPSHOT "'last_included_index': 3"); /* It shows nothing new. */
+    assert_int_equal(find_unknown_indexes(&p), 0);
+    program_sends(&p, 4, SNAPSHOT "'last_included_index': 9");
+    assert_int_equal(find_unknown_indexes(&p), RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
+    raft_facts_destroy(&p.facts);
+    follow(&p, 3);
+    program_gets(&p, 3, SNAPSHOT "'last_included_index': 3");
+    program_sends(&p, 3, "'type': 'install_snapshot_res', 'in_reply_to': 8, 'term': 4");
+    assert_int_equal(find_unknown_indexes(&p), RAFT_KNOWN_COMMIT);
+    program_end(&p, "");
+}
+
 static void snapshot_has_replaced_the_known_entries(void **state)
 {
     (void)state;
@@ -425,6 +457,7 @@ int main(void)
         cmocka_unit_test(commit_index_that_its_messages_contradict),
         cmocka_unit_test(two_votes_with_a_field_that_is_not_understood),
         cmocka_unit_test(snapshot_with_another_type),
+        cmocka_unit_test(snapshot_shows_only_a_lower_bound),
         cmocka_unit_test(snapshot_has_replaced_the_known_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
