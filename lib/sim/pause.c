@@ -50,7 +50,9 @@ raft_id raft_sim_elect(struct raft_sim *sim)
 
 bool raft_sim_status(struct raft_sim *sim, raft_id id, struct raft_node_status *status)
 {
-    const struct raft_node *node = raft_sim_node(sim, id);
+    /* A program is not given the time: it would use it after a pause, so the run would change. */
+    const struct raft_node *node =
+        sim->guest != NULL ? raft_sim_process(sim, id)->node : raft_sim_node(sim, id);
     if (node != NULL) {
         raft_node_status(node, status);
     }

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "sim/internal.h"
+#include "sim/pause.h"
 
 static void build_node(struct raft_sim_process *process);
 static void destroy_ports(struct raft_sim_process *process);
@@ -279,11 +280,10 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
-        struct raft_node *node = raft_sim_awake(sim, id);
-        if (node == NULL) {
+        if (raft_sim_process_is_stopped(raft_sim_process(sim, id)) ||
+            !raft_sim_status(sim, id, &status)) {
             return false;
         }
-        raft_node_status(node, &status);
         status.digest = raft_sim_process_digest(raft_sim_process(sim, id), status.digest);
         if (first.core.leader == 0) {
             first = status;

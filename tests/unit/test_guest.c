@@ -241,6 +241,19 @@ static void no_claim_is_true_or_false_that_the_messages_do_not_show(void **state
     }
 }
 
+/* After a pause, a program handles the waiting messages with the last time that it was given. */
+static void an_expectation_does_not_change_the_run(void **state)
+{
+#define PAUSE "pause n2\n" ASK("n1") "resume n2\nrun for 10ms\nexpect hash=0\n"
+    char first[200];
+    (void)state;
+    open_guest(":", "if [ $me = n1 ]; then send n2 '\"type\":\"key\"'; else vote 1; fi");
+    const char *hash = strstr(play(PAUSE), ": hash ");
+    assert_non_null(hash);
+    raft_text_format(first, sizeof first, "%s", hash);
+    assert_non_null(strstr(play("expect n2 up\n" PAUSE), first));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -251,6 +264,7 @@ int main(void)
         TEST(each_end_of_a_program_stops_the_world),
         TEST(hints_fit_the_checker_and_the_steps),
         TEST(no_claim_is_true_or_false_that_the_messages_do_not_show),
+        TEST(an_expectation_does_not_change_the_run),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }
