@@ -28,8 +28,11 @@ EOF
     columns=id,process,state,term,vote,commit,applied,log,digest,member,udp,http
     nodes=$(raftctl status -o "$columns")
     play_version "$difference"
-    # A node that stalls for 2 s is shown as unknown.
-    until [[ $(raftctl status -o "$columns" 2> /dev/null) == "$nodes" ]]; do poll_pause; done
+    for _ in {1..20}; do # A node that stalls for 2 s shows "-" from its term to its digest.
+      shown=$(raftctl status -o "$columns" 2> /dev/null) || true
+      [[ $shown == *$'\t-\t-\t-\t-\t-\t-\t'* ]] || break
+    done
+    assert_equal "$shown" "$nodes"
     run -0 raftctl status
     assert_output --partial "this version cannot read the table of cluster default"
     assert_output --partial "healthy, leader $leads"

@@ -2,6 +2,7 @@
  *
  * TCP comms: listening, and what they receive.
  */
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
 
 #include "unit/tcp_fixture.h"
@@ -208,6 +209,23 @@ static void what_came_before_the_end_of_a_connection_is_delivered_and_counted(vo
     assert_int_equal(counters.bytes_received, bytes - 40 * RAFT_STREAM_LENGTH_BYTES);
 }
 
+/* Lets the node's end of this connection outlast a stall of the test. Else the kernel would end the
+ * connection after 1.5 s. */
+static void remove_time_limit(int client)
+{
+    const int none = 0;
+    struct sockaddr_in own = {0};
+    struct sockaddr_in peer = {0};
+    socklen_t bytes = sizeof own;
+    int fd = 0;
+    assert_int_equal(getsockname(client, (struct sockaddr *)&own, &bytes), 0);
+    while (getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) != 0 ||
+           memcmp(&peer, &own, sizeof own) != 0) {
+        assert_true(++fd < FD_SETSIZE);
+    }
+    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none), 0);
+}
+
 static void a_reply_that_exceeds_the_socket_buffer_arrives_whole(void **state)
 {
     static uint8_t bytes[1000 * 1000];
@@ -218,10 +236,10 @@ static void a_reply_that_exceeds_the_socket_buffer_arrives_whole(void **state)
     int fd = connect_there(fixture);
     struct pollfd watched[] = {{.fd = fd, .events = POLLIN},
                                {.fd = raft_comms_fd(fixture->comms), .events = POLLIN}};
-    const uint64_t began = raft_clock_ms();
     size_t got = 0;
     send_frame(fd, true, 1);
     read_until(fixture, 1);
+    remove_time_limit(fd);
     raft_comms_send(fixture->comms, &reply, &fixture->from);
     do {
         assert_true(poll(watched, 2, -1) > 0);
@@ -229,10 +247,9 @@ static void a_reply_that_exceeds_the_socket_buffer_arrives_whole(void **state)
         ssize_t part = recv(fd, bytes, sizeof bytes, MSG_DONTWAIT);
         got += part > 0 ? (size_t)part : 0;
         raft_comms_counters(fixture->comms, &counters);
-    } while ((counters.sent == 0 || got < RAFT_STREAM_LENGTH_BYTES + counters.bytes_sent) &&
-             counters.dropped[RAFT_DROP_SEND] == 0 && raft_clock_ms() - began < 1500);
-    /* The kernel ends a connection whose reader stalls for 1.5 s. */
-    assert_true(got > sizeof bytes || raft_clock_ms() - began >= 1500);
+        assert_int_equal(counters.dropped[RAFT_DROP_SEND], 0);
+    } while (counters.sent == 0 || got < RAFT_STREAM_LENGTH_BYTES + counters.bytes_sent);
+    assert_true(got > sizeof bytes);
     close(fd);
 }
 
