@@ -389,8 +389,8 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
     }
 }
 
-/* The logs of programs and servers are not seen. The text of a check that holds then says what was
- * compared, and is shown in place of its meaning. */
+/* The logs of programs and servers are not seen, nor are all votes of raftctl's own nodes. The text
+ * of a check that holds then says what was compared, and is shown in place of its meaning. */
 static void explain_ok(const struct raft_live *live, enum raft_live_check check,
                        struct raft_live_result *result)
 {
@@ -399,11 +399,13 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         [RAFT_LIVE_LOG_MATCHING] = "entries in messages match",
         [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
         [RAFT_LIVE_PROMISES] = "no message shows a lost vote or a lost entry"};
-    if (result->state == RAFT_LIVE_OK && live->is_inferred && texts[check] != NULL) {
+    if (live->is_inferred && texts[check] != NULL) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
-    } else if (result->state == RAFT_LIVE_OK && check == RAFT_LIVE_STATE_MACHINE &&
-               live->adapters_compare && result->judged == 1) {
+    } else if (check == RAFT_LIVE_VOTES && !live->is_inferred) {
+        (void)snprintf(result->text, sizeof result->text,
+                       "%s, as far as seen: it shows only its last vote", raft_live_meaning(check));
+    } else if (check == RAFT_LIVE_STATE_MACHINE && live->adapters_compare && result->judged == 1) {
         (void)snprintf(result->text, sizeof result->text,
                        "the commands that the nodes applied match; together they count as 1");
     }
@@ -424,33 +426,31 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                        (ull)live->lost, live->lost == 1 ? "event was" : "events were");
     }
     explain_unchecked(live, check, result);
-    explain_ok(live, check, result);
-    if (result->state == RAFT_LIVE_UNCHECKED && live->chaos_judged[check] > 0 &&
-        live->unchecked_reasons[check][0] == 0) {
+    if (result->state == RAFT_LIVE_OK) {
+        explain_ok(live, check, result);
+    } else if (result->state == RAFT_LIVE_UNCHECKED && live->chaos_judged[check] > 0 &&
+               live->unchecked_reasons[check][0] == 0) {
         const struct raft_live_result present = *result;
         (void)snprintf(result->text, sizeof result->text,
                        "it held in the last chaos; not checked again: %.320s", present.text);
     }
 }
 
+/* The name and the meaning of each check. */
+static const char *const words[RAFT_LIVE_COUNT][2] = {
+#define X(name, text, what) [RAFT_LIVE_##name] = {text, what},
+    RAFT_LIVE_CHECKS(X)
+#undef X
+};
+
 const char *raft_live_name(enum raft_live_check check)
 {
-    static const char *const names[] = {
-#define X(name, text, what) [RAFT_LIVE_##name] = text,
-        RAFT_LIVE_CHECKS(X)
-#undef X
-    };
-    return names[check];
+    return words[check][0];
 }
 
 const char *raft_live_meaning(enum raft_live_check check)
 {
-    static const char *const meanings[] = {
-#define X(name, text, what) [RAFT_LIVE_##name] = what,
-        RAFT_LIVE_CHECKS(X)
-#undef X
-    };
-    return meanings[check];
+    return words[check][1];
 }
 
 /* Returns the record of a node, and adds one for an unknown node; NULL = the table is full. */

@@ -35,7 +35,8 @@ static uint32_t find_broken(const struct raft_live *live)
         struct raft_live_result result;
         raft_live_result(live, (enum raft_live_check)i, &result);
         mask |= result.state == RAFT_LIVE_BROKEN ? UINT32_C(1) << i : 0;
-        assert_int_equal(result.state != RAFT_LIVE_OK, result.text[0] != '\0');
+        bool has_text = result.text[0] != '\0';
+        assert_true(result.state != RAFT_LIVE_OK ? has_text : !has_text || i == RAFT_LIVE_VOTES);
     }
     return mask;
 }
@@ -256,6 +257,21 @@ static void test_programs_pass_by_their_messages(void **state)
     assert_string_equal(result.text, "entries in messages match; stored logs are not seen");
 }
 
+static void test_one_vote_says_what_it_has_not_seen(void **state)
+{
+    struct raft_live *live = *state;
+    struct raft_live_result result;
+    raft_live_node(live, &(struct raft_live_node){.id = 1, .incarnation = 1});
+    raft_live_vote(live, 1, 2, 3);
+    raft_live_result(live, RAFT_LIVE_VOTES, &result);
+    assert_int_equal(result.state, RAFT_LIVE_OK);
+    assert_non_null(strstr(result.text, "only its last vote"));
+    raft_live_program(live, false); /* An adapter judges each vote. */
+    raft_live_result(live, RAFT_LIVE_VOTES, &result);
+    assert_int_equal(result.state, RAFT_LIVE_OK);
+    assert_string_equal(result.text, "");
+}
+
 static void test_lost_events_are_no_failure(void **state)
 {
     struct raft_live *live = *state;
@@ -412,6 +428,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_promises_after_a_restart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_their_messages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_programs_pass_by_what_was_compared, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_one_vote_says_what_it_has_not_seen, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_lost_events_are_no_failure, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_late_report_does_not_replace_a_newer_one, set_up,
                                         tear_down),
