@@ -163,12 +163,11 @@ raft_time raft_player_arrival(const struct raft_player *player, const struct raf
 {
     const struct raft_sim *sim = player->story.sim;
     const struct raft_sim_event *event;
-    struct raft_packet packet;
     for (size_t i = 0; sim != NULL && (event = raft_sim_queue_at(&sim->queue, i)) != NULL; i++) {
-        if (event->kind == RAFT_SIM_EVENT_DATAGRAM && event->datagram->header.to == message->to &&
-            raft_sim_datagram_unpack(event->datagram, &packet, NULL) &&
-            raft_sim_packet_message(&packet) != NULL &&
-            raft_shm_is_same_message(raft_sim_packet_message(&packet), message)) {
+        const struct raft_message *queued = event->kind == RAFT_SIM_EVENT_DATAGRAM
+                                                ? raft_sim_packet_message(&event->datagram->header)
+                                                : NULL;
+        if (queued != NULL && raft_shm_is_same_message(queued, message)) {
             return event->at;
         }
     }

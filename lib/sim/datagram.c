@@ -26,7 +26,11 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
         .bytes = bytes,
     };
     if (packet->kind == RAFT_PACKET_MESSAGE) {
-        datagram->header.message.type = packet->message.type;
+        datagram->header.message = (struct raft_message){.type = packet->message.type,
+                                                         .from = packet->from,
+                                                         .to = packet->to,
+                                                         .id = packet->id,
+                                                         .term = packet->message.term};
     } else if (packet->kind == RAFT_PACKET_LINE) {
         datagram->header.line.meaning = packet->line.meaning; /* It is not in the body. */
         if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {

@@ -9,7 +9,9 @@
 #include "comms/comms.h"
 
 struct raft_sim_datagram {
-    struct raft_packet header; /* kind, from, to, incarnation, id, message.type, line.meaning */
+    /* Has kind, from, to, incarnation, id and line.meaning. Of a message it has the fields that
+     * identify it: type, from, to, id and term. */
+    struct raft_packet header;
     struct raft_address address;
     uint64_t number; /* 1, 2, .. in the order of entering the event queue; 0 = none yet */
     size_t bytes;
