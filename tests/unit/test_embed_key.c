@@ -163,7 +163,8 @@ static bool is_in_memory(uint8_t (*byte_of)(size_t))
         uint64_t end = strtoull(rest + 1, &rest, 16);
         end = strncmp(rest, " rw", 3) == 0 && end - at <= MAPPING_MAX ? end : at;
         for (; at < end && pread(memory, page, sizeof page, (off_t)at) > 0; at += sizeof page) {
-            for (size_t i = 0; found < HALF && i < sizeof page; i++) {
+            bool may_match = found > 0 || memchr(page, byte_of(HALF), sizeof page) != NULL;
+            for (size_t i = 0; may_match && found < HALF && i < sizeof page; i++) {
                 found = page[i] == byte_of(HALF + found) ? found + 1 : page[i] == byte_of(HALF);
             }
         }
