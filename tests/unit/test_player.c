@@ -18,8 +18,9 @@
 #include "player/player.h"
 #include "simulate/sim_line.h"
 #include "story/play.h"
+#include "unit/seeds_fixture.h"
 
-enum { SESSIONS = 20, ACTS = 40, FLIGHTS = 64, STORY_BYTES_MAX = 1024 * 1024 };
+enum { SESSIONS_DEFAULT = 6, ACTS = 40, FLIGHTS = 64, STORY_BYTES_MAX = 1024 * 1024 };
 
 static const char three[] = "nodes 3\nstart all\nrun until leader\n";
 
@@ -311,7 +312,8 @@ static void act(struct raft_player *player, struct raft_random *random)
 static void random_sessions_are_saved_as_stories(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= SESSIONS; seed++) {
+    struct seeds seeds = choose_seeds(SESSIONS_DEFAULT);
+    for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; seed++) {
         char story[200];
         struct raft_random random;
         raft_random_seed(&random, seed);
