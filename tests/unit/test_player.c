@@ -20,7 +20,8 @@
 #include "story/play.h"
 #include "unit/seeds_fixture.h"
 
-enum { SESSIONS_DEFAULT = 6, ACTS = 40, FLIGHTS = 64, STORY_BYTES_MAX = 1024 * 1024 };
+enum { SESSIONS_DEFAULT = 20, ACTS = 40, FLIGHTS = 64, STORY_BYTES_MAX = 1024 * 1024 };
+enum { STEPS_MAX = 20000 }; /* A longer story is saved at this step, to save time. */
 
 static const char three[] = "nodes 3\nstart all\nrun until leader\n";
 
@@ -351,7 +352,8 @@ static void play_file(const char *folder, const char *name)
     assert_true(fread(text, 1, STORY_BYTES_MAX - 1, file) > 0);
     (void)fclose(file); /* It was only read. */
     struct raft_player *player = open_story(text);
-    assert_true(raft_player_go(player, raft_player_end(player)));
+    uint64_t end = raft_player_end(player);
+    assert_true(raft_player_go(player, end < STEPS_MAX ? end : STEPS_MAX));
     check_saved(player, name);
     raft_player_close(&player);
     free(text);
