@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "faults/compare.h"
+#include "raft/known.h"
 
 static bool has_slot(const struct raft_breaks *breaks, uint64_t slots, raft_id id);
 static bool is_value_reached(const struct raft_break *breakpoint, const struct raft_moment *moment);
@@ -60,6 +61,24 @@ static bool is_value_reached(const struct raft_break *breakpoint, const struct r
         return moment->before < breakpoint->value && moment->value >= breakpoint->value;
     }
     return moment->value == breakpoint->value;
+}
+
+uint32_t raft_compare_fields(const struct raft_break *breakpoint)
+{
+    static const uint32_t bits[RAFT_BREAK_FIELD_COUNT] = {
+        [RAFT_BREAK_FIELD_TERM] = RAFT_KNOWN_TERM,
+        [RAFT_BREAK_FIELD_ROLE] = RAFT_KNOWN_ROLE,
+        [RAFT_BREAK_FIELD_SUBSTATE] = RAFT_KNOWN_SUBSTATE,
+        [RAFT_BREAK_FIELD_COMMIT] = RAFT_KNOWN_COMMIT,
+        [RAFT_BREAK_FIELD_APPLIED] = RAFT_KNOWN_APPLIED,
+        [RAFT_BREAK_FIELD_LAST] = RAFT_KNOWN_LOG,
+        [RAFT_BREAK_FIELD_LEADER] = RAFT_KNOWN_LEADER};
+    uint32_t fields = 0;
+    for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
+        uint32_t field = breakpoint->terms[i].field;
+        fields |= field < RAFT_BREAK_FIELD_COUNT ? bits[field] : 0;
+    }
+    return fields;
 }
 
 size_t raft_compare_read(const char *text, enum raft_break_test *test)

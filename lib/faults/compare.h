@@ -12,4 +12,7 @@ size_t raft_compare_read(const char *text, enum raft_break_test *test);
 
 bool raft_compare(uint64_t value, enum raft_break_test test, uint64_t with);
 
+/* Returns the fields of a node that the condition of a breakpoint reads (raft/known.h). */
+uint32_t raft_compare_fields(const struct raft_break *breakpoint);
+
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Checks an event of the node against all breakpoints, and runs their actions. */
+#include "faults/compare.h"
 #include "gate/internal.h"
+#include "raft/known.h"
 
 /* Counts a hit. Returns whether the breakpoint acts on it, according to its `skip` and `count`. */
 static bool count_hit(struct raft_gate *gate, uint32_t position)
@@ -39,9 +41,11 @@ static void act(struct raft_gate *gate, const struct raft_break *breakpoint,
     }
 }
 
-/* Reads the values that the condition of a breakpoint can test. They are 0 without a node. */
-static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK_FIELD_COUNT])
+/* Reads the values that the condition of a breakpoint can test. They are 0 without a node.
+ * Returns the mask of those that are not known. */
+static uint32_t read_fields(const struct raft_node *node, struct raft_moment *moment)
 {
+    uint64_t *fields = moment->fields;
     struct raft_node_status status = {.events = 0};
     if (node != NULL) {
         raft_node_status(node, &status);
@@ -53,6 +57,11 @@ static void read_fields(const struct raft_node *node, uint64_t fields[RAFT_BREAK
     fields[RAFT_BREAK_FIELD_APPLIED] = status.applied;
     fields[RAFT_BREAK_FIELD_LAST] = status.core.last;
     fields[RAFT_BREAK_FIELD_LEADER] = status.core.leader;
+    /* The first message of a program shows its role and term. Its status marks them as known only
+     * after it has reported their change. */
+    bool is_role = moment->point == RAFT_POINT_ROLE;
+    bool has_term = (is_role || moment->point == RAFT_POINT_TERM) && status.core.term != 0;
+    return status.unknown & ~((is_role ? RAFT_KNOWN_ROLE : 0U) | (has_term ? RAFT_KNOWN_TERM : 0U));
 }
 
 /* Runs each matching breakpoint in the order of the list, and adds its effect to `verdict`. Skips
@@ -63,11 +72,12 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
     const struct raft_breaks *breaks = gate->options.breaks;
     void *context = gate->options.context;
     moment->node = gate->options.self;
-    read_fields(gate->node, moment->fields);
+    uint32_t unknown = read_fields(gate->node, moment);
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *breakpoint = &breaks->list[i];
         enum raft_break_action action = (enum raft_break_action)breakpoint->action;
         if (!raft_break_matches(breaks, breakpoint, moment) ||
+            (raft_compare_fields(breakpoint) & unknown) != 0 ||
             (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
             (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
             continue;

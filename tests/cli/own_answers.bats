@@ -187,6 +187,16 @@ teardown() { cluster_down; }
   assert_output --partial 'n1 died by itself'
 }
 
+@test "own answers: a breakpoint does not hit by a field that is not known" {
+  run -0 raftctl break add before-process --if applied=0 --then mark
+  assert_line --partial "no node shows the field applied"
+  raftctl break add before-process --if role=leader --then mark
+  raftctl put 1 7
+  run -0 raftctl break ls
+  assert_line --regexp '^b1 +0 '
+  assert_line --regexp '^b2 +[1-9]'
+}
+
 @test "own answers: log works while a node is down" {
   run -11 raftctl log n1 --diff n1
   assert_line "  n1: no entries were read"

@@ -130,6 +130,8 @@ static const struct {
     {"no_leader", RAFT_HEALTH_NO_LEADER},
     {"nothing_runs", RAFT_HEALTH_DOWN},
     {"program", RAFT_PROGRAM_LACKS},
+    {"server", RAFT_CAN_ALL & ~(RAFT_CAN_CONTROL | RAFT_CAN_STORE_TEXT)},
+    {"applied", RAFT_KNOWN_APPLIED},
     {"control", RAFT_CAN_CONTROL},
     {"control_and_rest", RAFT_CAN_CONTROL | RAFT_CAN_ASK_LEADER},
     {"first", RAFT_KNOWN_FIRST},

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "spec/recipe.h"
 #include "status/status_table.h"
 
 bool explain_find(const struct call *call, struct raft_reason *reason)
@@ -95,4 +96,16 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }
+}
+
+const char *explain_unread_messages(const struct call *call)
+{
+    static struct raft_spec spec; /* too large for a stack */
+    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+        return "raftctl does not see the messages of a cluster that it only watches";
+    }
+    bool is_read = raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) ||
+                   (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec));
+    return is_read ? NULL
+                   : "raftctl cannot decode the messages of this server (man raftctl-servers)";
 }

@@ -7,7 +7,9 @@
 
 #include "base/text.h"
 #include "command.h"
+#include "faults/compare.h"
 #include "print.h"
+#include "status/explain.h"
 #include "status/status_json.h"
 
 static int run_break(struct call *call);
@@ -50,8 +52,8 @@ const struct command command_break = {
 enum { TIMEOUT_MS = 30000 };
 
 /* Checks the arguments before the cluster is opened, so that a usage error is reported first.
- * Returns the point. */
-static uint32_t check_add_arguments(const struct call *call)
+ * Returns the breakpoint without its nodes. */
+static struct raft_break check_add_arguments(const struct call *call)
 {
     struct raft_break breakpoint = {.id = 0};
     char message[512] = "";
@@ -82,7 +84,7 @@ static uint32_t check_add_arguments(const struct call *call)
     }
     must_succeed(call, raft_break_read_action(&breakpoint, action, message, sizeof message),
                  message);
-    return breakpoint.point;
+    return breakpoint;
 }
 
 /* Refuses a breakpoint at which these nodes cannot stop. */
@@ -100,6 +102,50 @@ static void refuse_if_unsupported(const struct call *call, uint32_t point)
     }
     if (strcmp(options_text(&call->options, "then", "freeze"), "freeze") == 0) {
         call_stoppable(call); /* exits if this cluster cannot be frozen */
+    }
+}
+
+/* Warns if a program or a server does not show the point or the messages of a breakpoint. */
+static void warn_of_unseen_point(const struct call *call, const struct raft_break *breakpoint)
+{
+    const uint64_t of_clients = 1U << RAFT_BREAK_REQUEST | 1U << RAFT_BREAK_REPLY;
+    const char *unread = explain_unread_messages(call);
+    uint32_t point = breakpoint->point;
+    /* Traffic that is not decoded has the type `other`, and only the point before-process. */
+    uint64_t seen = of_clients | (point == RAFT_POINT_BEFORE_PROCESS ? 1U << RAFT_BREAK_OTHER : 0);
+    bool sees_types = breakpoint->types != 0 ? (breakpoint->types & ~seen) == 0
+                                             : point == RAFT_POINT_BEFORE_PROCESS;
+    if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
+        call_warn(call, "it never hits: only raftctl's own nodes report this point");
+    } else if (point == RAFT_POINT_ROLE) {
+        if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+            call_warn(call, "it never hits: the recipe has no probe (man raftctl-servers)");
+        }
+    } else if (unread != NULL && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
+        call_warn(call, "it never hits: %s", unread);
+    } else if (unread != NULL && !sees_types) {
+        call_warn(call, "it never hits at a message between nodes: %s", unread);
+    }
+}
+
+/* Warns of each field of the condition that is known of no node. */
+static void warn_of_unknown_fields(const struct call *call, const struct raft_break *breakpoint)
+{
+#define X(name, text) text,
+    static const char *const names[] = { RAFT_BREAK_FIELDS(X) };
+#undef X
+    for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
+        const struct raft_break part = {.terms_count = 1, .terms = {breakpoint->terms[i]}};
+        bool is_known = false;
+        for (uint32_t k = 0; k < call->view->nodes_count; k++) {
+            is_known |= raft_view_knows(&call->view->nodes[k], raft_compare_fields(&part));
+        }
+        if (!is_known) {
+            call_warn(call,
+                      "no node shows the field %s: the condition is false until one does (man "
+                      "raftctl-time)",
+                      names[part.terms[0].field]);
+        }
     }
 }
 
@@ -125,9 +171,9 @@ static int add_break(struct call *call)
 {
     static const char *const texts[] = {"type", "if", "then"};
     static const char verb[] = "break add ";
-    uint32_t point = check_add_arguments(call);
+    const struct raft_break breakpoint = check_add_arguments(call);
     must(call_open(call, false));
-    refuse_if_unsupported(call, point);
+    refuse_if_unsupported(call, breakpoint.point);
     static struct raft_json *request; /* static, so that it is no leak if add_nodes() exits */
     request = request_new(call, "break");
     raft_json_add_string(request, "op", "add");
@@ -147,6 +193,10 @@ static int add_break(struct call *call)
     bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
     print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
                  begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
+    if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE)) {
+        warn_of_unseen_point(call, &breakpoint);
+        warn_of_unknown_fields(call, &breakpoint);
+    }
     return EXIT_DONE;
 }
 
