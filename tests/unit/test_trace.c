@@ -167,6 +167,15 @@ static void a_silent_trace_names_only_the_hidden_messages_that_it_selects(void *
            "here\nno such message came\n");
 }
 
+static void a_trace_of_a_watched_cluster_does_not_claim_silence(void **state)
+{
+    (void)state;
+    supervise(RAFT_CAN_CONTROL);
+    follow("trace --for 1ms", NULL,
+           "raftctl: trace: warning: no message can be shown: raftctl does not see the messages of "
+           "a cluster that it only watches\n");
+}
+
 static int surplus;
 
 static void overfill_a_ring(void)
@@ -197,6 +206,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_trace_selects_the_messages_of_the_election),
         TEST(an_election_may_lack_overwritten_messages),
+        TEST(a_trace_of_a_watched_cluster_does_not_claim_silence),
         TEST(a_trace_shows_only_new_messages_and_ends_with_the_cluster),
         TEST(a_trace_of_a_running_cluster_ends_at_its_count_or_time),
         TEST(a_silent_trace_names_only_the_hidden_messages_that_it_selects),

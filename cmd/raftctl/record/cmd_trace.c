@@ -17,6 +17,7 @@
 #include "gate/gate.h"
 #include "print.h"
 #include "record/diagram.h"
+#include "status/explain.h"
 
 enum { POLL_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };
 
@@ -205,6 +206,10 @@ static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time
 static void read_election(struct trace *trace, struct raft_flows *flows,
                           struct raft_timeline *timeline)
 {
+    const char *unread = explain_unread_messages(trace->call);
+    if (unread != NULL) {
+        fatal(trace->call, EXIT_FALSE, "no message can be shown: %s", unread);
+    }
     raft_timeline_read(timeline, trace->call->shm);
     trace->election = raft_timeline_election(timeline);
     const struct raft_flows_source source = {trace->call->shm, trace->call->view,
@@ -274,6 +279,7 @@ static bool awaits_message(const struct trace *trace, const struct raft_flows *f
  * diagram also ends with ^C. After trace->end it waits for the messages still in flight. */
 static void follow(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
 {
+    const char *unread = explain_unread_messages(trace->call);
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     uint64_t for_ms = options_number(&trace->call->options, "for", 0);
     uint64_t end_ms = raft_clock_ms() + for_ms;
@@ -282,7 +288,10 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
         [OUTPUT] = output_reader(),
         [SIGNALS] = {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
     bool is_last = false;
-    bool is_explained = false;
+    bool is_explained = unread != NULL;
+    if (unread != NULL) {
+        call_warn(trace->call, "no message can be shown: %s", unread);
+    }
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
     while (!is_last) {
