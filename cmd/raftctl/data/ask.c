@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "data/history.h"
 #include "serializer/base64.h"
+#include "spec/recipe.h"
 #include "status/explain.h"
 
 enum { TIMEOUT_MS = 30000 };
@@ -136,6 +137,29 @@ static void check_app(const struct call *call)
     }
     fatal(call, EXIT_USAGE, "cluster %s runs the app %s, this is for %s (for %s there is: %s)",
           call->paths.name, app, needed, app, names);
+}
+
+void ask_check_recipe(struct call *call, const char *verb)
+{
+    static struct raft_recipe recipe;
+    static struct raft_spec spec;
+    char why[512];
+    must(call_open(call, false));
+    if (raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) ||
+        strcmp(call->view->cluster.app, "kv") != 0) {
+        return;
+    }
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    const struct raft_recipe_step *step = strcmp(verb, "put") == 0   ? &recipe.put
+                                          : strcmp(verb, "get") == 0 ? &recipe.get
+                                                                     : &recipe.cas;
+    if (step->source == RAFT_RECIPE_NONE) {
+        fatal(call, EXIT_USAGE,
+              recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
+                              : "the recipe of cluster %s has no %s (man raftctl-servers)",
+              call->paths.name, verb);
+    }
 }
 
 void ask_open(struct call *call, bool changes, struct asking *asking)

@@ -40,6 +40,10 @@ struct ask_verb {
 /* Returns the verb in the first argument, and checks the number of the other ones. */
 const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_verb *verbs);
 
+/* If the cluster runs a server such as etcd, refuses a verb that its recipe lacks: put, get, cas.
+ */
+void ask_check_recipe(struct call *call, const char *verb);
+
 /* Prepares a change or a read (--stale: a stale one). */
 void ask_open(struct call *call, bool changes, struct asking *asking);
 

@@ -332,6 +332,7 @@ static int run_bench(struct call *call)
     bool has_size = options_given(&call->options, "size");
     read_plan(call, &plan);
     ask_open(call, true, &asking);
+    ask_check_recipe(call, plan.reads_percent < 100 ? "put" : "get");
     if (has_size && strcmp(call->view->cluster.app, "bank") == 0) {
         fatal(call, EXIT_USAGE,
               "--size: cluster %s runs the app bank, which has no values: leave it out",

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "data/ask.h"
 #include "print.h"
-#include "spec/recipe.h"
 
 enum { ENCODING_BYTES = 64 }; /* reserved in a command for all but its key and values */
 
@@ -169,30 +168,6 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     }
 }
 
-/* If the cluster runs a server such as etcd, refuses an operation that its recipe lacks. */
-static void check_recipe(struct call *call, enum raft_kv_op op)
-{
-    static struct raft_recipe recipe;
-    static struct raft_spec spec;
-    char why[512];
-    must(call_open(call, false));
-    if (raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) ||
-        strcmp(call->view->cluster.app, "kv") != 0) {
-        return;
-    }
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-    const struct raft_recipe_step *step = op == RAFT_KV_PUT   ? &recipe.put
-                                          : op == RAFT_KV_GET ? &recipe.get
-                                                              : &recipe.cas;
-    if (step->source == RAFT_RECIPE_NONE) {
-        fatal(call, EXIT_USAGE,
-              recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
-                              : "the recipe of cluster %s has no %s (man raftctl-servers)",
-              call->paths.name, call->command->name);
-    }
-}
-
 static int run_kv(struct call *call)
 {
     static char bytes[RAFT_KV_COMMAND_BYTES_MAX];
@@ -200,7 +175,7 @@ static int run_kv(struct call *call)
     struct raft_client_answer answer;
     const struct raft_kv_command command = read_command(call);
     check_command(call, &command);
-    check_recipe(call, command.op);
+    ask_check_recipe(call, call->command->name);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
     asking.is_never_false = command.op == RAFT_KV_PUT; /* It has no result such as "no key". */
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};

@@ -149,6 +149,7 @@ static int run_load(struct call *call)
 {
     struct asking asking;
     ask_open(call, true, &asking);
+    ask_check_recipe(call, "put");
     const struct load_tally sum = write_entries(call, &asking);
     ask_close(&asking);
     if (sum.written == 0 && sum.unknown > 0) {
