@@ -90,6 +90,7 @@ void accept_loss(struct call *call)
     struct loss loss;
     char question[640];
     must(call_open_node(call, &id));
+    must(call_own_nodes(call));
     const struct raft_view_node *node = raft_view_find(call->view, id);
     if (node->process != RAFT_SHM_PROCESS_DOWN) {
         fatal(call, EXIT_REFUSED, "n%u is %s: stop it first (raftctl stop n%u)", id,

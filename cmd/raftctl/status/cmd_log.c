@@ -182,70 +182,6 @@ static bool same_entry(const struct raft_json *a, const struct raft_json *b)
             strcmp(raft_json_string(a, "hash", ""), raft_json_string(b, "hash", "")) == 0);
 }
 
-static void print_side(raft_id id, const struct raft_json *entries, int64_t index)
-{
-    const struct raft_json *entry = entry_at(entries, index);
-    if (entry == NULL) {
-        printf("  n%u: ends at %" PRId64 "\n", id, last_index(entries));
-    } else {
-        printf("  n%u: term %" PRId64 " %s %s\n", id, raft_json_integer(entry, "term", 0),
-               raft_json_string(entry, "type", "?"), show_payload(entry));
-    }
-}
-
-/* Prints the JSON of --diff. has_conflict: both logs have an entry at differ_at. */
-static void print_json(struct raft_json *logs[2], bool has_conflict, int64_t differ_at)
-{
-    struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
-    if (differ_at == NOT_COMPARED) {
-        raft_json_add_null(json, "conflict");
-        raft_json_add_null(json, "equal");
-    } else {
-        raft_json_add_bool(json, "conflict", has_conflict);
-        raft_json_add_bool(json, "equal", differ_at == NO_DIFFERENCE);
-    }
-    raft_json_add_known(json, "differ_at", differ_at != NOT_COMPARED, differ_at);
-    raft_json_add_integer(json, "last", last_index(logs[0]));
-    raft_json_add_integer(json, "other_last", last_index(logs[1]));
-    print_object(json);
-}
-
-/* Compares the indexes that both logs have, and prints the result. EXIT_FALSE: an entry differs. */
-static int compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
-{
-    int64_t lasts[2] = {last_index(logs[0]), last_index(logs[1])};
-    int64_t first_a = first_index(logs[0]);
-    int64_t first_b = first_index(logs[1]);
-    int64_t common_last = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
-    int64_t common_first = first_a > first_b ? first_a : first_b;
-    int64_t index = common_last == 0 ? 1 : common_first;
-    bool lacks_hash = false;
-    while (index <= common_last && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
-        lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
-        index++;
-    }
-    bool has_conflict = index <= common_last;
-    bool equal = !has_conflict && lasts[0] == lasts[1];
-    if (call->json) {
-        print_json(logs, has_conflict, equal ? NO_DIFFERENCE : index);
-    } else if (equal) {
-        printf("n%u and n%u have the same log, up to index %" PRId64 "\n", ids[0], ids[1],
-               common_last);
-    } else {
-        printf("n%u and n%u agree up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
-               index - 1, index);
-        print_side(ids[0], logs[0], index);
-        print_side(ids[1], logs[1], index);
-        if (has_conflict && look_the_same(entry_at(logs[0], index), entry_at(logs[1], index))) {
-            printf("  the payloads differ in a part that is not shown\n");
-        }
-    }
-    if (lacks_hash) {
-        call_warn(call, "payloads were compared only by their size and by what log shows of them");
-    }
-    return has_conflict ? EXIT_FALSE : EXIT_DONE;
-}
-
 /* The entries of a user's program are known only from its messages. */
 static bool is_inferred(const struct call *call)
 {
@@ -259,6 +195,92 @@ static bool is_empty(const struct call *call, raft_id id, const struct raft_json
     bool has_published = node != NULL && node->node.written != 0;
     return first_index(entries) == 0 && has_published && !is_inferred(call) &&
            raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.last == 0;
+}
+
+static void print_side(const struct call *call, raft_id id, const struct raft_json *entries,
+                       int64_t index)
+{
+    const struct raft_json *entry = entry_at(entries, index);
+    if (entry == NULL) {
+        printf("  n%u: %s %" PRId64 "\n", id, is_inferred(call) ? "was read up to" : "ends at",
+               last_index(entries));
+    } else {
+        printf("  n%u: term %" PRId64 " %s %s\n", id, raft_json_integer(entry, "term", 0),
+               raft_json_string(entry, "type", "?"), show_payload(entry));
+    }
+}
+
+/* Prints the JSON of --diff. The comparison began at the index `from`. has_conflict: both logs have
+ * an entry at differ_at. */
+static void print_json(const struct call *call, const raft_id ids[2], struct raft_json *logs[2],
+                       int64_t from, bool has_conflict, int64_t differ_at)
+{
+    struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
+    if (differ_at == NOT_COMPARED) {
+        raft_json_add_null(json, "conflict");
+        raft_json_add_null(json, "equal");
+    } else {
+        raft_json_add_bool(json, "conflict", has_conflict);
+        raft_json_add_bool(json, "equal", differ_at == NO_DIFFERENCE);
+    }
+    raft_json_add_known(json, "differ_at", differ_at != NOT_COMPARED, differ_at);
+    for (int i = 0; i < 2; i++) {
+        bool is_known = last_index(logs[i]) > 0 || is_empty(call, ids[i], logs[i]);
+        raft_json_add_known(json, i == 0 ? "last" : "other_last", is_known, last_index(logs[i]));
+    }
+    raft_json_add_known(json, "compared_from", differ_at != NOT_COMPARED, from);
+    print_object(json);
+}
+
+/* Compares the indexes that both logs have, and prints the result. EXIT_FALSE: an entry differs. */
+static int compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
+{
+    int64_t lasts[2] = {last_index(logs[0]), last_index(logs[1])};
+    int64_t first_a = first_index(logs[0]);
+    int64_t first_b = first_index(logs[1]);
+    int64_t common_last = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
+    int64_t common_first = first_a > first_b ? first_a : first_b;
+    int64_t from = common_last == 0 ? 1 : common_first;
+    int64_t index = from;
+    char since[48] = "";
+    bool lacks_hash = false;
+    while (index <= common_last && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
+        lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
+        index++;
+    }
+    bool has_conflict = index <= common_last;
+    bool equal = !has_conflict && lasts[0] == lasts[1];
+    if (from > 1 && is_inferred(call)) {
+        snprintf(since, sizeof since, " from index %" PRId64, from);
+    }
+    if (call->json) {
+        print_json(call, ids, logs, from, has_conflict, equal ? NO_DIFFERENCE : index);
+    } else if (equal) {
+        printf("n%u and n%u have the same log%s, up to index %" PRId64 "\n", ids[0], ids[1], since,
+               common_last);
+    } else {
+        if (from > 1 && index == from) {
+            printf("n%u and n%u differ at %" PRId64 ":\n", ids[0], ids[1], index);
+        } else {
+            printf("n%u and n%u agree%s up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
+                   since, index - 1, index);
+        }
+        print_side(call, ids[0], logs[0], index);
+        print_side(call, ids[1], logs[1], index);
+        if (has_conflict && look_the_same(entry_at(logs[0], index), entry_at(logs[1], index))) {
+            printf("  the payloads differ in a part that is not shown\n");
+        }
+    }
+    if (from > 1) {
+        (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
+        say(call, "the entries before index %" PRId64 " were not compared: %s", from,
+            is_inferred(call) ? "they were not read in the messages of both nodes"
+                              : "a snapshot has replaced them");
+    }
+    if (lacks_hash) {
+        call_warn(call, "payloads were compared only by their size and by what log shows of them");
+    }
+    return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
 static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
@@ -277,7 +299,7 @@ static int report_not_compared(const struct call *call, const raft_id ids[2],
                                struct raft_json *logs[2])
 {
     if (call->json) {
-        print_json(logs, false, NOT_COMPARED);
+        print_json(call, ids, logs, 0, false, NOT_COMPARED);
         return EXIT_INCONCLUSIVE;
     }
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);

@@ -9,29 +9,34 @@
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
-static struct raft_json *fetch_from_node(struct call *call, raft_id id,
-                                         const struct log_range *range, int failure_code);
-static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
-                                          const struct log_range *range, int failure_code);
+static int fetch_from_node(struct call *call, raft_id id, const struct log_range *range,
+                           struct raft_json **entries);
+static int fetch_from_files(const struct call *call, raft_id id, const struct log_range *range,
+                            struct raft_json **entries);
 
-/* Ends the program if the log cannot be read; failure_code then takes the place of EXIT_FALSE. */
-static struct raft_json *fetch(struct call *call, raft_id id, const struct log_range *range,
-                               int failure_code)
+int log_try_fetch(struct call *call, raft_id id, const struct log_range *range,
+                  struct raft_json **entries)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     bool is_down = node == NULL || node->process == RAFT_SHM_PROCESS_DOWN;
-    return is_down ? fetch_from_files(call, id, range, failure_code)
-                   : fetch_from_node(call, id, range, failure_code);
+    *entries = NULL;
+    return is_down ? fetch_from_files(call, id, range, entries)
+                   : fetch_from_node(call, id, range, entries);
 }
 
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range)
 {
-    return fetch(call, id, range, EXIT_FALSE);
+    struct raft_json *entries;
+    must(log_try_fetch(call, id, range, &entries));
+    return entries;
 }
 
 struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
 {
-    return fetch(call, id, &(struct log_range){1, -1}, EXIT_INCONCLUSIVE);
+    struct raft_json *entries;
+    int code = log_try_fetch(call, id, &(struct log_range){1, -1}, &entries);
+    must(code == EXIT_FALSE ? EXIT_INCONCLUSIVE : code);
+    return entries;
 }
 
 /* Adds an entry in the form of --json. */
@@ -59,10 +64,10 @@ static bool had_entries(const struct raft_json *answer, int64_t first, int64_t l
     return to > 0 && to >= from && to >= raft_json_integer(answer, "first", 0);
 }
 
-/* Requests one part. Repeats the request if the node has removed the entries before it could read
- * them. A user's program is asked only once, because some of its entries are never known. */
-static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t first,
-                                          int64_t last, int failure_code)
+/* Requests one part into call->answer. Asks again if the node has removed the entries before it
+ * could read them. A user's program is asked only once, because some of its entries are never
+ * known. */
+static int fetch_part(struct call *call, raft_id id, int64_t first, int64_t last)
 {
     for (int i = 0; i < TRIES_MAX; i++) {
         struct raft_json *request = request_new(call, "log");
@@ -70,27 +75,31 @@ static const struct raft_json *fetch_part(struct call *call, raft_id id, int64_t
         raft_json_add_integer(request, "last", last);
         raft_json_free(&call->answer);
         int code = send_to_node(call, id, request, TIMEOUT_MS, &call->answer);
-        must(code == EXIT_FALSE ? failure_code : code);
         const struct raft_json *answer = call->answer;
-        if (raft_json_count(raft_json_get(answer, "entries")) > 0 ||
+        if (code != EXIT_DONE || raft_json_count(raft_json_get(answer, "entries")) > 0 ||
             !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)) {
-            return answer;
+            return code;
         }
     }
-    fatal(call, EXIT_INCONCLUSIVE, "n%u removes entries of its log while they are read: try again",
-          id);
+    return complain(call, EXIT_INCONCLUSIVE,
+                    "n%u removes entries of its log while they are read: try again", id);
 }
 
 /* Requests a long log part by part. */
-static struct raft_json *fetch_from_node(struct call *call, raft_id id,
-                                         const struct log_range *range, int failure_code)
+static int fetch_from_node(struct call *call, raft_id id, const struct log_range *range,
+                           struct raft_json **entries)
 {
     int64_t first = range->first;
     int64_t last = range->last;
     struct raft_json *all = raft_json_array();
     bool more = true;
     while (more) {
-        const struct raft_json *answer = fetch_part(call, id, first, last, failure_code);
+        int code = fetch_part(call, id, first, last);
+        if (code != EXIT_DONE) {
+            raft_json_free(&all);
+            return code;
+        }
+        const struct raft_json *answer = call->answer;
         /* If a snapshot has replaced the next entries, drops the earlier parts to avoid a gap. */
         if (raft_json_integer(answer, "first", 0) > first) {
             raft_json_free(&all);
@@ -107,11 +116,12 @@ static struct raft_json *fetch_from_node(struct call *call, raft_id id,
         more = count > 0 && reached < end && (last < 0 || reached < last);
         first = reached + 1;
     }
-    return all;
+    *entries = all;
+    return EXIT_DONE;
 }
 
-static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
-                                          const struct log_range *range, int failure_code)
+static int fetch_from_files(const struct call *call, raft_id id, const struct log_range *range,
+                            struct raft_json **entries)
 {
     char directory[PATH_MAX];
     char first[24];
@@ -123,8 +133,8 @@ static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
         call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
                            : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec);
     if (is_other_program) {
-        fatal(call, failure_code, "n%u is down, and raftctl cannot read the files of its program",
-              id);
+        return complain(call, EXIT_FALSE,
+                        "n%u is down, and raftctl cannot read the files of its program", id);
     }
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(first, sizeof first, "%lld", (long long)range->first);
@@ -132,11 +142,13 @@ static struct raft_json *fetch_from_files(const struct call *call, raft_id id,
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--first", first,
                     "--last",   last,     "--json",  NULL};
-    must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : failure_code);
-    struct raft_json *entries = raft_json_array();
+    if (run_raftnode(call, argv, what, &lines) != EXIT_DONE) {
+        return EXIT_FALSE;
+    }
+    *entries = raft_json_array();
     for (size_t i = 0; i < raft_json_count(lines); i++) {
-        add_entry(entries, id, raft_json_at(lines, i));
+        add_entry(*entries, id, raft_json_at(lines, i));
     }
     raft_json_free(&lines);
-    return entries;
+    return EXIT_DONE;
 }

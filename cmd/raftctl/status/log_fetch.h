@@ -18,6 +18,10 @@ struct log_range {
  * error ends the program. */
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range);
 
+/* The same, but after an error it returns the exit code, and *entries is NULL. */
+int log_try_fetch(struct call *call, raft_id id, const struct log_range *range,
+                  struct raft_json **entries);
+
 /* Returns the whole log. If it cannot be read, the program ends with EXIT_INCONCLUSIVE instead of
  * EXIT_FALSE, which would say that the logs differ. */
 struct raft_json *log_fetch_to_compare(struct call *call, raft_id id);

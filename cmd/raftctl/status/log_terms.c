@@ -15,7 +15,7 @@ enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 }; /* 20 digits and a blank f
 struct logs {
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX];
-    struct raft_json *entries[RAFT_NODES_MAX]; /* NULL: the node cannot answer */
+    struct raft_json *entries[RAFT_NODES_MAX]; /* NULL: the log was not read */
     int64_t first;                             /* index of the first column */
     int width;                                 /* of a term */
 };
@@ -29,14 +29,17 @@ static bool can_answer(const struct call *call, raft_id id)
            (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_SHOW_LOG));
 }
 
-static void fetch_logs(struct call *call, struct logs *logs)
+/* Returns the exit code of the first log that could not be read. */
+static int fetch_logs(struct call *call, struct logs *logs)
 {
+    int result = EXIT_DONE;
     const struct log_range range = {-ENTRIES, -1}; /* counted from the end */
     int64_t last = 0;
     int64_t highest_term = 0;
     for (uint32_t i = 0; i < logs->count; i++) {
         if (can_answer(call, logs->ids[i])) {
-            logs->entries[i] = log_fetch(call, logs->ids[i], &range);
+            int code = log_try_fetch(call, logs->ids[i], &range, &logs->entries[i]);
+            result = result != EXIT_DONE ? result : code;
         }
         size_t count = raft_json_count(logs->entries[i]);
         for (size_t j = 0; j < count; j++) {
@@ -49,9 +52,10 @@ static void fetch_logs(struct call *call, struct logs *logs)
     }
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;
     logs->width = snprintf(NULL, 0, "%" PRId64, highest_term);
+    return result;
 }
 
-/* Writes the terms of node i: "1 1 2". A dash is an entry that a snapshot has replaced. */
+/* Writes the terms of node i: "1 1 2". A dash is an entry in a snapshot, or one not read. */
 static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTES])
 {
     size_t count = raft_json_count(logs->entries[i]);
@@ -71,6 +75,14 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
     }
 }
 
+/* Do no entries mean that none was read in the messages, and not that the log is empty? */
+static bool is_unread(const struct call *call, raft_id id)
+{
+    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
+    return node != NULL && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG) &&
+           !raft_view_knows(node, RAFT_KNOWN_FIRST);
+}
+
 /* Explains a line without terms, which would look like an empty log. node may be NULL. */
 static void explain_empty_line(const struct call *call, const struct raft_view_node *node,
                                const struct raft_json *entries, char text[TEXT_BYTES])
@@ -80,7 +92,7 @@ static void explain_empty_line(const struct call *call, const struct raft_view_n
         bool is_whole = node == NULL || raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
         snprintf(text, TEXT_BYTES, "%s index %" PRId64, is_whole ? "ends at" : "was read up to",
                  raft_json_integer(raft_json_at(entries, count - 1), "index", 0));
-    } else if (node != NULL && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
+    } else if (node != NULL && is_unread(call, node->id)) {
         snprintf(text, TEXT_BYTES, "not known: no entry was read in its messages");
     }
 }
@@ -89,12 +101,14 @@ static void print_json(const struct call *call, raft_id id, const struct raft_js
 {
     struct raft_json *json = new_object("raftctl.terms/1", call->paths.name);
     raft_json_add_id(json, "node", 'n', id);
-    raft_json_add_integer(json, "first", raft_json_integer(raft_json_at(entries, 0), "index", 0));
+    bool is_known = entries != NULL && (raft_json_count(entries) > 0 || !is_unread(call, id));
+    raft_json_add_known(json, "first", is_known,
+                        raft_json_integer(raft_json_at(entries, 0), "index", 0));
     struct raft_json *terms = raft_json_add_array(json, "terms");
     for (size_t i = 0; i < raft_json_count(entries); i++) {
         raft_json_add_integer(terms, NULL, raft_json_integer(raft_json_at(entries, i), "term", 0));
     }
-    if (entries == NULL) { /* The node cannot answer: null replaces the empty list. */
+    if (!is_known) { /* null replaces the empty list. */
         raft_json_add_null(json, "terms");
     }
     print_object(json);
@@ -116,6 +130,8 @@ static void print_table(const struct call *call, const struct logs *logs)
             if (text[0] == 0) {
                 explain_empty_line(call, node, logs->entries[i], text);
             }
+        } else if (can_answer(call, logs->ids[i])) {
+            snprintf(text, sizeof text, "not known: its log cannot be read");
         } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
             snprintf(text, sizeof text, "not running: it cannot answer");
         }
@@ -145,7 +161,7 @@ int log_terms(struct call *call)
 {
     struct logs logs = {.count = 0};
     list_nodes(call, &logs);
-    fetch_logs(call, &logs);
+    int code = fetch_logs(call, &logs);
     for (uint32_t i = 0; call->json && i < logs.count; i++) {
         print_json(call, logs.ids[i], logs.entries[i]);
     }
@@ -155,5 +171,5 @@ int log_terms(struct call *call)
     for (uint32_t i = 0; i < logs.count; i++) {
         raft_json_free(&logs.entries[i]);
     }
-    return EXIT_DONE;
+    return code;
 }
