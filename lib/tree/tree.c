@@ -217,6 +217,24 @@ static const char *find_cause(const char *text, size_t bytes, uint32_t line)
     return NULL;
 }
 
+/* If the line has only blanks and tabs up to its end or a comment, removes them from the first tab
+ * on. Returns whether there was a tab. */
+static bool remove_tabs(char *text, size_t *bytes, uint32_t line)
+{
+    char *at = text;
+    for (uint32_t i = 1; i < line && *at != 0; at++) {
+        i += *at == '\n' ? 1 : 0;
+    }
+    at += strspn(at, " ");
+    size_t count = strspn(at, " \t");
+    if (count == 0 || strchr("#\n", at[count]) == NULL) { /* It also finds the NUL at the end. */
+        return false;
+    }
+    *bytes -= count;
+    memmove(at, at + count, *bytes + 1 - (size_t)(at - text));
+    return true;
+}
+
 enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_tree **tree,
                                 char *message, size_t message_bytes)
 {
@@ -235,6 +253,15 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
     copy[bytes] = 0;
     bool is_read = text->is_json ? raft_tree_from_json(&builder, copy, bytes)
                                  : raft_tree_from_yaml(&builder, copy, bytes);
+    /* libyaml refuses tabs in an empty line and before a comment. In a block text they are content,
+     * so only a line that it has refused is changed. The limit bounds the time. */
+    for (int i = 0;
+         i < 1000 && !text->is_json && builder.is_syntax && remove_tabs(copy, &bytes, builder.line);
+         i++) {
+        raft_tree_free(&builder.root);
+        builder = (struct raft_tree_builder){.complaint = ""};
+        is_read = raft_tree_from_yaml(&builder, copy, bytes);
+    }
     if (is_read && builder.root == NULL) {
         raft_tree_complain(&builder, 0, "there is nothing in it");
     }

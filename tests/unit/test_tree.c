@@ -413,6 +413,17 @@ static void a_name_in_yaml_has_at_most_255_bytes(void **state)
     }
 }
 
+static void yaml_may_have_tabs_in_empty_lines_and_before_comments(void **state)
+{
+    (void)state;
+    struct raft_tree *root =
+        parse("\t\na: 3\n\t\n  \t # c\nb: |\n  x\n  \t# y\n\t\t# c\nc:\n\t# c\n  - 1\n\t", false);
+    expect_line(raft_tree_find(root, "a"), 2, "a", "3");
+    assert_string_equal(raft_tree_find(root, "b")->text, "x\n\t# y\n");
+    expect_line(raft_tree_find(root, "c")->first, 11, "c[0]", "1");
+    raft_tree_free(&root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -427,6 +438,7 @@ int main(void)
         cmocka_unit_test(a_field_takes_its_limit_and_no_more),
         cmocka_unit_test(json_may_have_blanks_around_each_sign),
         cmocka_unit_test(a_name_in_yaml_has_at_most_255_bytes),
+        cmocka_unit_test(yaml_may_have_tabs_in_empty_lines_and_before_comments),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
