@@ -48,12 +48,12 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
     }
     const struct raft_sim_counts *counts = &result->counts;
     double virtual_s = (double)result->at / 1e6;
-    printf("seed %" PRIu64 ": %s  %u nodes, %.1f s in %.2f s (%.0fx), %" PRIu64
+    printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx), %" PRIu64
            " operation%s, %" PRIu64 " election%s, %" PRIu64 " crash%s, hash %016" PRIx64 "\n",
-           trial->seed, raft_sim_verdict_name(result->verdict), (unsigned)trial->nodes, virtual_s,
-           real_s, virtual_s / real_s, counts->answered, counts->answered == 1 ? "" : "s",
-           counts->elections, counts->elections == 1 ? "" : "s", counts->crashes,
-           counts->crashes == 1 ? "" : "es", result->hash);
+           trial->seed, raft_sim_verdict_name(result->verdict), (unsigned)trial->nodes,
+           trial->nodes == 1 ? "" : "s", virtual_s, real_s, virtual_s / real_s, counts->answered,
+           counts->answered == 1 ? "" : "s", counts->elections, counts->elections == 1 ? "" : "s",
+           counts->crashes, counts->crashes == 1 ? "" : "es", result->hash);
     if (call->verbose) {
         printf("  world:   %s\n", result->world);
     }
