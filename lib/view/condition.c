@@ -436,7 +436,9 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     bool is_comparison = (cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) != 0;
     /* A quorum is unknown if it depends on nodes that do not answer. */
     bool is_quorum_known = view->has_quorum == view->has_seen_quorum;
-    return (view->unknown & cluster) == 0 &&
+    bool is_shown = term->kind != RAFT_CONDITION_SUBSTATE || raft_view_can(view, RAFT_CAN_REPORT) ||
+                    raft_condition_can_infer(term->number);
+    return (view->unknown & cluster) == 0 && is_shown &&
            (term->kind != RAFT_CONDITION_QUORUM || is_quorum_known) &&
            (!is_comparison || is_comparison_known(term, view, cluster));
 }

@@ -104,6 +104,10 @@ static void print_target(const struct raft_condition_term *term, const struct ra
         fprintf(file, "%s", i == 0 ? "" : ", ");
         print_node(term, raft_view_find(view, target.ids[i]), file);
     }
+    if (term->kind == RAFT_CONDITION_SUBSTATE && !raft_view_can(view, RAFT_CAN_REPORT) &&
+        !raft_condition_can_infer(term->number)) {
+        fputs("; messages and probes do not show this substate", file);
+    }
 }
 
 static void print_faults(const struct raft_view *view, FILE *file)

@@ -106,6 +106,15 @@ enum raft_error raft_condition_parse_with(raft_condition_extension *extension, i
                                           struct raft_condition **condition, char *message,
                                           size_t message_bytes) RAFT_MUST_USE;
 
+/* Can the messages of a program or a server show this substate (program/facts_status.c)? */
+static inline bool raft_condition_can_infer(uint64_t substate)
+{
+    return substate == RAFT_SUBSTATE_STARTING || substate == RAFT_SUBSTATE_JOINED ||
+           substate == RAFT_SUBSTATE_SYNCED || substate == RAFT_SUBSTATE_OUT_OF_SYNC ||
+           substate == RAFT_SUBSTATE_PRE_VOTE || substate == RAFT_SUBSTATE_VOTING ||
+           substate == RAFT_SUBSTATE_SENT_HEARTBEAT;
+}
+
 /* Prints the value of one term: "1 of 3 up, needs 2". */
 void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,

@@ -2,8 +2,10 @@
  *
  * wait, assert: wait until a condition is true, or test it once.
  */
+#include <inttypes.h>
 #include <stdio.h>
 
+#include "view/condition_term.h"
 #include "waiting.h"
 
 static int run_wait(struct call *call);
@@ -138,6 +140,23 @@ static int run_wait(struct call *call)
     return code;
 }
 
+/* Warns if the result would be another one without the substates that nodes have left. */
+static void warn_of_past(const struct call *call, const struct raft_condition *condition,
+                         bool holds)
+{
+    static struct raft_condition present; /* static because it is large */
+    present = *condition;
+    for (uint32_t i = 0; i < present.terms_count; i++) {
+        present.terms[i].seen_count = 0;
+    }
+    if (raft_condition_holds(&present, call->view) != holds) {
+        call_warn(call,
+                  "the result depends on an earlier substate; --after %" PRIu64
+                  " tests only the present one",
+                  call->view->seq);
+    }
+}
+
 static int run_assert(struct call *call)
 {
     struct raft_condition *condition = NULL;
@@ -149,6 +168,9 @@ static int run_assert(struct call *call)
     int code = EXIT_DONE;
     if (!holds) {
         code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+    }
+    if (code != EXIT_INCONCLUSIVE && !options_given(&call->options, "after")) {
+        warn_of_past(call, condition, holds);
     }
     print_result(call, condition, code);
     if (!holds) {
