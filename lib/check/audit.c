@@ -342,6 +342,7 @@ static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node)
     node->lost.chain.count = 0;
     node->disk.term = 0;
     node->disk.vote = 0;
+    node->commit = 0;
     memset(&node->promised, 0, sizeof node->promised);
     node->wipes++;
 }

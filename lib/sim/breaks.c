@@ -4,6 +4,7 @@
  * (gate/gate.h) compares its inputs and outputs with the list, and calls the functions here.
  */
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "sim/internal.h"
 #include "sim/pause.h"
@@ -72,6 +73,15 @@ const struct raft_hit *raft_sim_hit(const struct raft_sim *sim)
     return sim->has_hit ? &sim->hit : NULL;
 }
 
+bool raft_sim_has_acted(const struct raft_sim *sim, uint64_t number)
+{
+    size_t i = 0;
+    while (i < sim->acted_count && number != 0 && sim->acted[i] != number) {
+        i++;
+    }
+    return i < sim->acted_count;
+}
+
 /* Returns the number of earlier hits of the breakpoint at this index. */
 static uint64_t count_hit(void *context, uint32_t place)
 {
@@ -98,6 +108,11 @@ static void handle_hit(void *context, const struct raft_hit *hit)
     }
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "b%llu %s: %s", (unsigned long long)hit->id,
                    raft_break_action_name(hit->action), hit->text);
+    if (!raft_sim_has_acted(sim, hit->id)) {
+        sim->acted = raft_array_reserve(sim->acted, &sim->acted_capacity, sim->acted_count + 1,
+                                        sizeof *sim->acted);
+        sim->acted[sim->acted_count++] = hit->id;
+    }
     if (hit->action == RAFT_BREAK_FREEZE) {
         sim->hit = *hit;
         sim->has_hit = true;

@@ -76,6 +76,9 @@ struct raft_sim {
     bool is_frozen;                                /* all nodes */
     bool has_hit;                                  /* a breakpoint has frozen the cluster */
     struct raft_hit hit;                           /* of that breakpoint */
+    uint64_t *acted; /* owned: ids of the breakpoints that have acted since the last thaw */
+    size_t acted_count;
+    size_t acted_capacity;
     bool must_stop;    /* after a hit: the next raft_sim_step() returns false */
     bool is_looking;   /* inside the function of a breakpoint, which must not run or change nodes */
     uint64_t arrivals; /* counts the inputs that had to wait at a gate */
@@ -112,6 +115,8 @@ void raft_sim_apply_freeze(struct raft_sim_process *process);
 
 /* breaks.c */
 struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process);
+/* Has this breakpoint acted since the last thaw? 0 = any. It may have been removed since. */
+bool raft_sim_has_acted(const struct raft_sim *sim, uint64_t number);
 
 /* network.c */
 void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packet,

@@ -82,14 +82,18 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
     } else if (id != RAFT_SIM_ALL && raft_sim_process(sim, id)->is_frozen) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is thawed");
     }
+    bool has_thawed = sim->is_frozen;
     sim->is_frozen = sim->is_frozen && id != RAFT_SIM_ALL; /* Only ALL thaws the cluster. */
     sim->must_stop = false;
     sim->has_hit = sim->has_hit && sim->is_frozen;
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
         struct raft_sim_process *process = raft_sim_process(sim, i);
-        process->is_frozen = process->is_frozen && id != RAFT_SIM_ALL && id != i;
+        bool is_named = id == RAFT_SIM_ALL || id == i;
+        has_thawed |= process->is_frozen && is_named;
+        process->is_frozen &= !is_named;
         update_clock(process);
     }
+    sim->acted_count = has_thawed && !sim->is_frozen ? 0 : sim->acted_count;
     for (raft_id i = 1; i <= sim->options.nodes && !sim->has_hit; i++) {
         update_gate(raft_sim_process(sim, i));
     }

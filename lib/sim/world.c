@@ -127,6 +127,7 @@ void raft_sim_destroy(struct raft_sim **sim)
     raft_sim_queue_finish(&old->queue);
     free(old->processes);
     free(old->links);
+    free(old->acted);
     raft_sim_clients_finish(old);
     raft_sim_calls_finish(old);
     free(old);

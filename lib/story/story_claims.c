@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "raft/known.h"
 #include "story/story.h"
+#include "view/condition_term.h"
 
 enum { TERMS_MAX = 4096 }; /* Raft terms in "log=1,1,2" */
 
@@ -21,6 +22,7 @@ struct claim {
     bool is_up;
     const struct raft_node_status *status; /* only `unknown` is set if it is down */
     bool holds;
+    bool is_hidden;   /* a substate that a program's messages never show */
     char actual[400]; /* the actual state, for the message */
 };
 
@@ -171,7 +173,7 @@ static bool is_unknown(const struct claim *claim)
     }
     for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
-            return (claim->status->unknown & needs[i].field) != 0;
+            return (claim->status->unknown & needs[i].field) != 0 || claim->is_hidden;
         }
     }
     return false;
@@ -384,6 +386,7 @@ static bool judge_substate(struct raft_story *story, struct claim *claim, const 
     for (int i = 0; i < RAFT_SUBSTATE_COUNT; i++) {
         if (strcmp(value, raft_substate_name((enum raft_substate)i)) == 0) {
             claim->holds = (mask >> i & 1) != 0;
+            claim->is_hidden = story->guest != NULL && !raft_condition_can_infer((uint64_t)i);
             return true;
         }
     }

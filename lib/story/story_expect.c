@@ -22,15 +22,41 @@ struct expectation {
 
 static struct raft_view view; /* static because it is large */
 
+static int measure_converged(int argc, const char *const *argv)
+{
+    return argc > 0 && strcmp(argv[0], "converged") == 0 ? 1 : 0;
+}
+
+/* Are the words a valid condition of `wait` with `not`, `&` or `|`? Then they are grouped as there:
+ * in "not leader term=9", term=9 is no claim about the leader. */
+static bool is_combined_as_in_wait(int argc, const char *const *argv)
+{
+    struct raft_condition *condition = NULL;
+    char unused[TEXT_BYTES];
+    bool is_combined = false;
+    bool is_valid =
+        raft_condition_parse(argc, argv, 0, &condition, unused, sizeof unused) == RAFT_OK &&
+        raft_condition_check(condition, &view, unused, sizeof unused) == RAFT_OK;
+    for (uint32_t i = 0; is_valid && i < condition->terms_count; i++) {
+        const struct raft_condition_term *term = &condition->terms[i];
+        is_combined |= term->negated || term->join != RAFT_CONDITION_CLAUSE;
+    }
+    raft_condition_free(&condition);
+    return is_combined;
+}
+
 /* Parses the words from expectation->first up to `end` into expectation->condition. */
 static bool parse(struct expectation *expectation, unsigned end)
 {
     struct raft_story *story = expectation->story;
     char message[TEXT_BYTES];
+    int argc = (int)(end - expectation->first);
+    const char *const *argv = (const char *const *)story->words + expectation->first;
     raft_story_view(raft_story_world(story), &view);
-    if (raft_condition_parse_with(raft_story_measure_term, (int)(end - expectation->first),
-                                  (const char *const *)story->words + expectation->first,
-                                  &expectation->condition, message, sizeof message) != RAFT_OK ||
+    raft_condition_extension *measure =
+        is_combined_as_in_wait(argc, argv) ? measure_converged : raft_story_measure_term;
+    if (raft_condition_parse_with(measure, argc, argv, &expectation->condition, message,
+                                  sizeof message) != RAFT_OK ||
         raft_condition_check(expectation->condition, &view, message, sizeof message) != RAFT_OK) {
         return raft_story_fail(story, "%s; see CONDITIONS in raftctl-story(7)", message);
     }
@@ -44,7 +70,6 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
                         struct raft_story_judgement *result)
 {
     struct raft_story *story = expectation->story;
-    const struct raft_hit *hit = raft_sim_hit(story->sim);
     if (term->kind == RAFT_CONDITION_EXTENSION) {
         bool good = raft_story_judge_term(story, expectation->first + (unsigned)term->first,
                                           expectation->first + (unsigned)term->end, result);
@@ -53,7 +78,13 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
         return good;
     }
     if (term->kind == RAFT_CONDITION_BREAK) {
-        term->seen = hit != NULL && (term->number == 0 || term->number == hit->id);
+        term->seen = raft_sim_has_acted(story->sim, term->number);
+    }
+    /* After a restart, an append that was still on its way can commit old entries once more. */
+    if (term->is_relative && !term->seen && story->guest == NULL && !story->sim->has_forgotten) {
+        raft_index committed = story->sim->audit->committed.count;
+        term->base = committed > view.commit ? committed : view.commit;
+        term->seen = true;
     }
     term->seen_count = 0;
     for (raft_id id = 1; term->kind == RAFT_CONDITION_SUBSTATE && id <= story->options.nodes;
@@ -61,9 +92,6 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
         if ((raft_sim_process(story->sim, id)->seen >> term->number & 1) != 0) {
             term->seen_ids[term->seen_count++] = id;
         }
-    }
-    if (term->id > story->options.nodes) {
-        return raft_story_fail(story, "no such node: n%u", term->id);
     }
     return term->kind != RAFT_CONDITION_EVENT ||
            raft_story_fail(story, "a story has no condition event: its trace shows what happens");

@@ -42,15 +42,18 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
     }
 }
 
-/* For a node that is down. Its incarnation matches no life so far, so it is not current. */
+/* For a node that is down. Its incarnation matches no life so far, so it is not current. As in a
+ * real cluster it keeps its last commit index, although its disk may have a lower one. */
 static struct raft_shm_node make_record_from_disk(const struct raft_sim_process *process)
 {
     const struct raft_chain *chain = &process->facts->disk.chain;
+    raft_index shown = process->facts->commit;
+    raft_index stored = process->facts->disk.commit;
     return (struct raft_shm_node){.incarnation = process->lives + 1,
                                   .id = process->id,
                                   .term = process->facts->disk.term,
                                   .vote = process->facts->disk.vote,
-                                  .commit = process->facts->disk.commit,
+                                  .commit = shown > stored ? shown : stored,
                                   .unknown = process->unknown,
                                   .first = 1,
                                   .last = chain->count,
@@ -129,6 +132,7 @@ void raft_story_view(struct raft_sim *sim, struct raft_view *view)
     view->now = sim->now;
     view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);
     view->cluster.election_timeout = sim->options.election_timeout;
+    view->cluster.lacks = sim->guest != NULL ? RAFT_CAN_REPORT : 0;
     view->nodes_count = sim->options.nodes;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         read_node(&sim->processes[i], &view->nodes[i]);

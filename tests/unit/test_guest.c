@@ -241,6 +241,17 @@ static void no_claim_is_true_or_false_that_the_messages_do_not_show(void **state
     }
 }
 
+static void a_substate_that_no_message_can_show_is_unknown(void **state)
+{
+#define SENT ASK("n1") "expect n1 substate=sent_heartbeat not substate n1=voting\n"
+    (void)state;
+    open_guest(":", "append n3 1");
+    expect_failure(SENT "expect not n1 substate=disk_full", RAFT_GUEST_RUNS,
+                   "do not show whether it is substate=disk_full");
+    expect_failure(SENT "expect not substate n1=disk_full", RAFT_GUEST_RUNS,
+                   "messages and probes do not show this substate");
+}
+
 /* After a pause, a program handles the waiting messages with the last time that it was given. */
 static void an_expectation_does_not_change_the_run(void **state)
 {
@@ -264,6 +275,7 @@ int main(void)
         TEST(each_end_of_a_program_stops_the_world),
         TEST(hints_fit_the_checker_and_the_steps),
         TEST(no_claim_is_true_or_false_that_the_messages_do_not_show),
+        TEST(a_substate_that_no_message_can_show_is_unknown),
         TEST(an_expectation_does_not_change_the_run),
     };
     return cmocka_run_group_tests(tests, enter_folder, leave_folder);

@@ -118,7 +118,9 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nstart n1 n2\nrun until converged", "3: timed out: not true: converged"},
     {"nodes 3\nstart all\nrun until leader\nfreeze n1\nexpect frozen leader",
      "5: not true: frozen"},
-    {"nodes 3\nexpect not leader=n4", "2: no such node: n4"},
+    {"nodes 3\nexpect leader=n4", "2: not true: leader=n4"},
+    {"nodes 3\nstart all\nrun for 1s\nexpect not leader term=9", "4: not true: not leader (l"},
+    {"nodes 3\nstart all\nrun for 1s\nexpect healed | leader commit=7", "4: not true: commit=7"},
     {"nodes 3\nexpect up nobody", "2: not a node: nobody"},
     {"nodes 3\nexpect event x", "2: a story has no condition event"},
     {"nodes 3\nexpect calm", "2: no such condition: \"calm\""},
@@ -212,6 +214,14 @@ static void stories_have_the_conditions_of_wait(void **state)
         ("nodes 3\nstart all\nrun until leader term=1\nkill leader\nrun until leader term=2+"),
         "nodes 1 beat=90ms\nstart n1\nrun until leader\nrun until stable within=200ms\n",
         "nodes 3\nbreak add role=leader\nstart all\nrun until break=b1\nexpect not break=b2\n",
+        ("nodes 3\nstart all\nrun for 1s\nexpect leader!=n9\nexpect not leader up term=9\n"
+         "kill all\nexpect commit=1\nexpect not leader term=1\nwipe all\nexpect commit=0"),
+        ("nodes 3\nstart all\nrun until leader\nrun for 1s\nkill all\nstart all\n"
+         "run until commit+1\nexpect commit=2"),
+        ("nodes 3\nstart all\nbreak add before-send --then mark\nrun until break=b1\nthaw\n"
+         "expect break not break=b2\nbreak rm b1\nfreeze n1\nthaw n1\nexpect not break"),
+        ("nodes 3\nstart all\nbreak add before-send\nrun until break\nbreak rm b1\nstep\n"
+         "expect break=b1\nthaw\nexpect not break"),
     };
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
