@@ -253,14 +253,19 @@ static bool resends_earlier_entries(const struct raft_facts *facts,
 }
 
 /* Keeps the earliest request of the newest term that the program has accepted. A refusal sets
- * `prev` to 0, because the leader then has a reason to go back. */
-static void note_answered(struct raft_program_accepted *accepted,
+ * `prev` to 0, because the leader then has a reason to go back. That includes a refused request of
+ * an older term: the reply has the present term, so the leader may take it for a new one. */
+static void note_answered(struct raft_program_accepted *accepted, raft_term reply_term,
                           const struct raft_program_request *request, bool is_yes)
 {
-    raft_index prev = is_yes ? request->prev.index : 0;
-    if (request->term > accepted->term ||
-        (request->term == accepted->term && prev < accepted->prev)) {
-        *accepted = (struct raft_program_accepted){request->term, prev, request->id};
+    raft_term term = request != NULL && request->term > reply_term ? request->term : reply_term;
+    if (!is_yes) {
+        accepted->term = term > accepted->term ? term : accepted->term;
+        accepted->prev = 0;
+    } else if (request != NULL &&
+               (term > accepted->term ||
+                (term == accepted->term && request->prev.index < accepted->prev))) {
+        *accepted = (struct raft_program_accepted){term, request->prev.index, request->id};
     }
 }
 
@@ -280,14 +285,14 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
     }
     const struct raft_program_request *request =
         raft_program_requests_find(is_sent ? &peer->received : &peer->sent, message);
-    if (request == NULL || request->is_snapshot || message->reply_to < 0) {
-        return false;
+    if (request != NULL && (request->is_snapshot || message->reply_to < 0)) {
+        request = NULL; /* Only a refusal counts then. */
     }
-    bool is_yes = meaning->append_reply.ok && meaning->term <= request->term;
+    bool is_yes = meaning->append_reply.ok && (request == NULL || meaning->term <= request->term);
     if (is_sent) {
-        note_answered(&peer->accepted, request, is_yes);
+        note_answered(&peer->accepted, meaning->term, request, is_yes);
     }
-    return is_yes && contradicts_itself(message, request);
+    return is_yes && request != NULL && contradicts_itself(message, request);
 }
 
 bool raft_facts_ignores_replies(const struct raft_program_names *names)
