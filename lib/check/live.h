@@ -129,5 +129,6 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result);
 const char *raft_live_name(enum raft_live_check check);    /* "election_safety" */
 const char *raft_live_meaning(enum raft_live_check check); /* a sentence for people */
+const char *raft_live_causes(enum raft_live_check check);  /* usual in a program; NULL = none */
 
 #endif

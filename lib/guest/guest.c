@@ -337,6 +337,7 @@ void raft_guest_judge(struct raft_guest *guest)
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
             guest->report.verdict = raft_json_object();
             raft_json_add_string(guest->report.verdict, "rule", raft_live_meaning(checks[i]));
+            raft_json_add_string(guest->report.verdict, "causes", raft_live_causes(checks[i]));
             add_proof(guest, &result);
             raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(checks[i]), result.text);
         }

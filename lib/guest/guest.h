@@ -51,8 +51,8 @@ enum raft_guest_stop {
 /* What the newest world has shown. */
 struct raft_guest_report {
     enum raft_guest_stop stop;
-    /* BROKEN: as of raft_adapter_describe(); only "rule" and "messages" after a comparison of
-     * nodes. */
+    /* BROKEN: as of raft_adapter_describe(); only "rule", "causes" and "messages" after a
+     * comparison of nodes. */
     struct raft_json *verdict;
     uint32_t rule;                 /* 1 + its enum raft_program_rule; 0 = there is no verdict */
     char errors[RAFT_GUEST_TEXT];  /* ENDED: stderr of the program's last turn */

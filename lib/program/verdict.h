@@ -14,7 +14,8 @@
       "term stays; a thread asks for votes with a term that it has read too late")                 \
     X(VOTE_KEPT, PROMISES, "a server keeps its one vote of a term across a restart (figure 2)",    \
       "the vote is not stored before the answer, or is not read at the start; request_vote "       \
-      "compares votedFor wrongly, clears it although the term stays, or grants an older term")     \
+      "compares votedFor wrongly, clears it although the term stays, or grants an older term; "    \
+      "the term is not stored with the vote")                                                      \
     X(TERM_KEPT, PROMISES, "currentTerm is on stable storage before a server answers (figure 2)",  \
       "the term is not stored before the answer, or is not read at the start; a request of an "    \
       "older term is not refused")                                                                 \
@@ -30,7 +31,8 @@
     X(UP_TO_DATE, COMPLETENESS,                                                                    \
       "a server votes only for a log that is at least as up-to-date as its own (section 5.4.1)",   \
       "request_vote does not compare the last terms first and then the last indexes; the voter "   \
-      "has lost entries")                                                                          \
+      "has lost entries: in a restart, or by an append_entries that came late or has an older "    \
+      "term")                                                                                      \
     X(LAST_ENTRY, COMPLETENESS,                                                                    \
       "a candidate sends the index and term of its last entry (figure 2)",                         \
       "after a snapshot the length of the array is not the last index; entries were lost")         \
@@ -53,7 +55,8 @@
     X(COMMIT_MAJORITY, COMPLETENESS, "an entry is committed when a majority has it (section 5.3)", \
       "matchIndex is set from the present length of the log and not from the request; it is not "  \
       "reset after an election; an answer of an older term or a doubled one is counted; after a "  \
-      "snapshot a place in the array is compared with an index")                                   \
+      "snapshot a place in the array is compared with an index; the majority is too small "        \
+      "(it must be more than half of all nodes)")                                                  \
     X(COMMIT_TERM, COMPLETENESS,                                                                   \
       "a leader never commits entries of older terms by counting replicas (section 5.4.2)",        \
       "the leader does not check that the entry has its current term; matchIndex is not reset "    \
@@ -61,11 +64,13 @@
     X(COMMITTED_STAY, STATE_MACHINE, "later leaders have every committed entry (figure 3)",        \
       "the mistake is an earlier one: a vote for an older log, a commit without a majority or of " \
       "an older term, or entries that were lost in a restart; or a leader sends an old entry "     \
-      "with its own term")                                                                         \
+      "with its own term; or a follower deletes entries that do not conflict, or accepts "         \
+      "append_entries of an older term")                                                           \
     X(SAME_COMMAND, STATE_MACHINE,                                                                 \
       "no two servers apply different entries at one index (figure 3)",                            \
       "a follower commits beyond the last entry of the message; a leader commits too early; a "    \
-      "snapshot and entries are applied in the wrong order")                                       \
+      "snapshot and entries are applied in the wrong order; a follower does not compare "          \
+      "prev_log_term")                                                                             \
     X(UNCOMPARED, STATE_MACHINE,                                                                   \
       "a follower commits at most up to the last new entry of the message (figure 2)",             \
       "it takes the minimum of leaderCommit and the length of its log, or commits although it "    \

@@ -103,13 +103,6 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
  * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
-    static const struct raft_view_rule rules[RAFT_LIVE_COUNT] = {
-        [RAFT_LIVE_ELECTION].causes = "a node votes twice; a candidate counts votes of an older "
-                                      "term; a leader takes a higher term and does not step back; "
-                                      "a node forgets its term or vote in a restart",
-        [RAFT_LIVE_LOG_MATCHING].causes =
-            "a follower appends entries that it has already, or at the end of its log and not "
-            "after prev_log_index; a leader sends entries that do not follow prev_log_index"};
     struct raft_json *notes[RAFT_NODES_MAX];
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         notes[slot] = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, slot);
@@ -127,7 +120,8 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         raft_live_result(checks->live, check, &result);
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
         bool runs_program = notes[0] != NULL;
-        raft_view_checks_accuse(checks, shm, check, failure, runs_program ? &rules[check] : NULL);
+        const struct raft_view_rule rule = {.causes = raft_live_causes(check)};
+        raft_view_checks_accuse(checks, shm, check, failure, runs_program ? &rule : NULL);
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_json_free(&notes[slot]);

@@ -39,6 +39,7 @@ const struct raft_view_rule chaos_wrong_answers = {
         "a write is answered before it is committed, or after its entry was replaced\n"
         "a read does not go through the log, so a follower or an old leader answers it\n"
         "a follower stores or applies other entries than it was sent, and leads later\n"
+        "a follower does not compare prev_log_term, so it keeps entries that the leader lacks\n"
         "a restarted node does not apply its whole log again\n"
         "the store loses a value, or a node leaves out entries when it applies them\n"
         "a request is applied twice: a node passes it on, and the node or the link repeats it "
