@@ -9,7 +9,8 @@
 #   goals          each is a sentence, with the commands and `expect` lines of a script that prove it. It says no more than
 #                  they prove, whatever way the student took. In a pattern, only [[:space:]] matches the end of a line.
 #                  Each goal is judged alone, so one that refers to another goal must repeat the proof of that one.
-#                  A proof must not rest on a missing event: old ones are overwritten
+#                  A proof must not rest on a missing event: old ones are overwritten. It must allow the events that do not
+#                  matter to it, such as "frozen: n3", or that of poke, which has the type cluster
 #   lesson         printed when all goals are reached; true of Raft, and no claim about this run
 #   questions      each with its answer
 
@@ -92,7 +93,7 @@
       - events --type trace
       - expect "forced by the start state"
       - events --type cluster,freeze,role
-      - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].* role .*)*[[:space:]].*candidate -> leader"'
+      - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].*( role | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].*candidate -> leader"'
   lesson: >-
     The column VOTE shows for whom each node has voted in its term.
   questions:
@@ -132,7 +133,7 @@
       - events --type command
       - expect "held drop n4."
       - events --type cluster,freeze,role
-      - 'expect ~"cluster created([[:space:]].* (role |freeze +frozen).*)*[[:space:]].*candidate -> leader"'
+      - 'expect ~"cluster created([[:space:]].*( role | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].*candidate -> leader"'
   lesson: >-
     Only a new term ends a tie, because each node has a new vote in it.
   questions:
@@ -180,7 +181,7 @@
       - log n1 2..2
       - 'expect ~" put x 2$"'
       - events --type cluster,freeze,substate
-      - 'expect ~"cluster created([[:space:]].* substate .*)*[[:space:]].*- +freeze +frozen(([[:space:]].*( freeze | substate +[^p ]).*)*[[:space:]].*- +freeze +frozen)?([[:space:]].* substate .*)*[[:space:]].* substate +prepared"'
+      - 'expect ~"cluster created([[:space:]].* substate .*)*[[:space:]].*- +freeze +frozen(([[:space:]].*( freeze | substate +[^p ]|[-0-9] +cluster +[^s ]).*)*[[:space:]].*- +freeze +frozen)?([[:space:]].*( substate | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].* substate +prepared"'
     All nodes are up, follow one leader, and have applied x=2 and the rest of its log.:
       [log n1, 'expect ~" put x 2$"', assert converged "up all"]
   lesson: >-
@@ -214,7 +215,7 @@
   goals:
     n3 has deleted entries while time was frozen.:
       - events --type cluster,freeze,trace
-      - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].* trace .*)*[[:space:]].*n3 +trace +log truncated"'
+      - 'expect ~"(cluster created|- +freeze +frozen)([[:space:]].*( trace | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].*n3 +trace +log truncated"'
     All three logs begin with the terms 1 1 3 3.: [log, 'expect 3 times ~"^n[1-3] +[0-9]+ +1 1 3 3"']
   lesson: >-
     A follower deletes the first entry that conflicts with the log of the leader, and all entries after it.
@@ -410,7 +411,7 @@
     n1 was removed after two of the four voters had been down at the same time.:
       - events --type trace,process,cluster
       # The members must not change before the second node is down.
-      - 'expect ~"-> 4 voters([[:space:]].*( process | trace +[^m ]|-> 4 voters|n4 is a ).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped).*([[:space:]].*(stopping| trace +[^m ]|-> 4 voters|n4 is a ).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
+      - 'expect ~"-> 4 voters([[:space:]].*( process | trace +[^m ]|-> 4 voters|n4 is a |was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped).*([[:space:]].*(stopping| trace +[^m ]|-> 4 voters|n4 is a |was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
     n1 is no member.: [member ls, 'expect 0 times ~"^n1 "']
     Another node than n1 leads. All members are up, and have applied its whole log.: [assert leader!=n1 converged "up all"]
   lesson: >-

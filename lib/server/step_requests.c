@@ -481,9 +481,15 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
     (void)snprintf(step->text, sizeof step->text, "was edited by hand");
     problem = edit_node(server, &edit);
     if (problem != NULL) {
+        uint32_t max = server->options.node.limits.batch_max;
+        char limit[96] = "";
+        if (edit.append_count > max) {
+            (void)snprintf(limit, sizeof limit,
+                           " (entries_per_append allows %u in one poke; use several)", max);
+        }
         raft_step_cancel(step);
-        return raft_control_fail("poke", EXIT_FALSE, "n%u cannot have this state: %s", self,
-                                 problem);
+        return raft_control_fail("poke", EXIT_FALSE, "n%u cannot have this state: %s%s", self,
+                                 problem, limit);
     }
     publish_edit(server);
     return raft_step_end(step, raft_shm_seq(server->options.shm));

@@ -142,6 +142,22 @@ after() {
   assert_line --partial "MISSING: n1 was removed after two"
 }
 
+@test "poke and the freeze of one node are no thaw, and a check that fails names the edit" {
+  after 3 1 "poke n1 vote=n2"
+  assert_line --partial "A node was edited with poke."
+  wait_for "event was edited by hand" --after 0
+  raftctl step --until leader
+  raftctl lab 3 --check
+  after 5 1 "freeze n3"
+  refute_output --partial "poke"
+  run -1 raftctl poke n3 log=1,1,3,3
+  assert_output --partial "entries_per_append allows 1 in one poke"
+  raftctl poke n2 term=3 vote=n1
+  wait_for "event was edited by hand" --after 0
+  raftctl step --until converged
+  raftctl lab 5 --check
+}
+
 @test "exercise 1: the write that has waited must be x=3" {
   after 1 1 thaw "put x 2" "kill followers" "put y 3 -t 3 || true" "start down" "wait converged" "put x 3" "wait converged"
   assert_line --partial "MISSING: The log of n2 has x=1, then x=2, then x=3"

@@ -280,6 +280,12 @@ static int check_goals(struct lab *lab)
         print_paragraph("\nDone. ", get_text(lab->exercise, "lesson"));
         return EXIT_DONE;
     }
+    (void)run_line(lab, "status --json"); /* It fails without a leader, but still prints. */
+    if (run_line(lab, "expect '\"edited\":true'") == EXIT_DONE) {
+        print_paragraph("\nNote:    ",
+                        "A node was edited with poke. The check expects the terms and "
+                        "indexes of the start, so it may miss what you did.");
+    }
     print_paragraph("\nNot done yet. The task: ", get_text(lab->exercise, "task"));
     printf("raftctl lab %u --text says what to try, and how to begin again.\n", number);
     return EXIT_FALSE;
