@@ -342,12 +342,14 @@ static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
 }
 
 /* Sets record.waiting. For a leader with uncommitted entries it is the time since which the commit
- * index has not moved. For other nodes it is the result of find_folder_wait(). */
+ * index has not moved. For other nodes it is the result of find_folder_wait(), also for a leader
+ * whose entries are all of older terms: it must not commit them (Raft paper 5.4.2). */
 static void update_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
                            raft_time now)
 {
     uint64_t *waiting = &publisher->record.waiting;
-    bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit;
+    bool is_older = core->last_term != 0 && core->last_term < core->term; /* 0 = unknown */
+    bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit && !is_older;
     bool has_no_time = *waiting == 0 || *waiting > now; /* RAFT_SHM_WAITS_ values are huge */
     if (!has_uncommitted) {
         *waiting = find_folder_wait(publisher->node, core->leader);

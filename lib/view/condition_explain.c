@@ -60,6 +60,11 @@ static void print_converged(const struct raft_view *view, FILE *file)
     if (knows_indexes && leader->node.last > leader->node.commit) {
         fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed",
                 leader->node.last);
+        if (leader->node.last_term != 0 && leader->node.last_term < leader->node.term) {
+            fputs(". That is correct: it is of an older term, so it is committed only with an "
+                  "entry of the leader's term (section 5.4.2). A write, such as put, adds one",
+                  file);
+        }
     }
 }
 

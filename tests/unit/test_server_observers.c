@@ -288,13 +288,17 @@ static void a_leader_waits_since_its_commit_index_last_moved(void **state)
     static const struct {
         raft_index commit, last;
         raft_time now, waiting;
-    } rows[] = {{5, 5, 10, 0}, {5, 6, 20, 20}, {5, 7, 30, 20}, {6, 7, 40, 40}, {7, 7, 50, 0}};
+        raft_term last_term; /* Entries of an older term need not be committed. 0 = unknown */
+    } rows[] = {{5, 5, 10, 0, 0}, {5, 6, 20, 20, 0}, {5, 7, 30, 20, 2}, {6, 7, 40, 40, 2},
+                {7, 7, 50, 0, 2}, {7, 8, 60, 0, 1},  {7, 9, 70, 70, 2}};
     struct raft_server_publisher *publisher = &world.server->publisher;
     (void)state;
     publisher->comms = world.udp;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         given.core = (struct raft_status){
             .role = RAFT_ROLE_LEADER, .leader = ID, .commit = rows[i].commit, .last = rows[i].last};
+        given.core.term = 2;
+        given.core.last_term = rows[i].last_term;
         publisher->is_dirty = true;
         raft_server_publish(publisher, rows[i].now);
         assert_int_equal(publisher->record.waiting, rows[i].waiting);
