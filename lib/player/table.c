@@ -459,12 +459,13 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
 static void write_fault_changes(struct raft_player *player)
 {
     const struct raft_sim *sim = player->story.sim;
+    bool is_new_world = player->shown_world != player->story.worlds;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &sim->faults.list[i];
         uint64_t id = fault->until == 0 || sim->now < fault->until ? fault->id : 0; /* 0 = none */
-        if (player->faults[i].id != 0 &&
-            (player->faults[i].id != id || player->shown_world != player->story.worlds)) {
-            write_fault(player, player->faults[i], RAFT_SHM_CHANGE_HEALED);
+        if (player->faults[i].id != 0 && (player->faults[i].id != id || is_new_world)) {
+            write_fault(player, player->faults[i],
+                        is_new_world ? RAFT_SHM_CHANGE_NODE_LEFT : RAFT_SHM_CHANGE_HEALED);
             player->faults[i].id = 0;
         }
         if (player->faults[i].id != id) {

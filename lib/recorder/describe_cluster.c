@@ -11,7 +11,8 @@
 
 void raft_describe_start(const struct raft_recording *recording, struct raft_describe *out)
 {
-    const struct raft_terms *log = &recording->past.nodes[0].log;
+    const struct raft_terms *log =
+        &raft_scene_find(&recording->past, recording->facts.list[0].node)->log;
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool are_logs_equal = true;
     bool are_logs_known = true;
@@ -19,7 +20,8 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
         SAY("raftctl begins to watch %s.", group.names);
         return;
     }
-    for (uint32_t i = 0; i < recording->past.count; i++) {
+    for (uint64_t left = group.places; left != 0; left &= left - 1) {
+        int i = __builtin_ctzll(left);
         const struct raft_terms *other = &recording->past.nodes[i].log;
         are_logs_known &= raft_scene_reports_log(&recording->past.nodes[i]);
         are_logs_equal &=

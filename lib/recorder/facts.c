@@ -52,6 +52,11 @@ bool raft_facts_are_busy(const struct raft_recording *recording)
     return recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_BUSY;
 }
 
+bool raft_facts_are_starts(const struct raft_recording *recording)
+{
+    return recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START;
+}
+
 /* Returns the place at which the step of this fact begins. That is the node's last input (a message
  * or timeout) if no earlier step includes it, else the end of the changes. */
 static size_t find_step_begin(struct raft_recording *recording, const struct raft_fact *fact)

@@ -183,7 +183,7 @@ void raft_recording_set(struct raft_recording *recording, enum raft_recording_ki
 }
 
 /* `infos` has the order of the nodes in the scene, so a new node moves the later ones up. */
-struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id)
+static struct raft_recording_info *take_info(struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (node != NULL) {
@@ -207,6 +207,16 @@ struct raft_recording_info *raft_recording_info(struct raft_recording *recording
     memmove(info + 1, info, (count - place) * sizeof *info);
     *info = (struct raft_recording_info){.id = id, .input = recording->count};
     return info;
+}
+
+/* The first node brings all members along: a majority also counts those that have not started. */
+struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id)
+{
+    uint32_t missing = recording->present.count == 0 ? recording->members.count : 0;
+    for (uint32_t i = 0; i < missing; i++) {
+        (void)take_info(recording, recording->members.members[i].id); /* All members fit. */
+    }
+    return take_info(recording, id);
 }
 
 struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info, raft_id id)

@@ -50,7 +50,7 @@ void raft_recording_update_sides(struct raft_recording *recording)
 }
 
 /* Records the sides after a fault begins or ends. If they cannot show the fault, records its text
- * too. A simulation of our own Raft needs no text: the comments of its story describe the fault. */
+ * too. */
 static void record_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
@@ -65,11 +65,10 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
     recording->sides = data->network;
     recording->has_hidden_cuts = has_hidden_cuts;
     raft_recording_update_sides(recording);
-    /* A user's program is recognized by its unknown election timer. */
-    bool runs_program = recording->present.count > 0 &&
-                        !raft_scene_knows(&recording->present.nodes[0], RAFT_KNOWN_TIMER);
-    bool may_describe = !recording->is_simulated || (data->detail[0] != '\0' && runs_program);
-    if (needs_text && may_describe && data->change != RAFT_SHM_CHANGE_EXTENDED) {
+    /* A simulated fault may cut only spare nodes, or belong to the former cluster of a story. */
+    bool is_elsewhere = recording->is_simulated &&
+                        (data->detail[0] == '\0' || data->change == RAFT_SHM_CHANGE_NODE_LEFT);
+    if (needs_text && !is_elsewhere && data->change != RAFT_SHM_CHANGE_EXTENDED) {
         fact.has_hidden_cuts = has_hidden_cuts && has_begun;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
@@ -94,9 +93,8 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     }
     raft_recording_advance(recording, time);
     recording->hit = is_frozen ? recording->hit : 0;
-    bool is_start_step =
-        recording->facts.count > 0 && recording->facts.list[0].kind == RAFT_FACT_START;
-    if (is_frozen && !recording->is_simulated && recording->hit == 0 && is_start_step) {
+    if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
+        raft_facts_are_starts(recording)) {
         /* A real node is frozen while the step of a start collects facts. A new fact could end that
          * step before the loaded logs are in it, so only the scene changes. */
         raft_recording_change(recording, &change);
@@ -321,7 +319,7 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
         raft_facts_add(recording, &fact);
     }
     recording->lacks_configs &= is_initial; /* A later configuration clears it. */
-    for (uint32_t i = 0; i < config->count && !is_initial; i++) {
+    for (uint32_t i = 0; i < config->count; i++) {
         (void)raft_recording_info(recording, config->members[i].id); /* adds a new node */
     }
     show_config(recording, index, config);

@@ -308,7 +308,8 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         role = info->paused >= RAFT_SCENE_FOLLOWER ? info->paused : RAFT_SCENE_FOLLOWER;
         fact.process = RAFT_FACT_RESUMES;
     } else if (is_up && role == RAFT_SCENE_DOWN) {
-        bool is_first = (recording->is_simulated || recording->is_whole) && recording->steps == 0;
+        bool is_first = (recording->is_simulated || recording->is_whole) &&
+                        (recording->steps == 0 || raft_facts_are_starts(recording));
         role = RAFT_SCENE_FOLLOWER;
         info->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
         show_whether_role_is_known(recording, node);

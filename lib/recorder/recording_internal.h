@@ -230,6 +230,8 @@ void raft_facts_expire(struct raft_recording *recording, uint64_t time);
 void raft_facts_end_step(struct raft_recording *recording, size_t place);
 /* Is the cluster too busy to tell each message? */
 bool raft_facts_are_busy(const struct raft_recording *recording);
+/* Is the open step the one in which the first nodes start? */
+bool raft_facts_are_starts(const struct raft_recording *recording);
 
 /* describe.c: writes the sentences of a step, from the facts and the state after it. Returns false
  * if there is nothing to tell. */

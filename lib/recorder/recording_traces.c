@@ -95,11 +95,19 @@ static bool is_recorded(const struct raft_fact *answer)
     return answer->last != 0;
 }
 
+/* Returns NULL for a node that has shown no state: a story may forge a request in its name. */
+static const struct raft_scene_node *find_candidate(const struct raft_recording *recording,
+                                                    raft_id id)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    return node != NULL && (node->role != RAFT_SCENE_DOWN || node->term > 0) ? node : NULL;
+}
+
 /* Adds the reason that the scene shows to one voter's answer, and records it. */
 static void record_answer(struct raft_recording *recording, struct raft_fact *answer,
                           const struct raft_scene_node *voter)
 {
-    const struct raft_scene_node *candidate = raft_scene_find(&recording->present, answer->peer);
+    const struct raft_scene_node *candidate = find_candidate(recording, answer->peer);
     if (answer->refusal == REFUSAL(VOTED)) {
         answer->voted_for = find_other_vote(answer, voter);
     } else {
@@ -145,7 +153,7 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
 {
     raft_id id = raft_shm_peer_of(event); /* of the candidate */
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    const struct raft_scene_node *candidate = raft_scene_find(&recording->present, id);
+    const struct raft_scene_node *candidate = find_candidate(recording, id);
     bool is_yes = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED;
     const struct raft_scene_node *term_source = candidate != NULL ? candidate : node;
     struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,

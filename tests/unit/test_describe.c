@@ -64,10 +64,13 @@ static void a_start_compares_only_logs_that_are_reported(void **state)
     expect(FACT(START, 4, .is_watched = 1), "raftctl begins to watch n4.", "");
     add(FACT(START, 2, .term = 0));
     expect(FACT(START, 4, .term = 0), "2 nodes start with equal logs.", "no leader yet");
-    raft_scene_append(&nodes[3], 1, 4, 1);
+    raft_scene_append(&nodes[3], 1, 4, 1); /* n8 does not start. */
+    add(FACT(START, 2, .term = 0));
+    expect(FACT(START, 4, .term = 0), "2 nodes start with equal logs.", "no leader yet");
+    raft_scene_append(&nodes[1], 1, 4, 1);
     add(FACT(START, 2, .term = 0));
     expect(FACT(START, 4, .term = 0), "2 nodes start with different logs.", "no leader yet");
-    nodes[3].unknown = RAFT_KNOWN_TIMER;
+    nodes[1].unknown = RAFT_KNOWN_TIMER;
     add(FACT(START, 2, .term = 0));
     expect(FACT(START, 4, .term = 0), "2 nodes start.", "");
     expect(FACT(PROCESS, 4, .process = RAFT_FACT_FOUND_DOWN), "n4 is found down.", "No supervisor");

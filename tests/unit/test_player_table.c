@@ -98,7 +98,8 @@ static void note_event(void *context, const struct raft_shm_event *event)
         raft_text_append(output, sizeof output, "%u role %d %d %d|", event->node, (int)event->a,
                          (int)event->b, (int)event->c);
     } else if (event->data.change == RAFT_SHM_CHANGE_MADE ||
-               event->data.change == RAFT_SHM_CHANGE_HEALED) {
+               event->data.change == RAFT_SHM_CHANGE_HEALED ||
+               event->data.change == RAFT_SHM_CHANGE_NODE_LEFT) {
         raft_text_append(output, sizeof output, "%c%s|",
                          event->data.change == RAFT_SHM_CHANGE_MADE ? '+' : '-', event->data.kind);
     } else if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {

@@ -177,7 +177,8 @@ static void each_new_table_begins_a_new_stream(void **state)
         assert_int_equal(web_stream_find(&web.stream, 0), 0);
         assert_int_equal(web_stream_find(&web.stream, 1), end + 1 - data);
         assert_int_equal(web_stream_find(&web.stream, web.stream.offsets_count), web.stream.bytes);
-        assert_non_null(memmem(data, (size_t)(end - data), id == 2 ? "[\"n2\"]" : "[\"n4\"]", 6));
+        assert_non_null(memmem(data, (size_t)(end - data), "[\"n2\",\"n4\",\"n6\"]", 16));
+        assert_int_equal(memmem(data, web.stream.bytes, "\"node\",1,\"f", 11) != NULL, id == 2);
         raft_shm_close(&shm);
         assert_int_equal(unlink(running.table), 0);
         make_table();

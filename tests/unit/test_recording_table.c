@@ -279,6 +279,15 @@ static void a_watched_node_has_no_role_until_a_probe_shows_one(void **state)
     expect_why("n2 goes on.");
 }
 
+static void a_voter_counts_before_it_starts(void **state)
+{
+    (void)state;
+    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_UP);
+    expect("1 node starts.");
+    TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_UP);
+    expect_why("n2 starts. (2 of 3 voters run. An election or a commit needs 2.)");
+}
+
 static void probes_and_edits_replace_what_was_seen(void **state)
 {
     (void)state;
@@ -447,6 +456,7 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_watched_node_has_no_role_until_a_probe_shows_one, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_voter_counts_before_it_starts, set_up, tear_down),
         cmocka_unit_test_setup_teardown(probes_and_edits_replace_what_was_seen, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_fault_has_a_text_if_the_sides_do_not_show_it, set_up,
                                         tear_down),
