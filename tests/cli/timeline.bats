@@ -15,6 +15,16 @@ teardown() { cluster_down; }
   assert_line --regexp "^$new .*L"
 }
 
+@test "the strips of long ids begin below the first time" {
+  printf 'nodes:\n  - id: 1\n  - id: 100000\n' >"$BATS_TEST_TMPDIR/ids.yaml"
+  raftctl down --wipe --yes
+  raftctl up -f "$BATS_TEST_TMPDIR/ids.yaml" -d
+  run -0 raftctl timeline
+  assert_line --index 0 --regexp '^ {8}[0-9]'
+  assert_line --index 1 --regexp '^n1 {6}.{74}$'
+  assert_line --index 2 --regexp '^n100000 .{74}$'
+}
+
 @test "timeline --json lists the roles of each node, without gaps" {
   kill_leader
   run -0 raftctl --json timeline

@@ -11,7 +11,8 @@
 #include "print.h"
 #include "recorder/timeline.h"
 
-/* A name and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time. */
+/* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.
+ */
 enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
 
 static int run_timeline(struct call *call);
@@ -76,11 +77,11 @@ static void print_piece(const struct raft_timeline_span *span, uint32_t columns,
 
 /* Prints a node's line. Adjacent columns with the same letter and term form one piece. */
 static void print_strip(const struct raft_timeline *timeline, const struct raft_timeline_node *node,
-                        bool colour)
+                        int name_columns, bool colour)
 {
     struct raft_timeline_span piece = {.state = RAFT_TIMELINE_UNKNOWN};
     uint32_t begin = 0;
-    printf("n%-*u", NAME_COLUMNS - 1, node->id);
+    printf("n%-*u", name_columns - 1, node->id);
     for (uint32_t i = 0; i < STRIP_COLUMNS; i++) {
         uint64_t to = i + 1 < STRIP_COLUMNS ? column_time(timeline, i + 1) : UINT64_MAX;
         struct raft_timeline_span span =
@@ -97,14 +98,14 @@ static void print_strip(const struct raft_timeline *timeline, const struct raft_
 }
 
 /* The times of the beginning, the middle and the end. */
-static void print_clocks(const struct raft_timeline *timeline)
+static void print_clocks(const struct raft_timeline *timeline, int name_columns)
 {
     char clock[3][48];
     int room = (STRIP_COLUMNS - 3 * CLOCK_COLUMNS) / 2;
     print_clock(timeline->begin, clock[0], sizeof clock[0]);
     print_clock(timeline->begin + (timeline->end - timeline->begin) / 2, clock[1], sizeof clock[1]);
     print_clock(timeline->end, clock[2], sizeof clock[2]);
-    printf("%*s%s%*s%s%*s%s\n", NAME_COLUMNS, "", clock[0], room, "", clock[1], room, "", clock[2]);
+    printf("%*s%s%*s%s%*s%s\n", name_columns, "", clock[0], room, "", clock[1], room, "", clock[2]);
 }
 
 static void print_json(const struct call *call, const struct raft_timeline *timeline)
@@ -165,9 +166,14 @@ static int run_timeline(struct call *call)
     if (call->json) {
         print_json(call, &timeline);
     } else {
-        print_clocks(&timeline);
+        int name_columns = NAME_COLUMNS;
         for (uint32_t i = 0; i < timeline.nodes_count; i++) {
-            print_strip(&timeline, &timeline.nodes[i], call->colour);
+            int columns = snprintf(NULL, 0, "n%u ", timeline.nodes[i].id);
+            name_columns = columns > name_columns ? columns : name_columns;
+        }
+        print_clocks(&timeline, name_columns);
+        for (uint32_t i = 0; i < timeline.nodes_count; i++) {
+            print_strip(&timeline, &timeline.nodes[i], name_columns, call->colour);
         }
         if (isatty(STDOUT_FILENO)) {
             say(call,
