@@ -73,7 +73,7 @@ struct call {
     struct options options; /* the command's and the global ones */
     int argc;               /* arguments */
     const char *const *argv;
-    char typed[RAFT_SHM_TEXT]; /* the command as a person typed it, for the event line */
+    char typed[RAFT_SHM_DETAIL]; /* the command as a person typed it, for the event line */
     bool json;
     bool quiet;
     bool verbose;

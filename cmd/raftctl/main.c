@@ -89,6 +89,7 @@ static void store_typed(struct call *call, int argc, char **argv)
     for (int i = 0; i < argc; i++) {
         append(call->typed, sizeof call->typed, "%s%s", i == 0 ? "" : " ", argv[i]);
     }
+    raft_text_mark_cut(call->typed, sizeof call->typed);
 }
 
 /* Without a command: --help, --version, or an error. */

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "control/control.h"
 #include "supervisor/requests.h"
 
@@ -143,8 +144,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     const char *text = raft_json_string(json, "text", raft_json_string(json, "point", ""));
     size_t prefix_bytes =
         strncmp(text, "break add ", strlen("break add ")) == 0 ? strlen("break add ") : 0;
-    snprintf(breakpoint.text, sizeof breakpoint.text, "%.*s", (int)sizeof breakpoint.text - 1,
-             text + prefix_bytes);
+    raft_text_format(breakpoint.text, sizeof breakpoint.text, "%s", text + prefix_bytes);
     breakpoint.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
     enum raft_error added =
         raft_breaks_add(&supervisor->breaks, &breakpoint, &breakpoint.id, message, sizeof message);

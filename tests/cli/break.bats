@@ -21,6 +21,19 @@ teardown() { cluster_down; }
   assert_output "no breakpoints in cluster default (raftctl break add POINT)"
 }
 
+@test "a long breakpoint is shown whole, or cut after a word with a mark" {
+  raftctl up 3 --frozen -d
+  words=(before-process --type "append,heartbeat" --node "n2,n3" --peer n1 --if 'term>=3 & role=follower' --then delay=200ms --count 5)
+  raftctl break add "${words[@]}"
+  run -0 raftctl break add "${words[@]}" --skip 1000000
+  assert_output --partial " --count 5 --skip 1000000  seq "
+  run -0 raftctl break ls
+  assert_line --regexp '^b1 .* --count 5$'
+  assert_line --regexp '^b2 .* --count 5 \.\.\.$'
+  run -0 raftctl events
+  assert_output --partial " --count 5 --skip 1000000"
+}
+
 @test "each filter leaves out the messages that it does not name" {
   raftctl up 3 --frozen -d
   for filter in "-n n2 -p n1 --type vote --if term<5" "-n n1 -p n2" "-n n2 -p n3" "-n n3" "--type append" "--if term>5"; do
