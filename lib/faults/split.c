@@ -190,6 +190,15 @@ static void add_links(const struct raft_fault *fault, const raft_id *ids, char *
     }
 }
 
+void raft_fault_cut_text(char *text, size_t length_max)
+{
+    size_t end = length_max;
+    while (end > 0 && text[end] != ' ' && text[end] != ',') {
+        end--;
+    }
+    memcpy(text + (end > 0 ? end : length_max), "..", sizeof "..");
+}
+
 void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                        char *text, size_t bytes)
 {
@@ -203,11 +212,12 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     if (sides.count == 0 && length == 0) {
         add_links(fault, ids, text, bytes);
     } else if (sides.count == 0) {
-        raft_text_append(text, bytes, "%.*s%s", (int)length, fault->target,
-                         is_truncated ? ".." : "");
+        raft_text_append(text, bytes, "%.*s", (int)length, fault->target);
     }
-    if (strlen(text) == bytes - 1) {
-        memcpy(text + bytes - sizeof "..", "..", sizeof "..");
+    if (is_truncated && sides.count == 0 && length + sizeof ".." <= bytes) {
+        raft_fault_cut_text(text, length);
+    } else if (strlen(text) == bytes - 1 || (is_truncated && sides.count == 0)) {
+        raft_fault_cut_text(text, bytes - sizeof "..");
     }
 }
 

@@ -47,7 +47,7 @@ const char *raft_shm_member_name(uint32_t flags)
 void raft_shm_event_set_text(struct raft_shm_event *event, const char *text)
 {
     if (snprintf(event->text, sizeof event->text, "%s", text) >= RAFT_SHM_TEXT) {
-        (void)snprintf(event->data.detail, sizeof event->data.detail, "%s", text);
+        raft_text_format(event->data.detail, sizeof event->data.detail, "%s", text);
     }
 }
 
@@ -196,6 +196,6 @@ void raft_shm_event_fault_text(const struct raft_shm_event *event, char *text, s
                      ? snprintf(text, bytes, "%s %s", event->data.kind, event->data.detail)
                      : snprintf(text, bytes, "%s", event->text);
     if ((size_t)length >= bytes) {
-        memcpy(text + bytes - sizeof "..", "..", sizeof "..");
+        raft_fault_cut_text(text, bytes - sizeof "..");
     }
 }

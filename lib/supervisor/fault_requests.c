@@ -54,6 +54,14 @@ static bool match_former_fault(const struct raft_faults *faults, const char *rul
     return false;
 }
 
+/* A truncated command would describe a different fault. */
+static void forget_truncated_rule(struct raft_fault *fault)
+{
+    if (strlen(fault->rule) == sizeof fault->rule - 1) {
+        fault->rule[0] = '\0';
+    }
+}
+
 /* Adds the faults of the cluster file, except those that a killed supervisor has left active. */
 void raft_fault_begin(struct raft_supervisor *supervisor)
 {
@@ -69,6 +77,7 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
         char link[RAFT_LINK_TEXT];
         raft_link_text(&fault.link, link, sizeof link);
         snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link);
+        forget_truncated_rule(&fault);
         if (match_former_fault(&supervisor->faults, fault.rule, &unmatched)) {
             continue;
         }
@@ -186,9 +195,7 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
     snprintf(fault->kind, sizeof fault->kind, "%.15s", raft_json_string(json, "kind", ""));
     snprintf(fault->target, sizeof fault->target, "%.127s", raft_json_string(json, "target", ""));
     snprintf(fault->rule, sizeof fault->rule, "%.127s", raft_json_string(json, "rule", ""));
-    if (strlen(fault->rule) == sizeof fault->rule - 1) {
-        fault->rule[0] = '\0'; /* A truncated command would describe a different fault. */
-    }
+    forget_truncated_rule(fault);
     if (count == 0 || count > RAFT_NODES_MAX + 1 || fault->kind[0] == 0) {
         return false;
     }

@@ -72,6 +72,7 @@ static const struct world_field world_fields[] = {
     OF_WORLD("fault.made", view.faults.list[2].made),
     OF_WORLD("fault.until", view.faults.list[2].until),
     OF_WORLD("other_fault.id", view.faults.list[4].id),
+    OF_WORLD("used_faults", view.faults.used),
     OF_WORLD("next_fault", view.faults.next_id),
     OF_VIEW(now),
     OF_WORLD("event.d", event.d),

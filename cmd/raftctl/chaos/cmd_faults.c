@@ -16,7 +16,7 @@ const struct command command_faults = {
     .summary = "list the active faults",
     .usage = "",
     .details = "A fault is a rule: it also holds for nodes that are added later. -v shows the\n"
-               "command that makes it again, JSON too. man 7 raftctl-faults explains the kinds.",
+               "command that has made it, JSON too. man 7 raftctl-faults explains the kinds.",
     .run = run_faults,
 };
 
@@ -65,7 +65,7 @@ static void print_faults(const struct call *call)
             table_add(&table, PLAIN, "in %.1f s", (double)(fault->until - view->now) / 1e6);
         }
         if (call->verbose) {
-            quote_rule(fault->rule, text, sizeof text);
+            quote_rule(fault->rule[0] != '\0' ? fault->rule : "-", text, sizeof text);
             table_add(&table, PLAIN, "%s", text);
         }
     }

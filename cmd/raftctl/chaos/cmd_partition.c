@@ -259,7 +259,9 @@ static void send_shape(struct call *call, struct shape *shape)
     struct raft_json *request = request_new(call, "partition");
     struct raft_fault *fault = &shape->fault;
     snprintf(fault->kind, sizeof fault->kind, "%s", raft_partition_name(shape->spec.kind));
-    if (fault->target[0] == 0) {
+    if (shape->spec.kind == RAFT_PARTITION_BRIDGE) { /* The bridge alone has no cut link. */
+        fault_mask_text(view, ~raft_fault_slots(fault), fault->target, sizeof fault->target);
+    } else if (fault->target[0] == 0) {
         raft_fault_sides(fault, view->faults.ids, fault->target, sizeof fault->target);
     }
     bool is_added = options_given(&call->options, "add");

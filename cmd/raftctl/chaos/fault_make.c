@@ -60,15 +60,18 @@ void fault_mask_text(const struct raft_view *view, uint64_t mask, char *text, si
     }
 }
 
-/* Prints X for a cut link and ~ for a bad one. */
-static void print_matrix(const struct raft_view *view, const struct raft_fault *fault)
+/* Prints X for each link that is cut after the change, and ~ for the bad links of the new fault. */
+static void print_matrix(const struct raft_view *view, const struct raft_fault *fault,
+                         bool keeps_cuts)
 {
     char letter = raft_link_is_shaped(&fault->link) ? '~' : 'X';
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         fprintf(stderr, "  from n%u:", view->nodes[i].id);
         for (uint32_t j = 0; j < view->nodes_count; j++) {
             bool is_affected = (fault->row[view->nodes[i].slot] >> view->nodes[j].slot & 1) != 0;
-            fprintf(stderr, " %c", i == j ? '\\' : is_affected ? letter : '.');
+            bool stays_cut = keeps_cuts && raft_faults_is_cut(&view->faults, view->now,
+                                                              view->nodes[i].id, view->nodes[j].id);
+            fprintf(stderr, " %c", i == j ? '\\' : stays_cut ? 'X' : is_affected ? letter : '.');
         }
         fprintf(stderr, "\n");
     }
@@ -144,12 +147,13 @@ void fault_send(struct call *call, struct raft_json *request, const struct raft_
         say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
     }
     raft_json_free(&missed);
+    bool keeps_cuts = raft_json_bool(request, "add", false);
     add_fault(request, call->view, fault);
     raft_json_add_count(request, "for_ms", options_number(&call->options, "for", 0));
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     raft_fault_describe(fault, call->view->faults.ids, text, sizeof text);
     if (call->verbose) {
-        print_matrix(call->view, fault);
+        print_matrix(call->view, fault, keeps_cuts);
     }
     print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
                  fault->kind, text);
