@@ -23,6 +23,7 @@ static struct {
     enum raft_client_outcome write_outcome; /* The write is applied in any case. */
     bool hides_absence;
     bool lacks_cas;
+    bool ignores_expected;
     uint32_t cas_count;
     uint32_t ignored; /* mask of the actions that get no answer */
     raft_id node;
@@ -58,7 +59,8 @@ static void serve(uint32_t count)
         store.cas_count += request.action == RAFT_HISTORY_CAS;
         if (request.action == RAFT_HISTORY_CAS && store.lacks_cas) {
             result[0] = RAFT_KV_BAD;
-        } else if (request.action == RAFT_HISTORY_CAS && *value != request.expected) {
+        } else if (request.action == RAFT_HISTORY_CAS && *value != request.expected &&
+                   !store.ignores_expected) {
             result[0] = RAFT_KV_MISMATCH;
         } else if (request.action != RAFT_HISTORY_GET) {
             *value = request.argument;
@@ -169,6 +171,16 @@ static void a_store_without_cas_is_judged_without_it(void **state)
     assert_false(is_wrong());
     assert_int_equal(store.cas_count, CHAOS_CAS_MAX);
     assert_int_equal(store.answers.succeeded[RAFT_HISTORY_CAS], 0);
+}
+
+/* A single client always knows the value, so no cas fails by chance. */
+static void a_cas_that_does_not_compare_is_found(void **state)
+{
+    (void)state;
+    store.ignores_expected = true;
+    serve(100);
+    assert_true(is_wrong());
+    assert_non_null(strstr(store.text, " at n1: ok (the key never had the expected value)"));
 }
 
 /* Returns the mask of the faults in 200 draws. */
@@ -419,6 +431,7 @@ int main(void)
         STORE_TEST(a_refused_write_must_have_no_effect),
         cmocka_unit_test(long_timeouts_of_a_program_do_not_make_faults_rare),
         STORE_TEST(a_store_without_cas_is_judged_without_it),
+        STORE_TEST(a_cas_that_does_not_compare_is_found),
         cmocka_unit_test(exactly_the_chosen_faults_are_drawn),
         STORE_TEST(only_a_clear_answer_counts_as_executed_or_refused),
         STORE_TEST(stale_reads_are_not_judged_and_a_missing_cas_is_not_sent),

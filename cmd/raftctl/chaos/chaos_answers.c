@@ -91,23 +91,26 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
     struct raft_history_operation operation = {
         .action = RAFT_HISTORY_GET, .call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
     /* key_dice 0 reads any key with a value, 1 to 5 a due key, if there is one. All other
-     * requests go to a current key: of ten, two are cas, four put and four get. */
+     * requests go to a current key: of ten, two are cas, four put and four get. After a cas has
+     * succeeded there is an eleventh: a cas that must fail. */
+    bool has_cas = answers->succeeded[RAFT_HISTORY_CAS] > 0;
     uint64_t key_dice = raft_random_below(&answers->random, 10);
-    uint64_t action_dice = raft_random_below(&answers->random, 10);
+    uint64_t action_dice = raft_random_below(&answers->random, has_cas ? 11 : 10);
     struct chaos_key *key = key_dice < 6 ? pick_old_key(answers, key_dice > 0) : NULL;
     if (key == NULL) {
         key = pick_current_key(answers);
-        bool may_cas =
-            key->value != 0 && !answers->lacks_cas &&
-            (answers->succeeded[RAFT_HISTORY_CAS] > 0 || answers->cas_failed < CHAOS_CAS_MAX);
-        operation.action = action_dice < 2 && may_cas ? RAFT_HISTORY_CAS
-                           : action_dice < 6          ? RAFT_HISTORY_PUT
-                                                      : RAFT_HISTORY_GET;
+        bool may_cas = key->value != 0 && !answers->lacks_cas &&
+                       (has_cas || answers->cas_failed < CHAOS_CAS_MAX);
+        operation.action = (action_dice < 2 || action_dice == 10) && may_cas ? RAFT_HISTORY_CAS
+                           : action_dice < 6                                 ? RAFT_HISTORY_PUT
+                                                                             : RAFT_HISTORY_GET;
     }
     operation.object = key->number;
     operation.argument =
         operation.action != RAFT_HISTORY_GET ? operation.call : 0; /* a unique value */
-    operation.expected = operation.action == RAFT_HISTORY_CAS ? key->value : 0;
+    if (operation.action == RAFT_HISTORY_CAS) {
+        operation.expected = action_dice == 10 ? CHAOS_NO_VALUE : key->value;
+    }
     answers->open[client] =
         (struct chaos_request){.facts = operation, .node = node, .begin_ms = ms};
     return operation;
@@ -255,7 +258,8 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
            operation->expected);
     append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->argument != 0 ? " " : "",
            operation->argument);
-    append(lines, LINES_BYTES, " at n%u: %s", request->node, request->result);
+    append(lines, LINES_BYTES, " at n%u: %s%s", request->node, request->result,
+           operation->expected == CHAOS_NO_VALUE ? " (the key never had the expected value)" : "");
 }
 
 /* Lists the requests in conflict, and the writes whose values they have seen. If the conflict is

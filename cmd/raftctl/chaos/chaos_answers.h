@@ -27,8 +27,9 @@ extern const struct raft_view_rule chaos_wrong_answers;
 enum {
     CHAOS_CLIENTS = 3,
     CHAOS_SAID_BYTES = 200,
-    CHAOS_KEYS = 192,  /* the newest ones are remembered */
-    CHAOS_CAS_MAX = 10 /* after so many failures and no success, no more cas is sent */
+    CHAOS_NO_VALUE = 999999999, /* a cas that must fail expects it */
+    CHAOS_KEYS = 192,           /* the newest ones are remembered */
+    CHAOS_CAS_MAX = 10          /* after so many failures and no success, no more cas is sent */
 };
 
 struct chaos_request {

@@ -89,8 +89,9 @@ static void record_unclear_answer(struct chaos_clients *clients, enum raft_histo
     }
 }
 
-/* Sends one request and records its outcome. The lock is released while the request is open. */
-static void run_request(struct chaos_worker *worker)
+/* Sends one request and records its outcome. The lock is released while the request is open.
+ * Returns whether it was a cas that must fail. */
+static bool run_request(struct chaos_worker *worker)
 {
     struct chaos_clients *clients = worker->clients;
     uint32_t number = (uint32_t)(worker - clients->workers);
@@ -98,7 +99,7 @@ static void run_request(struct chaos_worker *worker)
     pthread_mutex_lock(&clients->lock);
     if (clients->asks_leader && clients->leader == 0) {
         pthread_mutex_unlock(&clients->lock);
-        return;
+        return false;
     }
     uint32_t node_index = choose_node(worker);
     const struct raft_client_target target = {.only = clients->nodes.ids[node_index],
@@ -111,6 +112,7 @@ static void run_request(struct chaos_worker *worker)
     chaos_clients_send(worker->client, &request, &target, &answer);
 
     pthread_mutex_lock(&clients->lock);
+    bool must_fail = request.expected == CHAOS_NO_VALUE;
     bool is_get = request.action == RAFT_HISTORY_GET;
     bool is_done =
         chaos_answers_end(&clients->answers, number, &answer, raft_clock_ms() - clients->begin_ms);
@@ -127,19 +129,21 @@ static void run_request(struct chaos_worker *worker)
     }
     if (is_done && !is_get) {
         worker->node = target.only;
-    } else if (!is_done && target.only == worker->node) {
+    } else if (!is_done && !must_fail && target.only == worker->node) {
         worker->node = 0;
     }
     pthread_mutex_unlock(&clients->lock);
+    return must_fail;
 }
 
 static void *run_worker(void *context)
 {
     struct chaos_worker *worker = context;
     while (!atomic_load(&worker->clients->is_over)) {
-        run_request(worker);
-        /* Pauses between requests. A signal may end the pause early. */
-        (void)poll(NULL, 0, worker->clients->runs_programs ? COSTLY_PAUSE_MS : PAUSE_MS);
+        /* No pause follows a cas that must fail, so that it does not make the other requests
+         * rarer. A signal may end a pause early. */
+        int pause_ms = run_request(worker) ? 0 : PAUSE_MS;
+        (void)poll(NULL, 0, worker->clients->runs_programs ? COSTLY_PAUSE_MS : pause_ms);
     }
     return NULL;
 }
