@@ -2,7 +2,8 @@
  *
  * completion: prints a script that calls `raftctl names` with the words typed so far. So the names
  * of nodes and clusters are current, and the three shells offer the same. `names` prints one word
- * in each line, perhaps with a tab and a description, or ":files" to ask for file names.
+ * in each line, perhaps with a tab and a description, after a first line ":files" if file names fit
+ * too.
  */
 #include <stdio.h>
 #include <string.h>
@@ -33,9 +34,16 @@ static const char bash[] =
     "_raftctl()\n"
     "{\n"
     "  local current=${COMP_WORDS[COMP_CWORD]} program=${COMP_WORDS[0]/#\\~/$HOME} name quote=\n"
+    "  local word previous= words=()\n"
     "  COMPREPLY=()\n"
-    "  [[ $current == '=' ]] && current=\n"
     "  [[ $current == [\\'\\\"]* ]] && quote=${current:0:1} current=${current:1}\n"
+    "  # bash splits role=leader into three words, and replaces only what follows the sign.\n"
+    "  for word in \"${COMP_WORDS[@]:0:COMP_CWORD}\" \"$current\"; do\n"
+    "    if [[ $word == = || $previous == = ]]; then words[-1]+=$word; else words+=(\"$word\"); "
+    "fi\n"
+    "    previous=$word\n"
+    "  done\n"
+    "  [[ $current == '=' ]] && current=\n"
     "  while IFS=$'\\t' read -r name _; do\n"
     "    if [[ $name == :files ]]; then\n"
     "      compopt -o filenames 2>/dev/null\n"
@@ -45,8 +53,7 @@ static const char bash[] =
     "      [[ -n $quote ]] || printf -v name %q \"$name\"\n"
     "      COMPREPLY+=(\"$name\")\n"
     "    fi\n"
-    "  done < <(\"$program\" names line -- \"${COMP_WORDS[@]:1:COMP_CWORD-1}\" \"$current\" "
-    "2>/dev/null)\n"
+    "  done < <(\"$program\" names line -- \"${words[@]:1}\" 2>/dev/null)\n"
     "  [[ ${#COMPREPLY[@]} == 1 && ${COMPREPLY[0]} == *= ]] && compopt -o nospace 2>/dev/null\n"
     "  return 0\n"
     "}\n"
@@ -60,10 +67,11 @@ static const char zsh[] =
     "  local program=${${(Q)words[1]}/#\\~/$HOME} name\n"
     "  local -a names plain open described\n"
     "  names=(${(f)\"$($program names line -- \"${(@Q)words[2,CURRENT]}\" 2>/dev/null)\"})\n"
-    "  [[ ${words[CURRENT]} == --*=* ]] && compset -P '*='\n"
+    "  [[ ${words[CURRENT]} == --*=* || ${names[1]} != :files ]] && compset -P '*='\n"
     "  if [[ ${names[1]} == :files ]]; then\n"
     "    _files\n"
-    "    return\n"
+    "    (($#names > 1)) || return 0\n"
+    "    shift names\n"
     "  fi\n"
     "  for name in $names; do\n"
     "    case $name in\n"
@@ -91,10 +99,12 @@ static const char fish[] =
     "    set -l option (string match -r -- '^--[^=]+=' \"$current\")\n"
     "    set -l names ($program names line -- $words[2..] \"$current\" 2>/dev/null)\n"
     "    if test \"$names[1]\" = :files\n"
-    "        __fish_complete_path (string replace -- \"$option\" '' \"$current\")\n"
-    "    else\n"
-    "        printf \"$option%s\\n\" $names\n"
+    "        set -l paths (__fish_complete_path (string replace -- \"$option\" '' \"$current\"))\n"
+    "        string join \\n -- \"$option\"$paths\n"
+    "        set -e names[1]\n"
     "    end\n"
+    "    set -l key (string match -r -- '^.*=' \"$current\")\n"
+    "    string join \\n -- \"$key\"$names\n"
     "end\n"
     "complete -c raftctl -f -a '(__raftctl_complete)'\n";
 

@@ -9,7 +9,10 @@
 #include <string.h>
 
 #include "app/apps.h"
+#include "check/audit.h"
 #include "cluster/clusters.h"
+#include "sim/workload.h"
+#include "simulate/sim_stories.h"
 #include "view/fields.h"
 
 static int run_names(struct call *call);
@@ -162,8 +165,25 @@ static void print_apps(struct call *call)
     }
 }
 
+static void print_checkers(struct call *call)
+{
+    (void)call;
+    char word[64];
+    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+        raft_check_text(1U << i, word, sizeof word);
+        puts(word);
+    }
+}
+
+static void print_stories(struct call *call)
+{
+    (void)sim_stories_list(call, true); /* It does not fail for a shell. */
+}
+
 #define X(name, text) text "\n"
-static const char partitions[] = RAFT_PARTITIONS(X);
+static const char partitions[] = RAFT_PARTITIONS(X) "leader\nfollowers\n";
+static const char roles[] = RAFT_ROLES(X);
+static const char substates[] = RAFT_SUBSTATES(X);
 static const char event_types[] = RAFT_SHM_EVENTS(X);
 #undef X
 #define X(name, text, kind) text "=\n" /* The value is typed after the sign. */
@@ -181,10 +201,18 @@ static const struct {
     void (*print)(struct call *call); /* NULL = only the words */
     const char *words;                /* lines that come first */
 } kinds[] = {
+    {"files", NULL, ":files\n"},
+    {"folders", NULL, ":files\n"},
+    {"program", NULL, ":files\n"}, /* only after -- */
+    {"stories", print_stories, ":files\n"},
     {"commands", print_commands, ""},
     {"clusters", print_clusters, ""},
-    {"partitions", NULL, partitions},
+    {"partitions", print_nodes, partitions},
     {"targets", print_targets, ""},
+    {"sup-and-targets", print_targets, "sup\n"},
+    {"roles", NULL, roles},
+    {"substates", NULL, substates},
+    {"checkers", print_checkers, ""},
     {"qualities", NULL, qualities},
     {"conditions", print_nodes,
      "leader\nno-leader\nquorum\nconverged\nstable\nhealed\nup\ndown\npaused\nfrozen\nbreak\n"
@@ -199,6 +227,9 @@ static const struct {
     {"message-types", print_message_types, ""},
 #define X(name, number, text) text "\n"
     {"trace-types", NULL, RAFT_MESSAGES(X) "heartbeat\n"},
+#undef X
+#define X(name, text, what) text "\n"
+    {"sim-faults", NULL, "all\nnone\n" RAFT_SIM_FAULTS(X)},
 #undef X
     {"break-actions", print_break_actions, ""},
     {"breakpoints", print_breakpoints, ""},
@@ -236,6 +267,7 @@ struct line {
 static void read_word(struct line *line, const char *word);
 static const struct option_row *find_option(const struct line *line, const char *word,
                                             const char **value);
+static const char *find_value_kind(const char *kind, const char *previous, const char *word);
 static void choose_cluster(struct call *call, const char *name);
 static void print_kind(struct call *call, const char *kind);
 static void print_summaries(void);
@@ -243,7 +275,7 @@ static void print_options(const struct option_row *rows);
 
 /* Prints the candidates for the last word of argv, one per line. A description may follow a tab.
  * The shell picks those that fit the typed text. The line ":files" asks the shell for file names.
- * For a word like "--timing=", the candidates are the values without the option. */
+ * For a word like "--timing=" or "role=", the candidates are the values after the sign. */
 static void complete_line(struct call *call, int argc, const char *const *argv)
 {
     struct line line = {.command = NULL};
@@ -252,7 +284,8 @@ static void complete_line(struct call *call, int argc, const char *const *argv)
         read_word(&line, argv[i]);
     }
     choose_cluster(call, line.cluster);
-    const char *value = NULL;
+    const char *previous = argc > 1 ? argv[argc - 2] : "";
+    const char *value = current;
     const struct option_row *row = line.pending;
     bool is_option = row == NULL && !line.only_arguments && current[0] == '-';
     if (is_option && strncmp(current, "--", 2) == 0 && strchr(current, '=') != NULL) {
@@ -262,16 +295,54 @@ static void complete_line(struct call *call, int argc, const char *const *argv)
         return;
     }
     if (row != NULL) {
-        print_kind(call, row->choices != NULL ? row->choices : row->completes);
+        const char *kind = row->choices != NULL ? row->choices : row->completes;
+        print_kind(call, find_value_kind(kind, previous, value));
     } else if (is_option) {
         print_options(line.command != NULL ? line.command->options : NULL);
         print_options(global_options);
     } else if (line.command == NULL) {
         print_summaries();
     } else {
-        print_kind(call,
-                   line.arguments == 0 ? line.command->completes : line.command->completes_rest);
+        const char *kind =
+            line.arguments == 0 ? line.command->completes : line.command->completes_rest;
+        if (kind != NULL && (line.only_arguments || strcmp(kind, "program") != 0)) {
+            print_kind(call, find_value_kind(kind, previous, current));
+        }
     }
+}
+
+/* Returns the kind of the VALUE in a word KEY=VALUE of this kind; NULL = nothing to offer. Other
+ * words keep their kind. */
+static const char *find_value_kind(const char *kind, const char *previous, const char *word)
+{
+    static const struct {
+        const char *kind;
+        const char *previous; /* the word before; NULL = any */
+        const char *key;      /* how the word begins */
+        const char *values;
+    } rows[] = {
+        {"conditions", "state", "", "roles"},
+        {"conditions", "substate", "", "substates"},
+        {"conditions", NULL, "leader", "nodes"},
+        {"breakpoints", NULL, "role=", "roles"},
+        {"breakpoints", NULL, "substate=", "substates"},
+        {"poke-fields", NULL, "vote=", "nodes"},
+        {"files", NULL, "", "files"},
+        {"folders", NULL, "", "files"},
+        {"program", NULL, "", "files"},
+        {"stories", NULL, "", "files"},
+    };
+    if (kind == NULL || strchr(word, '=') == NULL) {
+        return kind;
+    }
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (strcmp(rows[i].kind, kind) == 0 &&
+            (rows[i].previous == NULL || strcmp(rows[i].previous, previous) == 0) &&
+            strncmp(rows[i].key, word, strlen(rows[i].key)) == 0) {
+            return rows[i].values;
+        }
+    }
+    return NULL;
 }
 
 /* Reads a complete word before the one that is being typed. */
@@ -279,7 +350,7 @@ static void read_word(struct line *line, const char *word)
 {
     const char *value = NULL;
     if (strcmp(word, "=") == 0 && line->pending != NULL) {
-        return; /* bash splits --timing=fast into three words */
+        return; /* A saved script for bash may pass --timing=fast as three words. */
     }
     const struct option_row *row = line->pending;
     line->pending = NULL;
@@ -358,10 +429,6 @@ static void choose_cluster(struct call *call, const char *name)
 static void print_kind(struct call *call, const char *kind)
 {
     if (kind == NULL) {
-        return;
-    }
-    if (strcmp(kind, "files") == 0 || strcmp(kind, "folders") == 0) {
-        printf(":files\n");
         return;
     }
     if (strchr(kind, '|') == NULL) {

@@ -70,7 +70,19 @@ teardown() { cluster_down; }
   assert_output majority
   run -0 complete_words completion f
   assert_output fish
+  run -0 complete_words break add role =
+  assert_output $'follower\ncandidate\nleader'
+  run -0 complete_words partition lea
+  assert_output leader
+  run -0 complete_words logs su
+  assert_output sup
   # Values of options.
+  run -0 complete_words sim --faults dup
+  assert_output duplicate
+  run -0 complete_words sim --without one
+  assert_output one-vote
+  run -0 complete_words sim --story figure8
+  assert_line figure8_overwritten
   run -0 complete_words up --timing ''
   assert_output "fast
 lan
@@ -178,7 +190,11 @@ bin/raftctl wait comm\t5
 bin/raftctl -c other heal f1\tn2
 bin/raftctl --cluster=other heal f1\tn2
 bin/raftctl run scripts/o\t
-bin/raftctl up --timing=w\t"
+bin/raftctl up --timing=w\t
+bin/raftctl up 3 -- python3 scripts/o\t
+bin/raftctl wait state n1=le\t
+bin/raftctl break add role=ca\t
+bin/raftctl sim --story scripts/o\t"
   for name in bash zsh fish; do
     type -P "$name" > /dev/null || continue
     case $name in
@@ -192,7 +208,11 @@ bin/raftctl up --timing=w\t"
 [-c][other][heal][f1][n2]
 [--cluster=other][heal][f1][n2]
 [run][scripts/only.raft]
-[up][--timing=wan]"
+[up][--timing=wan]
+[up][3][--][python3][scripts/only.raft]
+[wait][state][n1=leader]
+[break][add][role=candidate]
+[sim][--story][scripts/only.raft]"
   done
 }
 

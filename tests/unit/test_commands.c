@@ -124,8 +124,7 @@ static void an_exit_code_outside_the_table_is_a_signal_or_unknown(void **state)
 static void expect_names(const char *kind)
 {
     static struct call call;
-    if (kind == NULL || strchr(kind, '|') != NULL || strcmp(kind, "files") == 0 ||
-        strcmp(kind, "folders") == 0) {
+    if (kind == NULL || strchr(kind, '|') != NULL) {
         return;
     }
     call = (struct call){.command = &command_names, .argc = 1, .argv = &kind};

@@ -98,6 +98,8 @@ const struct command command_up = {
                "For servers with ports (man raftctl-servers): raftctl up 3 --like etcd, or\n"
                "  raftctl up 3 -- ./server --id {id} --port {port} --peers {peers}",
     .options = up_options,
+    .completes = "program",
+    .completes_rest = "program",
     .args_max = -1,
     .run = run_up,
 };

@@ -43,7 +43,7 @@ static const struct option_row sim_options[] = {
      .name = "time",
      .metavar = "T",
      .help = "virtual time of one seed (60), 10 or more"},
-    LIST_OPTION(0, "faults", "LIST", NULL,
+    LIST_OPTION(0, "faults", "LIST", "sim-faults",
                 "what may go wrong: all (the default), none, names, -name leaves one out"),
     {.kind = OPTION_SECONDS,
      .name = "for",
@@ -57,7 +57,7 @@ static const struct option_row sim_options[] = {
     COUNT_OPTION(0, "snapshot-every", "N", 1, RAFT_SPEC_SNAPSHOT_MAX,
                  "ask the PROGRAM for a snapshot after N log entries (with --lab 10)"),
     FLAG_OPTION(0, "churn", "members change in every seed"),
-    LIST_OPTION(0, "without", "LIST", NULL,
+    LIST_OPTION(0, "without", "LIST", "checkers",
                 "checkers that do not run: what does a broken rule lead to?"),
     TEXT_OPTION(0, "choices", "FILE", "files",
                 "where the choice log goes (sim-S.choices, only of a failing run)"),
@@ -69,7 +69,7 @@ static const struct option_row sim_options[] = {
      .metavar = "FILE",
      .help = "play a story, see raftctl-story(7), and print it with its trace; without FILE: list "
              "those of raftctl",
-     .completes = "files",
+     .completes = "stories",
      .bare = ""},
     TEXT_OPTION(0, "from", "CLUSTER", "clusters",
                 "go on from the state of a frozen cluster, and print what happens"),
@@ -200,7 +200,7 @@ static int run_sim(struct call *call)
         return sim_search_run(call);
     }
     if (story != NULL) {
-        return story[0] == '\0' ? sim_stories_list(call) : run_story(call, story);
+        return story[0] == '\0' ? sim_stories_list(call, false) : run_story(call, story);
     }
     if (from != NULL) {
         return run_from(call, from);

@@ -138,13 +138,13 @@ static int is_story(const struct dirent *entry)
     return has_suffix(entry->d_name);
 }
 
-int sim_stories_list(const struct call *call)
+int sim_stories_list(const struct call *call, bool is_for_shell)
 {
     char folder[PATH_MAX];
     struct dirent **entries = NULL;
     int count =
         find_folder(folder, sizeof folder) ? scandir(folder, &entries, is_story, alphasort) : -1;
-    if (count < 0) {
+    if (count < 0 && !is_for_shell) {
         return complain(call, EXIT_FALSE,
                         "the stories of raftctl are not installed: --story wants a file");
     }
@@ -155,7 +155,11 @@ int sim_stories_list(const struct call *call)
         (void)snprintf(path, sizeof path, "%s/%s", folder, name);
         read_title(path, title, sizeof title);
         name[strlen(name) - (sizeof suffix - 1)] = '\0';
-        printf("%-*s  %s\n", NAME_COLUMNS, name, title);
+        if (is_for_shell) {
+            puts(name);
+        } else {
+            printf("%-*s  %s\n", NAME_COLUMNS, name, title);
+        }
         free(entries[i]);
     }
     free(entries);

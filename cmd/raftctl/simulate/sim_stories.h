@@ -19,8 +19,8 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
 /* Warns also with -q, unless text is "". No exit code shows that a story has ended its checks. */
 void sim_warn_always(const struct call *call, const char *text);
 
-/* Prints the names with a line each. */
-int sim_stories_list(const struct call *call);
+/* Prints a line for each story: its name and title, or for a shell only its name. */
+int sim_stories_list(const struct call *call, bool is_for_shell);
 
 /* Records the stories that the call's arguments name, and --story, into one page. */
 int sim_stories_report(struct call *call, const char *page);

@@ -41,7 +41,7 @@ const struct command command_logs = {
     .details = "Prints the log files of the nodes and the supervisor, or with sup only the\n"
                "latter. log shows Raft log entries.",
     .options = logs_options,
-    .completes = "targets",
+    .completes = "sup-and-targets",
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS,
     .args_max = -1,

@@ -55,7 +55,7 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     if (kind == NULL) {
         return;
     }
-    if (strcmp(kind, "targets") == 0 || strcmp(kind, "faults-and-targets") == 0) {
+    if (strstr(kind, "targets") != NULL) {
         for (uint32_t i = 0; i < target_words_count; i++) {
             offer_word(completion, target_words[i], strlen(target_words[i]));
         }
