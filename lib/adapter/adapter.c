@@ -75,10 +75,10 @@ enum raft_error raft_adapter_start(struct raft_adapter *adapter,
     raft_facts_restart(adapter->facts, promised, now);
     enum raft_error error = raft_comms_start(adapter->comms, raft_node_receive, node);
     raft_adapter_probe_begin(adapter, promised->term, promised->vote);
-    /* No message will show that a lone node leads, so the observers are told here, with term 1. */
+    /* No message will show that a lone node leads, so the observers are told here. 0 = no term. */
     for (struct raft_node_observer *o = node->observers; o != NULL; o = o->next) {
         if (o->role != NULL && is_alone(adapter)) {
-            o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 1);
+            o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 0);
         }
     }
     return error;
@@ -385,7 +385,6 @@ void raft_adapter_status(const struct raft_node *node, struct raft_node_status *
     if (is_alone(adapter)) {
         status->core.role = RAFT_ROLE_LEADER;
         status->core.leader = status->core.id;
-        status->core.term = 1;
         status->unknown &= ~(uint32_t)(RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER);
     }
 }

@@ -196,9 +196,10 @@ static void write_process_changes(struct raft_player *player)
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     const struct raft_player_node *shown = context;
-    add_event(shown->player,
-              (struct raft_shm_event){
-                  .type = RAFT_SHM_EVENT_ROLE, .node = shown->id, .a = from, .b = to, .c = term});
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .a = from, .b = to, .c = term};
+    event.node = shown->id;
+    event.d = term == 0 && to == RAFT_ROLE_LEADER; /* A lone program shows no term. */
+    add_event(shown->player, event);
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
         add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,

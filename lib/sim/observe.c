@@ -22,9 +22,10 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
-    raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s (term %llu)%s",
-                   raft_role_name(from), raft_role_name(to), (ull)term,
-                   process->sim->guest != NULL ? inferred : "");
+    bool lacks_term = term == 0 && process->sim->options.nodes == 1; /* a lone program */
+    raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id,
+                   lacks_term ? "%s -> %s" : "%s -> %s (term %llu)%s", raft_role_name(from),
+                   raft_role_name(to), (ull)term, process->sim->guest != NULL ? inferred : "");
     process->sim->counts.elections += to == RAFT_ROLE_LEADER;
     raft_sim_report(process,
                     &(struct raft_check_event){.kind = RAFT_ON_ROLE, .role = to, .term = term});

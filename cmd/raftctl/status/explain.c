@@ -81,6 +81,12 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "%s%s", is_failure ? "" : "  ", reason.more);
         }
     }
+    if (call->view->nodes_count == 1 && call->view->leader != 0 &&
+        raft_view_can(call->view, RAFT_CAN_SHOW_AT_ONCE) &&
+        !raft_view_can(call->view, RAFT_CAN_REPORT)) {
+        say(call, "n%u is assumed to lead: a single node sends no messages that show its role",
+            call->view->leader);
+    }
     /* The reason may have told the trouble of one node. The same trouble is not printed again. */
     const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
