@@ -74,7 +74,7 @@ int waiting_settle(struct call *call, struct waiting *waiting, int code)
 {
     bool had_leader = code == EXIT_DONE && call->view->leader != 0;
     uint64_t end = raft_clock_ms() + SETTLE_MS;
-    while (!raft_view_can(call->view, RAFT_CAN_SHOW_AT_ONCE) && !call->view->frozen &&
+    while (!raft_view_can(call->view, RAFT_CAN_REPORT) && !call->view->frozen &&
            call->view->health == RAFT_HEALTH_DEGRADED && raft_clock_ms() < end) {
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
         call_refresh(call);

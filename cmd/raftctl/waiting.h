@@ -47,7 +47,7 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
 bool waiting_test(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor);
 
-/* After a leader was found, gives the other servers a second to show that they follow it.
+/* After a leader was found, gives other servers or programs a second to show that they follow it.
  * Waits again if the leader is lost meanwhile. Takes and returns the exit code of the wait. */
 int waiting_settle(struct call *call, struct waiting *waiting, int code);
 

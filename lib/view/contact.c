@@ -41,9 +41,11 @@ bool raft_view_follows(const struct raft_view_node *leader, const struct raft_vi
 {
     bool has_other_term =
         has_sure_term(node) && has_sure_term(leader) && node->node.term != leader->node.term;
+    /* A recipe may have no rule for the leader. Messages always show it. */
     return raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-           (raft_view_knows(node, RAFT_KNOWN_LEADER) ? node->node.leader == leader->id
-                                                     : !has_other_term);
+           (raft_view_knows(node, RAFT_KNOWN_LEADER)
+                ? node->node.leader == leader->id
+                : raft_view_is_polled(node) && !has_other_term);
 }
 
 /* Is a majority of the voters in `half` up? True if there are none. A silent server counts as up

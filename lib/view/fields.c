@@ -130,16 +130,21 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
 }
 
 /* The members of raft_view_node from `node` on come from the record that the node writes; they are
- * unknown without it. A server that is only polled shows no digest, and may show no promise. */
-static bool is_known(const struct raft_field *field, const struct raft_view_node *node)
+ * unknown without it. A server that is only polled shows no digest. A server or program may show no
+ * promise. The restarts of a node that runs elsewhere are not seen. */
+static bool is_known(const struct raft_field *field, const struct raft_view *view,
+                     const struct raft_view_node *node)
 {
     bool is_in_record = field->needs != 0 || field->offset >= offsetof(struct raft_view_node, node);
     bool is_lag = field->offset == offsetof(struct raft_view_node, lag);
     bool is_digest = field->offset == offsetof(struct raft_view_node, node.digest);
     bool is_promise = field->offset == offsetof(struct raft_view_node, node.promised_term) ||
                       field->offset == offsetof(struct raft_view_node, node.promised_index);
-    bool is_missing = (is_lag && node->lag < 0) || (is_digest && raft_view_is_polled(node)) ||
-                      (is_promise && raft_view_is_polled(node) && node->node.promised_term == 0);
+    bool is_restarts = field->offset == offsetof(struct raft_view_node, service.restarts);
+    bool is_missing =
+        (is_lag && node->lag < 0) || (is_digest && raft_view_is_polled(node)) ||
+        (is_promise && !raft_view_can(view, RAFT_CAN_REPORT) && node->node.promised_term == 0) ||
+        (is_restarts && !raft_view_can(view, RAFT_CAN_CONTROL));
     return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
 }
 
@@ -151,7 +156,7 @@ void raft_field_print(const struct raft_field *field, const struct raft_view *vi
     const struct raft_field_cell cell = {
         .view = view, .node = node, .key = field->key, .text = text, .bytes = bytes};
     uint64_t value = read_value(field, node);
-    if (!is_known(field, node) || (field->kind == RAFT_FIELD_NODE && value == 0)) {
+    if (!is_known(field, view, node) || (field->kind == RAFT_FIELD_NODE && value == 0)) {
         snprintf(text, bytes, "-");
     } else if (field->print != NULL) {
         field->print(&cell);
@@ -378,7 +383,7 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
 {
     char text[RAFT_FIELD_TEXT_BYTES];
     uint64_t value = read_value(field, node);
-    if (!is_known(field, node)) {
+    if (!is_known(field, view, node)) {
         raft_json_add_null(json, field->key);
         return;
     }

@@ -301,17 +301,15 @@ static void find_highest(struct raft_view *view)
     }
 }
 
-/* Sets the cause APART for a server that is not seen to follow the leader, and for a program that
- * refuses the leader's appends. Such nodes do not report this themselves. */
+/* Sets the cause APART for a server or program that is not seen to follow the leader, or refuses
+ * its appends. Such nodes do not report this themselves. */
 static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    bool refuses =
-        node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC && !raft_view_can(view, RAFT_CAN_REPORT);
-    bool is_probed = !raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
+    bool refuses = node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC;
     if (leader != NULL && node != leader && raft_view_is_up(node) &&
-        node->cause.kind == RAFT_SHM_CAUSE_NONE &&
-        (raft_view_follows(leader, node) ? refuses : is_probed)) {
+        node->cause.kind == RAFT_SHM_CAUSE_NONE && !raft_view_can(view, RAFT_CAN_REPORT) &&
+        (refuses || !raft_view_follows(leader, node))) {
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
         node->cause.kind = RAFT_SHM_CAUSE_APART;
@@ -342,7 +340,9 @@ static void judge_nodes(struct raft_view *view)
                 ? (int64_t)(view->commit - node->node.commit)
                 : -1;
         node->heartbeat_age_ms = -1;
-        if (!leads && raft_view_is_current(node) && node->node.heard != 0) {
+        /* A program has `heard` an append when it is passed to it, even if it never answers. */
+        if (!leads && raft_view_is_current(node) && node->node.heard != 0 &&
+            raft_view_knows(node, RAFT_KNOWN_LEADER)) {
             raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;
             node->heartbeat_age_ms = (int64_t)(age / 1000);
             node->overdue = raft_view_is_up(node) && age > view->patience;

@@ -250,6 +250,34 @@ static void a_probed_follower_behind_a_cut_is_not_in_contact(void **state)
                         "degraded, n11 is stale, n12 leads. n11: not seen to follow the leader");
 }
 
+static void a_node_with_messages_must_show_its_leader(void **state)
+{
+    static const struct {
+        const char *words, *summary;
+        int64_t heartbeat_age_ms;
+    } rows[] = {
+        {"L1 F1>1 F1>1", "healthy, n11 leads", 0},
+        {"L1 F1>1 ?", "degraded, n11 leads. n13: its role is not known", -1},
+        {"L1 F1>1 F1", "degraded, n11 leads. n13: not seen to follow the leader", -1},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_view_node *nodes = build(PROGRAM, rows[i].words);
+        nodes[1].node.heard = nodes[2].node.heard = NOW;
+        assert_string_equal(summarize(), rows[i].summary);
+        assert_int_equal(nodes[2].heartbeat_age_ms, rows[i].heartbeat_age_ms);
+    }
+}
+
+static void unseen_promises_and_restarts_are_not_zero(void **state)
+{
+    static const char format[] = "{promised_term} {promised_index} {restarts}";
+    char text[RAFT_FIELD_TEXT_BYTES];
+    (void)state;
+    assert_string_equal(raft_fields_format(format, &view, build(PROGRAM, "?"), text), "- - 0");
+    assert_string_equal(raft_fields_format(format, &view, build(WATCHED, "L3"), text), "- - -");
+}
+
 static void advice_for_a_program_fits_what_was_seen(void **state)
 {
     (void)state;
@@ -400,6 +428,8 @@ int main(void)
         cmocka_unit_test(a_watched_server_may_be_of_another_cluster),
         cmocka_unit_test(servers_may_disagree_about_the_voters),
         cmocka_unit_test(a_probed_follower_behind_a_cut_is_not_in_contact),
+        cmocka_unit_test(a_node_with_messages_must_show_its_leader),
+        cmocka_unit_test(unseen_promises_and_restarts_are_not_zero),
         cmocka_unit_test(advice_for_a_program_fits_what_was_seen),
         cmocka_unit_test(a_condition_is_unknown_if_a_probe_leaves_it_open),
         cmocka_unit_test(a_note_of_the_probes_completes_the_cause),

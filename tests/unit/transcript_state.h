@@ -123,7 +123,6 @@ static const struct {
     {"learner", RAFT_MEMBER_LEARNER},
     {"degraded", RAFT_HEALTH_DEGRADED},
     {"healthy", RAFT_HEALTH_HEALTHY},
-    {"show_at_once", RAFT_CAN_SHOW_AT_ONCE},
     {"program_error", RAFT_SHM_EVENT_PROGRAM},
     {"backoff", RAFT_SHM_PROCESS_BACKOFF},
     {"repairing", RAFT_SUBSTATE_REPAIRING},

@@ -103,8 +103,13 @@ struct raft_json *status_json_config(const struct raft_view *view)
 {
     struct raft_json *json = raft_json_object();
     const struct raft_config *config = &view->config;
-    raft_json_add_count(json, "index", view->config_index);
-    raft_json_add_bool(json, "committed", view->config_committed);
+    if (raft_view_can(view, RAFT_CAN_REPORT) || view->config_index != 0 || view->config_committed) {
+        raft_json_add_count(json, "index", view->config_index);
+        raft_json_add_bool(json, "committed", view->config_committed);
+    } else { /* Probes show at most the voters. */
+        raft_json_add_null(json, "index");
+        raft_json_add_null(json, "committed");
+    }
     raft_json_add_bool(json, "joint", view->joint);
     raft_json_add(json, "voters", list_members(config, RAFT_MEMBER_VOTER, 0));
     raft_json_add(json, "leaving", list_members(config, RAFT_MEMBER_OLD_VOTER, RAFT_MEMBER_VOTER));
