@@ -58,6 +58,15 @@ void adapter_follow_names(void);
 /* Stores learnt names, and reports what is not understood. */
 void adapter_take_lesson(struct raft_adapter *common, const struct raft_program_lesson *lesson);
 
+/* edits.c: marks the node as edited if its folder has changed since its program ended. Returns the
+ * end_file for the next program (lines.h), or -1. */
+int adapter_check_folder(void);
+/* Records the time after which a change of the folder is an edit. */
+void adapter_record_end(void);
+/* Kills the processes of the program, and then records the time: until then they can write. */
+void adapter_end_program(void);
+bool adapter_is_any_edited(void);
+
 /* -- verdicts.c -------------------------------------------------------------------------------- */
 
 /* Writes a note of the status table, and frees it. */

@@ -37,6 +37,6 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
 
 _Noreturn void adapter_end(enum raft_shm_exit reason)
 {
-    lines_end(&adapter.lines);
+    adapter_end_program();
     _exit((int)reason);
 }

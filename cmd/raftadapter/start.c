@@ -156,6 +156,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
                                         .folder = folder,
                                         .time = adapter.time,
                                         .read_time = adapter_read_cluster_time,
+                                        .end_file = adapter_check_folder(),
                                         .has_clock = !spec->program_real_time};
     lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);
@@ -168,7 +169,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
         error = await_answer(spec, why, why_bytes);
     }
     if (error != RAFT_OK) {
-        lines_end(&adapter.lines);
+        adapter_end_program();
     }
     return error;
 }

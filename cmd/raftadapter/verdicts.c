@@ -62,14 +62,15 @@ void adapter_publish_checked(struct raft_adapter *common)
 /* -- verdicts ---------------------------------------------------------------------------------- */
 
 /* Publishes the first verdict of each rule, as a note and as an event. `other` is a message that
- * another adapter has seen, to be quoted too; NULL = none. */
+ * another adapter has seen, to be quoted too; NULL = none. After an edit by hand, a correct
+ * program can break a rule, so there is no verdict. */
 static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
                     const char *other)
 {
     static bool is_published[RAFT_PROGRAM_RULE_COUNT];
     char earlier[RAFT_SHM_NOTE_BYTES];
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
-    if (is_published[verdict->rule]) {
+    if (is_published[verdict->rule] || adapter_is_any_edited()) {
         return;
     }
     is_published[verdict->rule] = true;

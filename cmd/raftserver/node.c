@@ -180,7 +180,7 @@ static void stop_program(void)
         server_wait(-1);
     }
     raft_relay_close(&server.relay);
-    server_end_program();
+    adapter_end_program();
 }
 
 static struct raft_node *create(void *context, const struct raft_node_options *options,
@@ -234,7 +234,6 @@ static void poll_parts(struct raft_node *node)
             enum raft_shm_exit reason =
                 server.is_removed ? RAFT_SHM_EXIT_REMOVED : RAFT_SHM_EXIT_PROGRAM;
             adapter_publish_end(reason, text);
-            server_end_program();
             adapter_end(reason);
         }
         kill(getpid(), SIGTERM); /* Repeats the signal that terminate() has put off. */

@@ -28,8 +28,6 @@ extern const struct raft_node_kind server_kind;
 enum raft_error start_server(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 /* Returns the working folder of the program. */
 const char *server_folder(void);
-/* Kills the processes of the server, and then records the time: until then they can write. */
-void server_end_program(void);
 /* Keeps the first text of each key about traffic that faults miss. The commands that make faults
  * print it, also after a restart of the node. */
 void server_note_missed(const char *key, const char *text);

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * Starts the server and the relay for its traffic, and waits until it has opened a port. Also
- * notices if its folder was edited while it was down, and records traffic that faults cannot reach
- * ("missed"). `server`, `adapter` and `probes` are globals of this process.
+ * records traffic that faults cannot reach ("missed"). `server`, `adapter` and `probes` are globals
+ * of this process.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <fts.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -30,10 +26,9 @@ enum { SETTLE_MS = 200, IDLE_MS = 1000, START_MS = 10000, CHECK_MS = 20 };
 struct launch {
     struct parts *parts;
     char *command;
+    int end_file;
     enum raft_error error;
 };
-
-static int end_file = -1; /* FOLDER.ended, until the server has ended */
 
 const char *server_folder(void)
 {
@@ -49,7 +44,7 @@ static void launch_program(void *context)
                                         .folder = server_folder(),
                                         .time = adapter.time,
                                         .read_time = adapter_read_cluster_time,
-                                        .end_file = end_file,
+                                        .end_file = launch->end_file,
                                         .has_clock = !parts->spec.program_real_time,
                                         .is_all_log = true,
                                         .logged = probes_take_output};
@@ -70,60 +65,6 @@ static void report_missed(uint32_t kind, const char *text)
     (void)snprintf(key, sizeof key, "%u", kind);
     server_note_missed(key, text);
     adapter_tell(&adapter.common, 0, text);
-}
-
-static bool is_later(struct timespec a, struct timespec b)
-{
-    return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
-}
-
-/* Marks the node as edited if its folder has changed since its server ended, as by a restore. Lost
- * data is then not the server's mistake. The time of that end is the ctime of FOLDER.ended, which
- * gets a byte then. (The time in the status table is too early if raftserver was killed.)
- * Then creates an empty FOLDER.ended for the next server, and returns its descriptor or -1. */
-static int check_folder_for_edits(void)
-{
-    char path[PATH_MAX];
-    char *roots[] = {(char *)adapter.common.folder, NULL};
-    struct stat end;
-    struct raft_shm_node record;
-    struct raft_shm_service service;
-    (void)snprintf(path, sizeof path, "%s.ended", adapter.common.folder);
-    bool has_ended = raft_shm_service_read(adapter.shm, adapter.slot, &service) &&
-                     service.ended != 0 && raft_shm_node_read(adapter.shm, adapter.slot, &record) &&
-                     stat(path, &end) == 0 && end.st_size > 0;
-    FTS *walk =
-        has_ended ? fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL) : NULL;
-    for (FTSENT *entry; walk != NULL && record.edited == 0 && (entry = fts_read(walk)) != NULL;) {
-        if (entry->fts_info != FTS_NS && is_later(entry->fts_statp->st_ctim, end.st_ctim)) {
-            record.edited = 1;
-            raft_shm_node_write(adapter.shm, adapter.slot, &record);
-            adapter_tell(&adapter.common, 0,
-                         "its folder was changed while it was down, so the checks are unknown");
-        }
-    }
-    if (walk != NULL) {
-        fts_close(walk);
-    }
-    (void)unlink(path); /* The former server may still be ending. */
-    return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-}
-
-/* Gives FOLDER.ended its byte. Usually the keeper (program/keeper.h) has done so, but it may have
- * been killed, or never started. */
-static void record_end_time(void)
-{
-    struct stat end;
-    if (end_file >= 0 && fstat(end_file, &end) == 0 && end.st_size == 0) {
-        (void)!ftruncate(end_file, 1); /* It needs no free block. */
-    }
-    raft_file_close(&end_file);
-}
-
-void server_end_program(void)
-{
-    lines_end(&adapter.lines);
-    record_end_time();
 }
 
 /* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
@@ -187,12 +128,11 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
-    struct launch launch = {.parts = parts};
-    end_file = check_folder_for_edits();
+    struct launch launch = {.parts = parts, .end_file = adapter_check_folder()};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
-        record_end_time();
+        adapter_record_end();
         return error;
     }
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
@@ -216,7 +156,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     }
     if (error != RAFT_OK) {
         raft_relay_close(&server.relay);
-        server_end_program();
+        adapter_end_program();
     }
     return error;
 }

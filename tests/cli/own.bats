@@ -155,6 +155,10 @@ print(node.makefile().readline())' "$RAFTCTL_HOME/run/default/n1.sock" "{\"verb\
   run -2 raftctl break add before-persist
   # A node without peers sends nothing that shows its term or its log.
   assert_equal "$(raftctl status -o state,term,commit,log)" $'LEADER\t-\t-\t-'
+  run -0 raftctl status
+  assert_output --partial "n1 is assumed to lead"
+  run -0 raftctl events --type role
+  assert_output --regexp 'follower -> leader$'
   run -11 raftctl check
   refute_output --regexp ' ok '
   raftctl report r.html
@@ -283,6 +287,29 @@ if body["type"] == "write":
   assert_line --partial 'n1 applied other commands up to entry 1 than n1 had applied'
   assert_line --regexp '^    .*"command": 7'
   assert_line --regexp '^    .*"command": 8'
+}
+
+@test "own nodes: a node whose folder was changed while it was down is not accused" {
+  write_program '
+if body["type"] == "write":
+    open("state", "w").close()
+    send("raftctl", type="applied", index=body["key"], command=body["value"])
+    send(message["src"], type="write_ok", in_reply_to=body["msg_id"])'
+  raftctl up 1 -d -- python3 my.py
+  raftctl put 1 7
+  raftctl restart n1
+  run -0 raftctl status
+  refute_output --partial edited
+  raftctl kill n1
+  until [[ -s data/default/n1.ended ]]; do poll_pause; done # kill waits only a second for it.
+  until [[ data/default/n1/state -nt data/default/n1.ended ]]; do touch data/default/n1/state; done
+  raftctl start n1
+  raftctl put 1 8
+  run -11 raftctl check
+  assert_line --regexp '^state_machine_safety +unknown .*edited by hand$'
+  run -0 raftctl events
+  assert_output --partial "its folder was changed while it was down"
+  refute_output --partial "applied other commands"
 }
 
 @test "own nodes: a check names the field that was not read" {

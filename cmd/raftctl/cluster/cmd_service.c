@@ -3,9 +3,13 @@
  * start, stop, restart, kill, pause, resume: asks the supervisor to do this with some nodes. Also
  * converts the names and numbers of signals for `kill`.
  */
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "cluster/accept_loss.h"
 #include "cluster/lab.h"
@@ -122,6 +126,7 @@ const struct command command_resume = {
 
 /* The wait for an answer, and the default time from SIGTERM to SIGKILL. */
 enum { ANSWER_MS = 30000, GRACE_MS = 10000 };
+enum { END_MS = 1000 }; /* the longest wait for the programs of nodes that are down */
 
 /* Is the node in the state that this command would give it? */
 static bool is_unchanged(const char *command, const struct raft_view_node *node)
@@ -159,6 +164,27 @@ static void describe_change(const struct call *call, const struct raft_target *t
     }
 }
 
+/* A program or server outlives its killed node for a moment. Waits until FOLDER.ended has the time
+ * of its end, and the clock of files has passed that time. Only then is a change of the folder seen
+ * as an edit (raftadapter/edits.c). raftctl's own nodes have no such file. */
+static void await_program_ends(const struct call *call, const struct raft_target *target)
+{
+    uint64_t deadline = raft_clock_ms() + END_MS;
+    for (uint32_t i = 0; i < target->count; i++) {
+        char path[PATH_MAX];
+        struct stat end;
+        struct timespec now;
+        raft_paths_node_data(&call->paths, target->ids[i], path, sizeof path);
+        raft_text_append(path, sizeof path, ".ended");
+        while (raft_clock_ms() < deadline && stat(path, &end) == 0 &&
+               clock_gettime(CLOCK_REALTIME_COARSE, &now) == 0 &&
+               (end.st_size == 0 ||
+                (now.tv_sec == end.st_ctim.tv_sec && now.tv_nsec <= end.st_ctim.tv_nsec))) {
+            (void)poll(NULL, 0, 1);
+        }
+    }
+}
+
 /* Sends the command's name as the verb to the supervisor, and prints the result. `done` is the word
  * for that, such as "killed". `signal` is 0 except for kill. */
 static int change_nodes(struct call *call, const char *done, int signal)
@@ -179,6 +205,9 @@ static int change_nodes(struct call *call, const char *done, int signal)
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
     const struct raft_json *answer =
         must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
+    if (signal == SIGKILL || call->command == &command_stop) {
+        await_program_ends(call, &target);
+    }
     print_change(call, answer, &target, "%s", text);
     return EXIT_DONE;
 }
