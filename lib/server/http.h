@@ -105,6 +105,8 @@ struct raft_http_call {
     uint64_t deadline;                /* for the answer; 0 = the call does not wait */
     struct raft_gate_input input;     /* the command */
     struct raft_span command;         /* owned while it is held */
+    uint64_t command_hash;            /* of an update with a session */
+    struct raft_span ran;             /* in on_result: the update that gave it; empty = unknown */
     bool is_held;                     /* it waits at the gate of the node */
     TAILQ_ENTRY(raft_http_call) link; /* in the list of waiting calls */
 };

@@ -34,7 +34,8 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
         result = (struct raft_bank_result){.status = RAFT_BANK_BAD};
     }
     ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
-    raft_bank_text(call->context, &result, text);
+    struct raft_bank_command ran;
+    raft_bank_text(raft_bank_decode(call->ran, &ran) ? &ran : call->context, &result, text);
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "balance", result.balance);
     raft_json_add_string(json, result.status == RAFT_BANK_OK ? "text" : "error", text);
@@ -44,7 +45,7 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     raft_http_answer_json(call, http_codes[result.status], json);
 }
 
-/* Submits the command. A copy stays in call->context, because answer() needs it for its text. */
+/* Submits the command. A copy stays in call->context, in case answer() has no call->ran. */
 static void send_to_app(struct raft_http_call *call, enum raft_bank_op op, int64_t amount)
 {
     const struct raft_bank_command command = {.op = op, .amount = amount};

@@ -16,7 +16,9 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/text.h"
+#include "node/native.h"
 #include "server/http.h"
 
 static void begin_waiting(struct raft_http_call *call);
@@ -71,6 +73,34 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
            (known == NULL || read_number(known, &name->known));
 }
 
+static uint64_t hash_command(struct raft_span command)
+{
+    return raft_hash_words(raft_hash_word(RAFT_HASH_SEED, command.bytes), command.data,
+                           command.bytes);
+}
+
+/* A session keeps only the result of its last command, and gives it to any request with that name.
+ * Sets call->ran from the entry in memory, and warns unless it is the command of this call. A new
+ * command is always in memory when it is answered. Only native nodes have sessions. */
+static void find_command_that_ran(struct raft_http_call *call, raft_index index)
+{
+    const struct raft_node *node = call->http->server->node;
+    struct raft_entry entry;
+    if (call->is_read || call->name.seq == 0 || node->kind != &raft_native_kind) {
+        return;
+    }
+    if (raft_node_tail(node, index, index, &entry, 1) == 0) {
+        raft_http_header(call, "X-Raft-Warning",
+                         "not compared: an earlier request with this X-Raft-Seq ran instead");
+        return;
+    }
+    call->ran = raft_node_command(&entry);
+    if (hash_command(call->ran) != call->command_hash) {
+        raft_http_header(call, "X-Raft-Warning",
+                         "different: another command with this X-Raft-Seq ran instead");
+    }
+}
+
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
                      void (*on_result)(struct raft_http_call *call, struct raft_span result))
 {
@@ -88,6 +118,7 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
     }
     call->on_result = on_result;
     call->command = command;
+    call->command_hash = call->name.seq != 0 ? hash_command(command) : 0;
     begin_waiting(call);
     raft_server_turn_begin(server);
     call->input = raft_http_input();
@@ -140,6 +171,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     if (index != 0) {
         raft_http_header(call, "X-Raft-Index", text);
     }
+    find_command_that_ran(call, index);
     call->on_result(call, result);
 }
 

@@ -26,7 +26,7 @@ const struct raft_http_route raft_http_queue_routes[] = {
     {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_CREATE},
     {RAFT_HTTP_GET, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, list_topics, 0},
     {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_PUT},
-    {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, 0},
+    {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, RAFT_QUEUE_GET},
     {RAFT_HTTP_GET, "/force-view-state-machine", "queue", RAFT_HTTP_STYLE_ERROR, view_queues, 0},
     {0},
 };
@@ -48,14 +48,6 @@ static bool check_status(struct raft_http_call *call, struct raft_span result)
     return status == RAFT_QUEUE_OK;
 }
 
-static void answer_command(struct raft_http_call *call, struct raft_span result)
-{
-    if (check_status(call, result)) {
-        raft_http_print(call, "{\"success\": true}");
-        raft_http_answer(call, 200, "application/json");
-    }
-}
-
 static void write_json_string(struct raft_http_call *call, struct raft_span bytes)
 {
     char *quoted = raft_json_quote(bytes.data, bytes.bytes);
@@ -63,15 +55,21 @@ static void write_json_string(struct raft_http_call *call, struct raft_span byte
     free(quoted);
 }
 
-static void answer_message(struct raft_http_call *call, struct raft_span result)
+static void answer_command(struct raft_http_call *call, struct raft_span result)
 {
-    if (check_status(call, result)) {
-        raft_http_print(call, "{\"success\": true, \"message\": ");
+    if (!check_status(call, result)) {
+        return;
+    }
+    struct raft_queue_command ran;
+    int op = raft_queue_decode(call->ran, &ran) ? (int)ran.op : (int)call->route->op;
+    raft_http_print(call, "{\"success\": true");
+    if (op == RAFT_QUEUE_GET) {
+        raft_http_print(call, ", \"message\": ");
         write_json_string(call,
                           (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
-        raft_http_print(call, "}");
-        raft_http_answer(call, 200, "application/json");
     }
+    raft_http_print(call, "}");
+    raft_http_answer(call, 200, "application/json");
 }
 
 /* Encodes a command and submits it. The encoding fails (0 bytes) if a size is not allowed. */
@@ -89,7 +87,7 @@ static void submit_command(struct raft_http_call *call, enum raft_queue_op op,
     } else if (encoded.bytes == 0) {
         raft_http_refuse(call, 404, "there is no such topic");
     } else {
-        raft_http_submit(call, encoded, op == RAFT_QUEUE_GET ? answer_message : answer_command);
+        raft_http_submit(call, encoded, answer_command);
     }
     free(bytes);
 }

@@ -343,6 +343,17 @@ PATHS
   assert_output '200 {"balance":10,"text":"Your current account balance is: 10"}'
 }
 
+@test "a put with a used name is warned of, also after a restart" {
+  cluster_up 1
+  put_named() { curl -si -H "X-Raft-Client: 0123456789abcdef0123456789abcdef" -H "X-Raft-Seq: 1" -X PUT -d "$1" "$(url n1)/kv/a"; }
+  until [[ $(put_named one) == "HTTP/1.1 204"* ]]; do poll_pause; done
+  run -0 put_named two
+  assert_output --partial "X-Raft-Warning: different: "
+  raftctl restart n1
+  until run put_named two && [[ $output == "HTTP/1.1 204"* ]]; do poll_pause; done
+  assert_output --partial "X-Raft-Warning: not compared: "
+}
+
 @test "a restarted node listens on its old port" {
   cluster_up 1 --app queue
   local at round

@@ -40,6 +40,32 @@ static void test_a_balance_follows_the_rules(void **state)
                "{\"commit_index\":7,\"term\":1,\"last_index\":7}\n");
 }
 
+/* Sends an update that always has the same name. `warning` is the first word of X-Raft-Warning. */
+static void check_first_answer(const char *path, const char *body, const char *warning)
+{
+    static const char name[] =
+        "X-Raft-Client: 00112233445566778899aabbccddeeff\r\nX-Raft-Seq: 1\r\n";
+    struct answer answer = call_with("POST", path, name, body, strlen(body));
+    const char *found = find_header(&answer, "X-Raft-Warning");
+    char word[16];
+    found = found != NULL ? found : "";
+    (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(found, ":"), found);
+    assert_string_equal(word, warning);
+    assert_string_equal(answer.body,
+                        "{\"balance\":10,\"text\":\"Successfully credited 10 to your account\"}\n");
+    forget(&answer);
+}
+
+static void test_another_update_with_the_same_name_gets_the_first_answer(void **state)
+{
+    (void)state;
+    serve();
+    check_first_answer("/bank/credit", "{\"amount\": 10}", "");
+    check_first_answer("/bank/credit", "{\"amount\": 500}", "different");
+    check_first_answer("/bank/debit", "{\"amount\": 10}", "different");
+    check_first_answer("/bank/credit", "{\"amount\": 10}", "");
+}
+
 static void test_an_amount_is_an_integer(void **state)
 {
     static const char *const bodies[] = {
@@ -102,6 +128,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(test_a_balance_follows_the_rules, make_bank),
+        WITH(test_another_update_with_the_same_name_gets_the_first_answer, make_bank),
         WITH(test_an_amount_is_an_integer, make_bank),
         WITH(test_an_error_in_json_has_its_position, make_bank),
     };
