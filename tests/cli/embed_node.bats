@@ -188,6 +188,8 @@ for image in example.lib.raftctl_write.call_args[0][1], b"{\"b\": 2}":
     print(new.state)'
   assert_output "{1: 'x', 'a': 'y'}
 {'b': 2}"
+  run -1 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/tests/embed" "$python" -B -c 'import dict; dict.Dict(keyfile="key")'
+  assert_line --partial "ValueError: keyfile: there is no such field"
 }
 
 # run_grown PROGRAM [LATER]: on a port that is free.

@@ -17,6 +17,14 @@ SNAPSHOT = ctypes.CFUNCTYPE(None, pointer, pointer)
 RESTORE = ctypes.CFUNCTYPE(ctypes.c_int, pointer, pointer, size)
 
 
+def check_field(error, _, arguments):
+    if error:
+        raise ValueError(f"{arguments[1].decode()}: there is no such field, or its value is not valid")
+
+
+lib.raftctl_config_set.errcheck = check_field  # ctypes calls it with each result
+
+
 def write(output, value):
     text = json.dumps(value, sort_keys=True).encode()
     lib.raftctl_write(pointer(output), text, size(len(text)))
@@ -35,13 +43,15 @@ class Dict:
             "snapshot": SNAPSHOT(lambda _, out: write(out, list(self.state.items()))),  # a JSON object has only text keys
             "restore": RESTORE(lambda _, data, count: self.restore(read(data, count)))}
         given = pointer(lib.raftctl_config_new())
-        for field, value in config.items():
-            lib.raftctl_config_set(given, field.encode(), str(value).encode())
-        for field, function in self.functions.items():
-            lib.raftctl_config_set(given, field.encode(), function)
         why = ctypes.create_string_buffer(256)
-        self.node = pointer(lib.raftctl_open(given, why, size(256)))
-        lib.raftctl_config_free(given)
+        try:
+            for field, value in config.items():
+                lib.raftctl_config_set(given, field.encode(), str(value).encode())
+            for field, function in self.functions.items():
+                lib.raftctl_config_set(given, field.encode(), function)
+            self.node = pointer(lib.raftctl_open(given, why, size(256)))
+        finally:
+            lib.raftctl_config_free(given)
         if not self.node:
             raise RuntimeError(why.value.decode())
 
