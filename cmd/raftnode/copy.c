@@ -4,8 +4,10 @@
  * the message is used only after an error. */
 #include "copy.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/random.h"
 #include "base/text.h"
 #include "log/directory.h"
@@ -23,7 +26,7 @@
 #include "serializer/serializer.h"
 #include "server/errors.h"
 
-enum { BATCH_ENTRIES = 1024, BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX };
+enum { BATCH_ENTRIES = 1024, BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX, FD_PATH_BYTES = 32 };
 
 static uint8_t buffer[BUFFER_BYTES];
 
@@ -49,42 +52,59 @@ static bool copy_to_end(int from, int to)
     return got == 0;
 }
 
-/* Returns a new file without a name, or -1. It avoids O_TMPFILE, which some file systems lack. */
+/* Returns a new file without a name, or -1. On a file system without O_TMPFILE, it has a name for a
+ * moment, while it is empty. */
 static int make_unnamed_file(const char *directory)
 {
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/.copy.XXXXXX", directory);
-    int fd = mkostemp(path, O_CLOEXEC);
-    if (fd >= 0) {
+    int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (fd < 0 && (fd = mkostemp(path, O_CLOEXEC)) >= 0) {
         (void)unlink(path); /* If this fails, the file is only left behind. */
     }
     return fd;
 }
 
-/* LMDB opens only a folder. Makes a temporary one whose data.mdb is a link to this open file. */
+/* Returns the path of an open file. A log accepts it as its directory (log/directory.h). */
+static const char *path_of(int fd, char path[FD_PATH_BYTES])
+{
+    (void)snprintf(path, FD_PATH_BYTES, "/proc/self/fd/%d", fd);
+    return path;
+}
+
+/* Makes a temporary folder whose data.mdb is a link to this open file. */
 static bool make_link_folder(const char *directory, int fd, char folder[PATH_MAX])
 {
     char path[PATH_MAX + 16];
-    char file[32];
+    char file[FD_PATH_BYTES];
     (void)snprintf(folder, PATH_MAX, "%s/.copy.XXXXXX", directory);
-    if (fd < 0 || mkdtemp(folder) == NULL) {
+    if (mkdtemp(folder) == NULL) {
         return false;
     }
     (void)snprintf(path, sizeof path, "%s/data.mdb", folder);
-    (void)snprintf(file, sizeof file, "/proc/self/fd/%d", fd);
-    return symlink(file, path) == 0;
+    return symlink(path_of(fd, file), path) == 0;
 }
 
-/* Removes that folder; the name "" is the folder itself. A log that is open in it stays usable. */
-static void remove_link_folder(const char *folder)
+/* Removes all such folders, also those of killed processes. The directory must be locked. */
+static void remove_link_folders(const char *directory)
 {
-    static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", RAFT_ORIGIN_FIRST,
-                                        ""};
-    char path[PATH_MAX + 16];
-    for (size_t i = 0; folder[0] != '\0' && i < sizeof names / sizeof names[0]; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
-        (void)remove(path); /* It may not be there. */
+    static const char *const names[] = {"data.mdb", "lock.mdb", "owner.lock", RAFT_ORIGIN_FIRST};
+    DIR *list = opendir(directory);
+    if (list == NULL) {
+        return;
     }
+    for (const struct dirent *found; (found = readdir(list)) != NULL;) {
+        if (fnmatch(".copy.??????", found->d_name, 0) != 0) {
+            continue;
+        }
+        int fd = openat(dirfd(list), found->d_name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+            (void)unlinkat(fd, names[i], 0); /* It may not be there. */
+        }
+        (void)unlinkat(dirfd(list), found->d_name, AT_REMOVEDIR);
+        raft_file_close(&fd);
+    }
+    (void)closedir(list);
 }
 
 enum raft_error copy_open_folder(struct copy *copy, const char *folder)
@@ -142,14 +162,14 @@ void copy_warn_of_loss(const char *folder, const char *job)
 
 enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory)
 {
-    char folder[PATH_MAX] = "";
+    char path[FD_PATH_BYTES];
     int from = strcmp(file, "-") == 0 ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC);
     if (from < 0) {
         return copy_fail(copy, "read", file);
     }
     int to = make_unnamed_file(directory);
-    bool is_copied = to >= 0 && copy_to_end(from, to) && make_link_folder(directory, to, folder);
-    enum raft_error error = is_copied ? copy_open_folder(copy, folder)
+    bool is_copied = to >= 0 && copy_to_end(from, to);
+    enum raft_error error = is_copied ? copy_open_folder(copy, path_of(to, path))
                                       : copy_fail(copy, "copy the backup to", directory);
     if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
         error = RAFT_CORRUPT; /* a data.mdb without its journal */
@@ -161,7 +181,6 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
                                "archive, unpack it and give the folder",
                                file);
     }
-    remove_link_folder(folder);
     (void)close(from);
     (void)close(to); /* The log has read what was written. */
     return error;
@@ -227,21 +246,17 @@ static enum raft_error copy_entries(struct copy *copy)
 
 enum raft_error copy_log(struct copy *copy, const char *directory)
 {
-    char folder[PATH_MAX];
+    char path[FD_PATH_BYTES];
     struct raft_log_state state;
-    const struct raft_log_lmdb_options options = {
-        .directory = folder, .identity = copy->identity, .is_temporary = true};
     copy->fd = make_unnamed_file(directory);
-    enum raft_error error =
-        !make_link_folder(directory, copy->fd, folder)
-            ? copy_fail(copy, "write in", directory)
-            : raft_log_lmdb_open(&options, &copy->to, copy->message, sizeof copy->message);
-    remove_link_folder(folder);
-    if (error != RAFT_OK) {
-        return error;
+    if (copy->fd < 0) {
+        return copy_fail(copy, "write in", directory);
     }
+    const struct raft_log_lmdb_options options = {
+        .directory = path_of(copy->fd, path), .identity = copy->identity, .is_temporary = true};
+    enum raft_error error = raft_log_lmdb_open(&options, &copy->to, NULL, 0);
     copy->label.folder = raft_random_system() | 1; /* never 0 */
-    error = raft_log_label(copy->to, &copy->label);
+    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error;
     error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
     error = error == RAFT_OK && copy->state.snapshot.index > 0 ? copy_snapshot(copy) : error;
     error = error == RAFT_OK ? copy_entries(copy) : error;
@@ -274,12 +289,23 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
         ((lchown(from, owner, group) != 0 && errno != EPERM) || rename(from, to) != 0)) {
         error = raft_error_of_errno(errno);
     }
-    remove_link_folder(folder);
+    remove_link_folders(directory);
     return raft_text_fail(copy->message, sizeof copy->message, error, "cannot write in %s: %s",
                           directory, raft_error_text(error));
 }
 
-/* Writes FILE.part and renames it. EPERM of fchown() is ignored: root in a container may lack the
+/* Names a file of O_TMPFILE. A link cannot replace a file, so that takes a rename of `part`. */
+static bool give_name(int fd, const char *part, const char *file)
+{
+    char path[FD_PATH_BYTES];
+    return linkat(AT_FDCWD, path_of(fd, path), AT_FDCWD, file, AT_SYMLINK_FOLLOW) == 0 ||
+           (linkat(AT_FDCWD, path, AT_FDCWD, part, AT_SYMLINK_FOLLOW) == 0 &&
+            rename(part, file) == 0);
+}
+
+/* Writes a backup as a file without a name, if the file system can, and then names it. Otherwise
+ * writes FILE.part and renames it; so does a store, because a file of another owner may not be
+ * linked. EPERM of fchown() is ignored: root in a container may lack the
  * right to change the owner, and then runs the node itself. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group)
@@ -296,12 +322,14 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     (void)flock(folder, LOCK_EX);
     (void)snprintf(part, sizeof part, "%s.part", file);
     (void)unlink(part); /* A killed process may have left it. */
-    int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int unnamed = store == NULL ? openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
+    int fd = unnamed >= 0 ? unnamed : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
     enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
     error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd, owner, group) : error;
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
-                    fsync(fd) == 0 && rename(part, file) == 0;
+                    fsync(fd) == 0 &&
+                    (unnamed >= 0 ? give_name(fd, part, file) : rename(part, file) == 0);
     error = error == RAFT_OK && !is_saved ? copy_fail(copy, "write", file) : error;
     (void)close(fd); /* It was synced. */
     if (!is_saved) {

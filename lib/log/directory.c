@@ -17,17 +17,26 @@
 
 enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
 
+bool raft_directory_is_open_file(const char *directory)
+{
+    static const char prefix[] = "/proc/self/fd/";
+    struct stat file;
+    return strncmp(directory, prefix, sizeof prefix - 1) == 0 && stat(directory, &file) == 0 &&
+           S_ISREG(file.st_mode);
+}
+
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,
                                     size_t message_bytes)
 {
     char path[4096];
-    int length = snprintf(path, sizeof path, "%s/owner.lock", directory);
+    bool is_file = raft_directory_is_open_file(directory);
+    int length = snprintf(path, sizeof path, "%s%s", directory, is_file ? "" : "/owner.lock");
     if (length < 0 || (size_t)length >= sizeof path) {
         snprintf(message, message_bytes, "log: the path of directory %.80s.. is too long",
                  directory);
         return RAFT_INVALID;
     }
-    *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | (is_file ? 0 : O_NOFOLLOW), 0600);
     if (*fd >= 0 && flock(*fd, LOCK_EX | LOCK_NB) == 0) {
         return RAFT_OK;
     }

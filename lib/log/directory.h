@@ -19,6 +19,10 @@ enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
 /* Syncs all folders above the directory that are on its disk and that this user may read. */
 enum raft_error raft_directory_sync_parents(const char *directory) RAFT_MUST_USE;
 
+/* In place of a directory, a store may get /proc/self/fd/N of an open data file that nothing else
+ * uses. It then has no other files, and locks this one. For writing, it must be is_temporary. */
+bool raft_directory_is_open_file(const char *directory);
+
 /* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
 uint64_t raft_directory_file_limit(void);
 

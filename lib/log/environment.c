@@ -16,6 +16,7 @@
 #include "base/disk.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "log/directory.h"
 
 #define MAP_BYTES_DEFAULT (64ULL << 30)
 #define MAP_BYTES_MIN     (16ULL << 20)
@@ -215,11 +216,14 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
                     size_t map_bytes)
 {
     unsigned flags = MDB_NOTLS | (options->read_only ? MDB_RDONLY : 0U);
+    bool is_file = raft_directory_is_open_file(options->directory);
+    flags |= is_file ? MDB_NOSUBDIR | MDB_NOLOCK : 0U;
     char path[PATH_MAX];
     struct stat file;
-    (void)snprintf(path, sizeof path, "%s/data.mdb", options->directory);
+    (void)snprintf(path, sizeof path, "%s%s", options->directory, is_file ? "" : "/data.mdb");
     bool is_new = stat(path, &file) == 0 ? file.st_size == 0 : errno == ENOENT;
-    int code = is_new && options->read_only ? 0 : reserve_lock_file(options->directory);
+    int code =
+        is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options->directory);
     code = code == 0 ? mdb_env_create(&self->env) : code;
     if (code != 0) {
         return code;

@@ -173,7 +173,7 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
     }
     self->fd = open(path, (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC | O_NOFOLLOW);
     if (self->fd < 0 || fstat(self->fd, &status) != 0) {
-        error = errno == ENOENT ? RAFT_NOT_FOUND : RAFT_IO;
+        error = errno == ENOENT || errno == ENOTDIR ? RAFT_NOT_FOUND : RAFT_IO;
     } else if (!S_ISREG(status.st_mode) || status.st_size < BLOCK || status.st_size % BLOCK != 0) {
         error = RAFT_CORRUPT;
     } else {

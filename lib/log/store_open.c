@@ -43,7 +43,7 @@ static enum raft_error create_store(struct raft_store *self,
         error = raft_store_apply(self, &summary, &options->seed->write);
     }
     error = raft_store_end(self, &summary, error);
-    if (error == RAFT_OK) {
+    if (error == RAFT_OK && !raft_directory_is_open_file(options->directory)) {
         error = sync_directories(self, options->directory);
     }
     if (error == RAFT_OK && options->seed != NULL) {

@@ -72,6 +72,15 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_equal "$(find a deep -name state_differs -o -name data_lost)" ""
 }
 
+# A name that exists for a moment changes the time of its folder, and would stay after kill -9.
+@test "backup: a backup to a pipe makes no name in the data folder" {
+  python3 -c 'import os; os.open(".", os.O_TMPFILE | os.O_RDWR)' || skip "the file system lacks O_TMPFILE"
+  raftctl down
+  touch -d @1000 "$DATA"
+  raftnode --data "$DATA" --backup - > file
+  assert_equal "$(stat -c %Y "$DATA")" 1000
+}
+
 # Removed members would not be called, and could found a second cluster.
 @test "backup: the dump of a log that has only a snapshot shows where it ends" {
   local last
@@ -226,6 +235,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
   echo half > new/data.mdb.part # as after kill -9
+  mkdir new/.copy.abcdef
+  touch new/.copy.abcdef/lock.mdb
   recover new file
   assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb\norigin.1'
   run -64 raftnode --data "$DATA" --backup new/data.mdb # Its node has never run.
