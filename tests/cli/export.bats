@@ -269,6 +269,20 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
 }
 
+@test "export: a cluster whose founders are not its voters gets founding all" {
+  raftctl up 2 -d --timing fast
+  raftctl export systemd -o same
+  raftctl member demote n2
+  run -0 raftctl export systemd -o demoted
+  assert_output --partial "a founder is no voter, so founding is all"
+  raftctl member remove n2
+  raftctl export systemd -o shrunk
+  raftctl member add
+  run -0 raftctl export systemd -o grown
+  assert_output --partial "the cluster has grown, so founding is all"
+  assert_equal "$(for name in same demoted shrunk grown; do founding "$name"; done | xargs)" "majority all majority all"
+}
+
 @test "export --update: the same cluster file changes no field of the description" {
   raftctl export systemd -f shop.yaml -o units
   sed -Ei 's/("(stores|founded)":\s*"0+)00"/\1aa"/' units/cluster.json

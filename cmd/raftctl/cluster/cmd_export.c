@@ -238,6 +238,8 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
     format->place(plan);
     if (plan->is_update) {
         export_continue(plan, format);
+    } else {
+        export_tighten_founding(plan, false);
     }
 }
 

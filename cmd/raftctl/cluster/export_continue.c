@@ -47,27 +47,26 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
 }
 
-/* `founding` says whether all first members ("founders") or a majority of them must be present to
- * bootstrap the cluster. Changes it to "all" if the cluster has grown: a majority of the founders
- * may then be a minority of the voters. */
-static void tighten_founding(struct export_plan *plan, const struct raft_spec *former)
+/* `founding` says whether all first members ("founders") or a majority of them must be empty to
+ * bootstrap the cluster. A majority of the founders may be a minority of the voters if a node has
+ * joined, or if a founder has no vote. A removed founder is no danger: its node does not run. */
+void export_tighten_founding(struct export_plan *plan, bool has_grown)
 {
     struct raft_spec *spec = &plan->spec;
-    /* It stays "all" if a node has joined later, even if that node has left again. */
-    bool has_grown =
-        former->founding == RAFT_FOUNDING_ALL && !raft_spec_is_founder(spec, spec->next_id - 1);
+    bool has_non_voter = false;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         has_grown |= !raft_spec_is_founder(spec, spec->nodes[i].id);
+        has_non_voter |= spec->nodes[i].member != RAFT_SPEC_VOTER;
     }
-    if (!has_grown || spec->founding != RAFT_FOUNDING_MAJORITY) {
+    if (!(has_grown || has_non_voter) || spec->founding != RAFT_FOUNDING_MAJORITY) {
         return;
     }
     spec->founding = RAFT_FOUNDING_ALL;
-    if (plan->has_founding) {
+    if (plan->has_founding || !plan->is_update) {
         say(plan->call,
-            "warning: %s: the cluster has grown, so founding is all and not majority. Otherwise "
-            "a minority of lost disks could found a second cluster",
-            plan->source);
+            "warning: %s: %s, so founding is all and not majority. Otherwise a minority of lost "
+            "disks could found a second cluster",
+            plan->source, has_grown ? "the cluster has grown" : "a founder is no voter");
     }
 }
 
@@ -123,6 +122,8 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
-    tighten_founding(plan, &former);
+    /* It stays "all" if a node has joined later, even if that node has left again. */
+    export_tighten_founding(plan, former.founding == RAFT_FOUNDING_ALL &&
+                                      !raft_spec_is_founder(spec, spec->next_id - 1));
     warn_of_leftover_units(plan, &former);
 }
