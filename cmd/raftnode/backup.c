@@ -206,6 +206,21 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
     return is_made ? WITH_MESSAGE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
 
+/* Keeps the node from founding an empty cluster if this process is killed. The mark has the name
+ * under which copy_save() writes the store, so it goes in the step that completes the store. The
+ * mark of an earlier run is not deleted by copy_close(). */
+static enum raft_error mark_unfinished(struct copy *copy, const char *data)
+{
+    (void)snprintf(copy->mark, sizeof copy->mark, "%s/" RAFT_DIRECTORY_RECOVERING, data);
+    int fd = open(copy->mark, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        copy->mark[0] = '\0';
+        return errno == EEXIST ? RAFT_OK : copy_fail(copy, "write in", data);
+    }
+    (void)close(fd); /* Nothing was written. */
+    return WITH_MESSAGE(copy, raft_directory_sync(data), "cannot sync %s", data);
+}
+
 static enum raft_error open_source(const struct node_options *options, const struct raft_spec *spec,
                                    struct copy *copy)
 {
@@ -324,6 +339,7 @@ static int recover(struct node_options *options)
     error = error == RAFT_OK ? check_empty(&copy, options->data)
                              : WITH_MESSAGE(&copy, error, "%s", parts.message);
     error = error == RAFT_OK ? make_data_folder(&copy, options->data, owner, group) : error;
+    error = error == RAFT_OK ? mark_unfinished(&copy, options->data) : error;
     error = error == RAFT_OK ? open_source(options, &parts.spec, &copy) : error;
     raft_id source = copy.identity.node;
     raft_index last = copy.state.last;

@@ -351,4 +351,5 @@ void copy_close(struct copy *copy)
         (void)close(copy->fd); /* It was only read. */
     }
     copy->fd = 0;
+    (void)unlink(copy->mark); /* There may be none. */
 }

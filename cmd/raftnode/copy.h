@@ -29,6 +29,7 @@ struct copy {
     uint32_t places_count;
     struct raft_log *to; /* the new store */
     int fd;              /* its file; 0 = none */
+    char mark[PATH_MAX]; /* a file that copy_close() deletes; "" = none */
     char message[COPY_MESSAGE_BYTES];
 };
 

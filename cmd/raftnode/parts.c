@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "app/apps.h"
 #include "base/assert.h"
@@ -15,6 +16,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "log/directory.h"
 #include "spec/spec_file.h"
 
 enum {
@@ -185,6 +187,29 @@ static void choose_snapshots(const struct node_options *options, const struct ra
     }
 }
 
+/* Forbids a founding in a folder that waits for its recovered data. Warns of a rule by which a
+ * minority of the voters can found: a restore by an edited file needs it, so it is not changed. */
+static void check_founding(const struct node_options *options, struct raft_node_options *node)
+{
+    char mark[PATH_MAX] = "";
+    if (options->data != NULL) {
+        (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, options->data);
+    }
+    if (access(mark, F_OK) == 0) {
+        node->founding = RAFT_FOUNDING_NEVER;
+        (void)fprintf(stderr,
+                      "raftnode: warning: --recover has not finished, so this node founds no "
+                      "cluster. Run it again, or delete %s\n",
+                      mark);
+    } else if (node->founding == RAFT_FOUNDING_MAJORITY && node->config.count > 0 &&
+               node->others.count > 0) {
+        (void)fprintf(stderr,
+                      "raftnode: warning: %s: n%u is no founder, and founding is majority, so "
+                      "emptied founders could found a second cluster. Set founding to all\n",
+                      options->spec, node->others.members[0].id);
+    }
+}
+
 /* Gives the data folder a random id, and sets which nodes may begin a new cluster (node/folders.h).
  * Does nothing for a config.json or a user's own program, nor for a start state in a cluster that
  * the supervisor has not founded. */
@@ -216,6 +241,7 @@ static void choose_founding(const struct node_options *options, const struct raf
         }
     }
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
+    check_founding(options, node);
 }
 
 static struct raft_node_options make_node_options(const struct node_options *options,

@@ -8,6 +8,9 @@
 
 #include "log/log.h"
 
+/* This file is in the directory while raftnode --recover runs, and after it was killed. */
+#define RAFT_DIRECTORY_RECOVERING "data.mdb.part"
+
 /* Locks <directory>/owner.lock until the descriptor is closed. RAFT_BUSY: another process has the
  * lock. */
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,

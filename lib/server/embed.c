@@ -17,6 +17,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "log/directory.h"
 #include "log/rules.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
@@ -266,6 +267,16 @@ static enum raft_error open_log(const struct raft_server_config *config,
     return error;
 }
 
+/* A node founds no cluster while its folder waits for the data of raftnode --recover. */
+static enum raft_founding find_founding(const struct raft_server_config *config)
+{
+    char mark[PATH_MAX] = "";
+    if (config->working_dir != NULL) {
+        (void)snprintf(mark, sizeof mark, "%s/log/" RAFT_DIRECTORY_RECOVERING, config->working_dir);
+    }
+    return access(mark, F_OK) == 0 ? RAFT_FOUNDING_NEVER : config->founding;
+}
+
 /* Translates the configuration into the options of the node and of the server. */
 static void fill_parts(const struct raft_server_config *config, struct raft_server_parts *parts)
 {
@@ -284,7 +295,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .check = true,
         .forwards = config->forward,
         .folder = is_durable ? raft_random_system() | 1 : 0, /* id for a new data folder */
-        .founding = config->founding,
+        .founding = find_founding(config),
         .copies = config->copies};
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];

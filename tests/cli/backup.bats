@@ -243,6 +243,35 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "is in the data folder of a node"
 }
 
+@test "backup: after a killed --recover the node founds no cluster, and --recover works again" {
+  raftctl down
+  mkfifo pipe # Nothing writes to it, so --recover waits.
+  raftnode --spec "$SPEC" --id 1 --data new --recover pipe 3>&- &
+  LOAD=$!
+  until [[ -e new/data.mdb.part ]]; do kill -0 "$LOAD"; poll_pause; done
+  kill -9 "$LOAD"
+  wait "$LOAD" || true
+  run -64 recover new missing
+  raftnode --spec "$SPEC" --id 1 --data new 2> log 3>&- &
+  LOAD=$!
+  until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
+  grep -F "recover has not finished, so this node founds no cluster" log
+  kill "$LOAD"
+  wait "$LOAD"
+  LOAD=
+  recover new "$DATA"
+  run -64 recover other missing
+  assert_equal "$(find new other -name '*.part')" ""
+}
+
+@test "backup: a founder warns if the cluster has grown and founding is majority" {
+  raftctl member add
+  raftctl down
+  raftnode --spec "$SPEC" --id 1 --data "$DATA" 2> log 3>&- &
+  LOAD=$!
+  until grep -F "n2 is no founder, and founding is majority" log; do kill -0 "$LOAD"; poll_pause; done
+}
+
 @test "backup: root recovers for the owner of the folder above" {
   mkdir theirs
   chown 12345:54321 theirs || skip "this user may not give files away"
