@@ -210,6 +210,8 @@ END
   move_says() { far_does "$1" member move -t 1 "${@:2}"; }
   until_true move_says "n2 answers on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
   until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
+  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 "${at[0]}"
+  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 "${at[0]}" "${at[1]}"
   # These requests reach the leader.
   until_true move_says "exit 0" n2 127.0.0.1:9101
   until_true move_says "exit 0" n2 127.0.0.77:9101 --force

@@ -275,9 +275,17 @@ n2"
   raftctl kill follower
   raftctl wait no-leader
   run -6 raftctl member add --timeout 1
+  assert_equal "$(find "$RAFTCTL_HOME" -name n3 -o -name n3.log)" ""
   run -1 raftctl status -o id
   assert_output "n1
 n2"
+}
+
+@test "member replace names a learner that an interrupted replace may have left" {
+  cluster_up 1 --timing fast
+  raftctl member add --learner
+  run -0 raftctl member replace n1
+  assert_output --partial "If an interrupted command has left n2: raftctl member remove n2"
 }
 
 @test "a new node stays if its change was not committed in time and may still be" {

@@ -15,6 +15,7 @@
 
 #include "cluster/member_change.h"
 #include "cluster/watched.h"
+#include "raft/config.h"
 
 static int run_member(struct call *call);
 
@@ -91,8 +92,33 @@ static int remove_unconfigured(struct member_run *run, raft_id id)
     return code == EXIT_DONE ? await_state(run, id, "gone") : code;
 }
 
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)status;
+    (void)type;
+    (void)walk;
+    return remove(path);
+}
+
+/* Deletes the store, the logs and the other files of a removed node. */
+static int delete_files(struct call *call, raft_id id)
+{
+    static const char *const endings[] = {".log", ".log.1", ".ended", ".ids", ".ids.new"};
+    char path[PATH_MAX];
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        raft_paths_node_data(&call->paths, id, path, sizeof path);
+        append(path, sizeof path, "%s", endings[i]);
+        (void)remove(path); /* There may be none. */
+    }
+    raft_paths_node_data(&call->paths, id, path, sizeof path);
+    if (nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT) {
+        return complain(call, exit_of_errno(errno), "cannot remove %s: %s", path, strerror(errno));
+    }
+    return EXIT_DONE;
+}
+
 /* Starts a node and adds it as "learner", or as "joining": a learner that votes once it has caught
- * up. Removes it if no leader accepts that. Returns its id, or ends the program. */
+ * up. Removes it and its files if no leader accepts that. Returns its id, or ends the program. */
 static raft_id start_and_add(struct member_run *run, const char *as)
 {
     struct call *call = run->call;
@@ -112,9 +138,26 @@ static raft_id start_and_add(struct member_run *run, const char *as)
         say(call, "n%u was started for it and runs (raftctl member remove n%u removes it)", id, id);
     } else {
         struct member_run undo = {.call = call, .deadline = member_deadline(GRACE_MS)};
-        (void)remove_unconfigured(&undo, id); /* It prints its own errors. */
+        if (remove_unconfigured(&undo, id) == EXIT_DONE) {
+            (void)delete_files(call, id); /* Both print their own errors. */
+        }
     }
     end_program(code);
+}
+
+/* Names the nodes that an interrupted run of this command may have left: those that are no members
+ * yet, and those with the flags `left_as`. They are not used again: a user may want them. */
+static void warn_of_leftovers(const struct call *call, uint32_t left_as)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if (node->member == 0 || node->member == left_as) {
+            call_warn(call,
+                      "n%u is no voter, and this command starts another node. If an interrupted "
+                      "command has left n%u: raftctl member remove n%u",
+                      node->id, node->id, node->id);
+        }
+    }
 }
 
 static void print_changed(const struct member_run *run, raft_id id, const char *what)
@@ -126,6 +169,7 @@ static void print_changed(const struct member_run *run, raft_id id, const char *
 static void run_add(struct member_run *run)
 {
     bool is_learner = options_given(&run->call->options, "learner");
+    warn_of_leftovers(run->call, 0);
     raft_id id = start_and_add(run, is_learner ? "learner" : "joining");
     must(await_state(run, id, is_learner ? "learner" : "voter"));
     print_changed(run, id, is_learner ? "added as a learner" : "added as a voter");
@@ -160,32 +204,9 @@ static void run_demote(struct member_run *run)
     print_changed(run, run->node, "is a learner");
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-    (void)status;
-    (void)type;
-    (void)walk;
-    return remove(path);
-}
-
-/* Deletes the store, the logs and the other files of a removed node, if --wipe is given. */
 static int wipe(struct call *call, raft_id id)
 {
-    static const char *const endings[] = {".log", ".log.1", ".ended", ".ids", ".ids.new"};
-    char path[PATH_MAX];
-    if (!options_given(&call->options, "wipe")) {
-        return EXIT_DONE;
-    }
-    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
-        raft_paths_node_data(&call->paths, id, path, sizeof path);
-        append(path, sizeof path, "%s", endings[i]);
-        (void)remove(path); /* There may be none. */
-    }
-    raft_paths_node_data(&call->paths, id, path, sizeof path);
-    if (nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT) {
-        return complain(call, exit_of_errno(errno), "cannot remove %s: %s", path, strerror(errno));
-    }
-    return EXIT_DONE;
+    return options_given(&call->options, "wipe") ? delete_files(call, id) : EXIT_DONE;
 }
 
 static void confirm_wipe(const struct member_run *run)
@@ -224,6 +245,7 @@ static void run_replace(struct member_run *run)
         fatal(call, EXIT_FALSE, "n%u is no voter (use member remove and add)", old);
     }
     confirm_wipe(run);
+    warn_of_leftovers(call, RAFT_MEMBER_LEARNER);
     raft_id added = start_and_add(run, "learner");
     struct member_change swap = {.call = call,
                                  .deadline = run->deadline,

@@ -177,26 +177,33 @@ static bool is_node_answering(const struct call *call, raft_id id)
     return node != NULL && !node->is_silent && raft_view_knows(node, RAFT_KNOWN_TERM);
 }
 
+static bool is_probed_at(const struct raft_spec_node *node, const struct raft_endpoint *at)
+{
+    return strcasecmp(node->server.host, at->host) == 0 && node->server.ports[0] == at->port;
+}
+
 /* Refuses the address if node `id` answers at another one, or another node answers at this one.
  * With a wrong address Raft would still work, because a node replies to the source of a message.
- * But the nodes would redirect clients to the wrong place. */
+ * But the nodes would redirect clients to the wrong place. The addresses in the log do not count:
+ * while two nodes swap theirs, it has one of them twice. */
 static void check_address(struct call *call, raft_id id)
 {
     struct raft_spec spec;
-    struct raft_endpoint typed = {.port = 0};
+    struct raft_endpoint raft = {.port = 0};
+    struct raft_endpoint http = {.port = 0};
     must(call_spec(call, &spec));
-    if (raft_endpoint_read_name(call->argv[call->argc - 1], &typed) != RAFT_OK) {
+    if (raft_endpoint_read_name(call->argv[ARG_ADDRESS], &raft) != RAFT_OK ||
+        raft_endpoint_read_name(call->argv[call->argc - 1], &http) != RAFT_OK) {
         return; /* The leader explains a malformed address. */
     }
     const struct raft_spec_node *own = raft_spec_find(&spec, id);
     if (call->argc <= ARG_HTTP && own != NULL) { /* No HTTP port is given: keeps the known one. */
-        typed.port = own->server.ports[0];
+        http.port = own->server.ports[0];
     }
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = &spec.nodes[i];
-        bool is_there =
-            strcasecmp(node->server.host, typed.host) == 0 && node->server.ports[0] == typed.port;
-        bool contradicts = node == own ? !is_there : is_there;
+        bool contradicts = node == own ? !is_probed_at(node, &http)
+                                       : is_probed_at(node, &http) || is_probed_at(node, &raft);
         if (contradicts && is_node_answering(call, node->id)) {
             fatal(call, EXIT_REFUSED,
                   "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
