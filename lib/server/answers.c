@@ -115,7 +115,9 @@ struct raft_json *raft_server_answer_inspect(struct raft_server *server,
     raft_node_status(server->node, &status);
     raft_json_add_id(answer, "id", 'n', status.core.id);
     raft_json_add_string(answer, "state", raft_role_name(status.core.role));
-    raft_json_add_string(answer, "substate", raft_substate_name(status.core.substate));
+    raft_json_add_string(
+        answer, "substate",
+        raft_substate_name(raft_server_substate(&server->publisher, &status.core)));
     raft_json_add_count(answer, "term", status.core.term);
     raft_json_add_id(answer, "voted_for", 'n', status.core.vote);
     raft_json_add_id(answer, "leader", 'n', status.core.leader);

@@ -11,7 +11,8 @@
  * - state_differs: the entry after which the state differed.
  * - commit_lost: the id of the data folder. The reason why the node has ended follows.
  *
- * After `raftctl poke` has edited a node, differences are expected and are not reported.
+ * After `raftctl poke` has edited a node, differences are expected and are not reported. A node
+ * whose leader lacks a committed entry then keeps running, and its record says that it is stuck.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -169,7 +170,15 @@ static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
     bool is_commit_lost = error == RAFT_CORRUPT;
-    if (server->stopping || (is_commit_lost && is_edited(server))) {
+    if (server->stopping) {
+        return;
+    }
+    if (is_commit_lost && is_edited(server)) {
+        struct raft_node_status status;
+        raft_node_status(server->node, &status);
+        server->publisher.contradicted =
+            (struct raft_last){.index = status.core.commit, .term = status.core.term};
+        server->publisher.is_dirty = true;
         return;
     }
     if (error == RAFT_VERSION) { /* For the user, this is damaged data. */
@@ -316,4 +325,39 @@ uint32_t raft_server_differences(const struct raft_server *server,
 {
     uint32_t count = raft_node_differences(server->node, list);
     return count > 0 && is_edited(server) ? 0 : count;
+}
+
+/* Does the leader lack an entry that is committed here? A new term or commit index ends that. */
+static bool is_ahead(const struct raft_server_publisher *publisher, const struct raft_status *core)
+{
+    return core->leader != 0 && core->commit != 0 &&
+           publisher->contradicted.index == core->commit &&
+           publisher->contradicted.term == core->term;
+}
+
+enum raft_substate raft_server_substate(const struct raft_server_publisher *publisher,
+                                        const struct raft_status *core)
+{
+    return is_ahead(publisher, core) ? RAFT_SUBSTATE_OUT_OF_SYNC : core->substate;
+}
+
+uint64_t raft_server_find_wait(const struct raft_server_publisher *publisher,
+                               const struct raft_status *core)
+{
+    bool is_unregistered = raft_node_is_unregistered(publisher->node);
+    if (is_ahead(publisher, core)) {
+        return RAFT_SHM_WAITS_AHEAD;
+    }
+    if (!is_unregistered && core->leader != 0) {
+        return 0;
+    }
+    enum raft_wait_kind kind = raft_node_wait(publisher->node).kind;
+    if (kind == RAFT_WAIT_FOREIGN && core->leader == 0) {
+        return RAFT_SHM_WAITS_FOREIGN;
+    }
+    if (!is_unregistered || !raft_node_wait_is_for_vote(kind)) {
+        return 0;
+    }
+    return kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT ? RAFT_SHM_WAITS_AS_COPY
+                                                              : RAFT_SHM_WAITS_FOR_VOTE;
 }

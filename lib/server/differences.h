@@ -8,6 +8,8 @@
 
 #include "server/server.h"
 
+struct raft_server_publisher;
+
 /* While the data folder has this file, the node does not start. */
 #define RAFT_SERVER_COMMIT_LOST_FILE "commit_lost"
 
@@ -20,5 +22,15 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
 /* As raft_node_differences(), but returns 0 if a user has edited a node with `raftctl poke`. */
 uint32_t raft_server_differences(const struct raft_server *server,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);
+
+/* The substate to show. The core calls a follower synced after each heartbeat, also if it drops the
+ * leader's entries because they contradict committed ones. */
+enum raft_substate raft_server_substate(const struct raft_server_publisher *publisher,
+                                        const struct raft_status *core);
+
+/* Returns a RAFT_SHM_WAITS_ value if the node cannot take part because its data folder is new, a
+ * copy, from another cluster, or has commits that the leader lacks. Otherwise returns 0. */
+uint64_t raft_server_find_wait(const struct raft_server_publisher *publisher,
+                               const struct raft_status *core);
 
 #endif

@@ -75,7 +75,9 @@ static const char *find_cause(const struct raft_server *server, struct raft_shm_
     /* find_warning() explains these causes in more detail. */
     char wait_text[RAFT_NODE_WAIT_TEXT];
     bool is_warning =
-        cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_FOREIGN ||
+        cause->kind == RAFT_SHM_CAUSE_NO_VOTE ||
+        (cause->kind == RAFT_SHM_CAUSE_FOREIGN &&
+         server->publisher.record.waiting != RAFT_SHM_WAITS_AHEAD) ||
         (cause->kind == RAFT_SHM_CAUSE_JOINS && find_warning(server, 0, wait_text) != NULL);
     return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : NULL;
 }
@@ -115,9 +117,9 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_id(json, "leader", 'n', leader_id);
     raft_json_add_string(json, "leader_http", has_leader_http ? leader_http : NULL);
     raft_json_add_string(json, "app", call->http->options.app);
+    enum raft_substate substate = raft_server_substate(&server->publisher, &status.core);
     raft_json_add_string(json, "substate",
-                         known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(status.core.substate)
-                                                     : NULL);
+                         known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(substate) : NULL);
     raft_json_add_id(json, "voted_for", 'n', known & RAFT_KNOWN_VOTE ? status.core.vote : 0);
     raft_json_add_known(json, "commit", known & RAFT_KNOWN_COMMIT, (int64_t)status.core.commit);
     raft_json_add_known(json, "applied", known & RAFT_KNOWN_APPLIED, (int64_t)status.applied);

@@ -83,6 +83,7 @@ struct raft_server_publisher {
     const struct raft_faults *faults; /* NULL = none */
     uint64_t refused;                 /* datagrams that the kernel had refused at the last check */
     raft_index waiting_commit;        /* commit index when record.waiting was set */
+    struct raft_last contradicted;    /* term and commit index when a leader lacked a commit */
     raft_index asked_snapshot;        /* that `raftctl snapshot` waits for; 0 = none */
     enum raft_shm_cause_kind cause;   /* the problem that was reported last and is not over */
     raft_time cause_seen;             /* when this problem was last observed */

@@ -322,27 +322,8 @@ static void update_send_error(struct raft_server_publisher *publisher,
     publisher->refused = counters->refused;
 }
 
-/* Returns a RAFT_SHM_WAITS_ value if the node cannot take part because its data folder is new, a
- * copy, or from another cluster. Otherwise returns 0. */
-static uint64_t find_folder_wait(struct raft_node *node, raft_id leader)
-{
-    bool is_unregistered = raft_node_is_unregistered(node);
-    if (!is_unregistered && leader != 0) {
-        return 0;
-    }
-    enum raft_wait_kind kind = raft_node_wait(node).kind;
-    if (kind == RAFT_WAIT_FOREIGN && leader == 0) {
-        return RAFT_SHM_WAITS_FOREIGN;
-    }
-    if (!is_unregistered || !raft_node_wait_is_for_vote(kind)) {
-        return 0;
-    }
-    return kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT ? RAFT_SHM_WAITS_AS_COPY
-                                                              : RAFT_SHM_WAITS_FOR_VOTE;
-}
-
 /* Sets record.waiting. For a leader with uncommitted entries it is the time since which the commit
- * index has not moved. For other nodes it is the result of find_folder_wait(), also for a leader
+ * index has not moved. For other nodes it comes from raft_server_find_wait(), also for a leader
  * whose entries are all of older terms: it must not commit them (Raft paper 5.4.2). */
 static void update_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
                            raft_time now)
@@ -352,7 +333,7 @@ static void update_waiting(struct raft_server_publisher *publisher, const struct
     bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit && !is_older;
     bool has_no_time = *waiting == 0 || *waiting > now; /* RAFT_SHM_WAITS_ values are huge */
     if (!has_uncommitted) {
-        *waiting = find_folder_wait(publisher->node, core->leader);
+        *waiting = raft_server_find_wait(publisher, core);
     } else if (has_no_time || publisher->waiting_commit != core->commit) {
         *waiting = now;
     }
@@ -432,7 +413,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     update_waiting(publisher, &status.core, now);
     record->unknown = status.unknown;
     record->role = status.core.role;
-    record->substate = status.core.substate;
+    record->substate = raft_server_substate(publisher, &status.core);
     record->term = status.core.term;
     record->vote = status.core.vote;
     record->leader = status.core.leader;

@@ -21,7 +21,7 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_REPAIRS,   /* it has lost entries, and waits for them */
     RAFT_SHM_CAUSE_DISK_SLOW, /* each write takes so long that elections may fail */
     RAFT_SHM_CAUSE_NO_VOTE,   /* it came back without its data, or with a copy */
-    RAFT_SHM_CAUSE_FOREIGN,   /* it has no leader, and hears a node of another founding */
+    RAFT_SHM_CAUSE_FOREIGN,   /* it hears only another founding, or its leader lacks commits */
     RAFT_SHM_CAUSE_SILENT,    /* a server does not answer its probe */
     RAFT_SHM_CAUSE_TOLD,      /* the answer to its probe names a cause; set by lib/view */
     RAFT_SHM_CAUSE_APART,     /* a server is not seen to follow the leader; set by lib/view */
@@ -34,6 +34,7 @@ enum raft_shm_cause_kind {
 #define RAFT_SHM_WAITS_FOR_VOTE (UINT64_C(1) << 62)
 #define RAFT_SHM_WAITS_FOREIGN  (RAFT_SHM_WAITS_FOR_VOTE + 1) /* it hears another founding */
 #define RAFT_SHM_WAITS_AS_COPY  (RAFT_SHM_WAITS_FOR_VOTE + 2) /* it votes only if all members do */
+#define RAFT_SHM_WAITS_AHEAD    (RAFT_SHM_WAITS_FOR_VOTE + 3) /* the leader lacks its commits */
 
 static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 {

@@ -122,6 +122,23 @@ static void each_failure_has_its_exit_code_and_only_the_first_is_reported(void *
     }
 }
 
+static void a_node_of_an_edited_cluster_shows_that_its_leader_lacks_a_commit(void **state)
+{
+    struct raft_server_publisher *publisher = &world.server->publisher;
+    struct raft_status *core = &stub.status.core;
+    (void)state;
+    publisher->record.edited = 1;
+    core->leader = 2;
+    core->commit = 9;
+    core->substate = RAFT_SUBSTATE_SYNCED;
+    TELL(failed, RAFT_CORRUPT, "why");
+    assert_false(world.server->stopping);
+    assert_int_equal(raft_server_substate(publisher, core), RAFT_SUBSTATE_OUT_OF_SYNC);
+    assert_int_equal(raft_server_find_wait(publisher, core), RAFT_SHM_WAITS_AHEAD);
+    core->commit++; /* A snapshot has replaced its log. */
+    assert_int_equal(raft_server_substate(publisher, core), RAFT_SUBSTATE_SYNCED);
+}
+
 static void other_members_than_the_stored_ones_are_refused_only_for_a_single_founder(void **state)
 {
     static const struct {
@@ -439,6 +456,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(only_the_own_problems_are_kept_in_files_until_they_end),
         MADE(each_failure_has_its_exit_code_and_only_the_first_is_reported),
+        MADE(a_node_of_an_edited_cluster_shows_that_its_leader_lacks_a_commit),
         MADE(other_members_than_the_stored_ones_are_refused_only_for_a_single_founder),
         TEST(three_drops_without_a_good_message_show_another_key),
         TEST(a_cause_is_reported_once_and_its_end_two_seconds_later),
