@@ -111,6 +111,19 @@ static bool has_lost_commit(const struct node_options *options)
            access(path, F_OK) == 0;
 }
 
+/* Can --accept-loss help? Only if the log can be read, at least up to its lost entries. */
+static bool is_log_readable(const struct node_options *options)
+{
+    const struct raft_log_lmdb_options store = {
+        .directory = options->data, .read_only = true, .repairable = true};
+    struct raft_log *log = NULL;
+    bool is_readable =
+        parts.open.options.log != NULL ||
+        (options->data != NULL && raft_log_lmdb_open(&store, &log, NULL, 0) == RAFT_OK);
+    raft_log_close(&log);
+    return is_readable;
+}
+
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
  * a supervisor, and other voters that have the data. */
 static void add_advice(const struct node_options *options, enum raft_error error)
@@ -125,9 +138,15 @@ static void add_advice(const struct node_options *options, enum raft_error error
         return;
     } else if (has_other_voter()) {
         (void)snprintf(end, room,
-                       "; put its newest data back, or let a new node take its place: raftctl "
-                       "member replace n%u",
+                       "; put its newest data back, or run raftctl member replace n%u (without a "
+                       "majority, see --recover in raftctl-troubleshooting(7))",
                        options->id);
+    } else if (error == RAFT_FOREIGN || !is_log_readable(options)) {
+        (void)snprintf(
+            end, room, "; put its newest data back%s",
+            parts.spec.nodes_count > 1
+                ? ", or see --recover in raftctl-troubleshooting(7)"
+                : ": no other node has a copy (or begin anew: raftctl down, then up --fresh)");
     } else {
         (void)snprintf(end, room,
                        "; put its newest data back: no other node has a copy (or run "
@@ -189,7 +208,7 @@ static int run_check(struct node_options *options)
  * start. */
 static int accept_loss(struct node_options *options)
 {
-    struct raft_shm_node record;
+    struct raft_shm_node record = {.id = 0};
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/data.mdb", options->data); /* the log's file */
     enum raft_error error = open_table(options, &parts);
@@ -203,7 +222,9 @@ static int accept_loss(struct node_options *options)
             .identity = {.cluster = raft_spec_stores(&parts.spec), .node = options->id}};
         error = raft_log_accept_loss(&store, parts.message, sizeof parts.message);
     }
-    if (error == RAFT_OK && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
+    if (error == RAFT_OK) {
+        (void)raft_shm_node_read(parts.shm, parts.self->slot, &record); /* none after `down` */
+        record.id = options->id;
         record.promised_term = 0;
         record.promised_vote = 0;
         record.promised_index = 0;

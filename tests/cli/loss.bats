@@ -185,3 +185,24 @@ await_stored() {
   assert_equal "$(raftctl get first)" kept
   raftctl put key new
 }
+
+@test "a loss that is accepted after down marks the cluster" {
+  cluster_up 1
+  fill_journal n1
+  for value in a b c; do raftctl put key $value; done
+  raftctl kill n1
+  raftctl down
+  damage_journal n1
+  run -1 raftctl up -d
+  run -5 raftctl start n1 --accept-loss
+  assert_output --partial "n1 is the only voter, so what it had stored counts as committed."
+  raftctl start n1 --accept-loss --yes
+  wait_for leader=n1
+  run -11 raftctl check
+  raftctl down
+  grep -Eq '"edited": *true' "$CLUSTER_HOME/data/default/cluster.json"
+  head -c 8192 /dev/zero > "$CLUSTER_HOME/data/default/n1/data.mdb"
+  run -1 raftctl up -d
+  assert_output --partial "up --fresh"
+  refute_output --partial accept-loss
+}

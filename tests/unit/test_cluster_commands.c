@@ -181,13 +181,14 @@ static void accept_loss_names_what_is_lost(void **state)
     ANSWERS("[{'last':5,'lost':8,'term':2}]");
     expect(5, "start n3 --accept-loss",
            "n3 has lost the entries 6 to 8. n1 had as many entries when it ran last. n4 had as "
-           "many entries when it ran last. They were committed up to entry 8. Continue");
+           "many entries when it ran last. They were committed up to entry 8. Mark the cluster");
+    expect_part("`raftctl start n3` is enough", true);
     expect_part("raftnode --accept-loss", false);
     ANSWERS("[{'last':5,'lost':8,'term':3}]");
     expect(5, "start n3 --accept-loss",
            "6 to 9. n1 had as many entries when it ran last. They were committed up to entry 9.");
     ANSWERS("[{'last':5,'lost':12,'term':3}]");
-    expect(5, "start n3 --accept-loss", "6 to 12. They were committed up to entry 10.");
+    expect(5, "start n3 --accept-loss", "6 to 12. They were committed up to entry 10. Continue");
     ANSWERS("[{'last':10,'lost':11,'term':3}]");
     expect(5, "start n3 --accept-loss", "11 to 11. None of them is known to be committed.");
     ANSWERS("[{'last':9,'lost':9,'term':3}]");

@@ -319,7 +319,7 @@ static const struct failed_start {
     uint32_t voters; /* that the node knew before; 0 = it has not run */
     bool has_lost_commit;
     int exit_code;
-    const char *end; /* of its output */
+    const char *end; /* a part of its output */
 } * failed_start;
 
 static enum raft_error fail_to_prepare(const struct node_options *given, struct parts *opened)
@@ -357,9 +357,9 @@ static void a_failed_start_gives_only_advice_that_can_work(void **state)
         {RAFT_VERSION, true, 2, false, 65, "the version of raftctl that wrote its data\n"},
         {RAFT_CORRUPT, false, 2, false, 65, "raftnode: why\n"},
         {RAFT_IO, true, 2, false, 74, "raftnode: why\n"},
-        {RAFT_CORRUPT, true, 0, false, 65, ": raftctl member replace n4\n"},
-        {RAFT_FOREIGN, true, 2, false, 65, ": raftctl member replace n4\n"},
-        {RAFT_CORRUPT, true, 1, false, 65, "raftctl start n4 --accept-loss)\n"},
+        {RAFT_CORRUPT, true, 0, false, 65, "replace n4 (without a majority, see --recover"},
+        {RAFT_FOREIGN, true, 2, false, 65, "raftctl member replace n4"},
+        {RAFT_CORRUPT, true, 1, false, 65, "back, or see --recover"}, /* It has no log. */
         {RAFT_CORRUPT, true, 2, true, 65, "raftnode: why\n"},
         {RAFT_OK, true, 2, false, RAFT_SHM_EXIT_INVARIANT, "error != RAFT_OK\n"}};
     char spec[] = "/tmp/test_raftnode.XXXXXX";

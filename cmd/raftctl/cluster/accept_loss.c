@@ -59,8 +59,13 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     } else if (committed > loss->last) {
         append(text, bytes, " They were committed up to entry %" PRIu64 ".",
                committed < loss->lost_last ? committed : loss->lost_last);
-    } else {
-        append(text, bytes, " None of them is known to be committed.");
+    } else if (call->view->voters == 1 && raft_view_is_voter(raft_view_find(call->view, id))) {
+        append(text, bytes, " n%u is the only voter, so what it had stored counts as committed.",
+               id);
+    } else { /* The table does not know the commits from before `down`. */
+        append(
+            text, bytes,
+            " None of them is known to be committed. Clients may still have got results of them.");
     }
 }
 
@@ -110,6 +115,17 @@ void accept_loss(struct call *call)
                  id, loss.last + 1, loss.lost_last);
     }
     describe_loss(call, id, &loss, question, sizeof question);
-    call_confirm(call, "%s Continue without them for ever?", question);
+    const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
+    bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
+    if (is_needless) {
+        call_warn(call,
+                  "n%u leads and can send its log, so `raftctl start n%u` is enough. If that "
+                  "fails, move the folder of n%u away first",
+                  leader->id, id, id);
+    }
+    call_confirm(call, "%s %s", question,
+                 is_needless
+                     ? "Mark the cluster as edited for ever, although the leader can repair this?"
+                     : "Continue without them for ever?");
     forget_loss(call, id);
 }
