@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <math.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -114,15 +113,9 @@ static void add_stats(struct bench_stats *sum, const struct bench_stats *stats)
     }
 }
 
-/* Returns NAN, which is null in JSON, if no request has succeeded. */
-static double to_ms(const struct latency *latency, uint64_t us)
-{
-    return latency->count == 0 ? NAN : (double)us / 1000;
-}
-
 static double percentile_ms(const struct latency *latency, uint32_t thousandths)
 {
-    return to_ms(latency, latency_at(latency, thousandths));
+    return (double)latency_at(latency, thousandths) / 1000;
 }
 
 static void print_second(const struct call *call, const struct bench_stats *stats, double seconds)
@@ -140,7 +133,7 @@ static void print_second(const struct call *call, const struct bench_stats *stat
         raft_json_add_number(json, "rate", rate);
         raft_json_add_number(json, "p50_ms", percentile_ms(&all, 500));
         raft_json_add_number(json, "p99_ms", percentile_ms(&all, 990));
-        raft_json_add_number(json, "max_ms", to_ms(&all, all.max_us));
+        raft_json_add_number(json, "max_ms", (double)all.max_us / 1000);
         print_object(json);
     } else if (all.count == 0) {
         printf("0/s  none succeeded  %" PRIu64 " failed\n", stats->failed);
@@ -192,7 +185,7 @@ static void print_json(const struct call *call, const struct result *result)
             raft_json_add_number(kind, percentiles[j].key,
                                  percentile_ms(latency, percentiles[j].thousandths));
         }
-        raft_json_add_number(kind, "max_ms", to_ms(latency, latency->max_us));
+        raft_json_add_number(kind, "max_ms", (double)latency->max_us / 1000);
     }
     print_object(json);
 }
