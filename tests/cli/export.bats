@@ -272,7 +272,7 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
 @test "export: a cluster whose founders are not its voters gets founding all" {
   raftctl up 2 -d --timing fast
   raftctl export systemd -o same
-  raftctl member demote n2
+  raftctl member demote n2 --force # also if n1 stalls
   run -0 raftctl export systemd -o demoted
   assert_output --partial "a founder is no voter, so founding is all"
   raftctl member remove n2

@@ -284,7 +284,7 @@ n2"
 @test "member replace names a learner that an interrupted replace may have left" {
   cluster_up 1 --timing fast
   raftctl member add --learner
-  run -0 raftctl member replace n1
+  run -0 raftctl member replace n1 --force # also if the new node stalls
   assert_output --partial "If an interrupted command has left n2: raftctl member remove n2"
 }
 
