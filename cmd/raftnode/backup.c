@@ -206,9 +206,9 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
     return is_made ? WITH_MESSAGE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
 
-/* Keeps the node from founding an empty cluster if this process is killed. The mark has the name
- * under which copy_save() writes the store, so it goes in the step that completes the store. The
- * mark of an earlier run is not deleted by copy_close(). */
+/* Keeps the node from founding an empty cluster if this process is killed. The mark goes when
+ * copy_save() completes the store. After an error, copy_close() deletes it, unless it is the mark
+ * of an earlier run. */
 static enum raft_error mark_unfinished(struct copy *copy, const char *data)
 {
     (void)snprintf(copy->mark, sizeof copy->mark, "%s/" RAFT_DIRECTORY_RECOVERING, data);

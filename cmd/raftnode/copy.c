@@ -294,19 +294,34 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
                           directory, raft_error_text(error));
 }
 
-/* Names a file of O_TMPFILE. A link cannot replace a file, so that takes a rename of `part`. */
+/* Names a file of O_TMPFILE. A link cannot replace a file, so that takes a rename of `part`. The
+ * sync makes the file's count of links durable: with 0, a check of the disk may delete the file. */
 static bool give_name(int fd, const char *part, const char *file)
 {
     char path[FD_PATH_BYTES];
-    return linkat(AT_FDCWD, path_of(fd, path), AT_FDCWD, file, AT_SYMLINK_FOLLOW) == 0 ||
-           (linkat(AT_FDCWD, path, AT_FDCWD, part, AT_SYMLINK_FOLLOW) == 0 &&
-            rename(part, file) == 0);
+    if (linkat(AT_FDCWD, path_of(fd, path), AT_FDCWD, file, AT_SYMLINK_FOLLOW) == 0) {
+        return fsync(fd) == 0;
+    }
+    return linkat(AT_FDCWD, path, AT_FDCWD, part, AT_SYMLINK_FOLLOW) == 0 && fsync(fd) == 0 &&
+           rename(part, file) == 0;
+}
+
+/* Renames a written file. A store first replaces the mark of --recover, so that the mark goes in
+ * the step that completes the store. */
+static bool move_in_place(const char *part, const char *file, const char *store)
+{
+    char mark[PATH_MAX];
+    if (store == NULL) {
+        return rename(part, file) == 0;
+    }
+    (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, store);
+    return rename(part, mark) == 0 && rename(mark, file) == 0;
 }
 
 /* Writes a backup as a file without a name, if the file system can, and then names it. Otherwise
- * writes FILE.part and renames it; so does a store, because a file of another owner may not be
- * linked. EPERM of fchown() is ignored: root in a container may lack the
- * right to change the owner, and then runs the node itself. */
+ * writes FILE.part and renames it. A store is written as FILE.new, because a file of another owner
+ * may not be linked, and FILE.part is its mark. EPERM of fchown() is ignored: root in a container
+ * may lack the right to change the owner, and then runs the node itself. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group)
 {
@@ -320,7 +335,7 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     (void)snprintf(part, sizeof part, "%s", file);
     int folder = open(dirname(part), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     (void)flock(folder, LOCK_EX);
-    (void)snprintf(part, sizeof part, "%s.part", file);
+    (void)snprintf(part, sizeof part, "%s.%s", file, store != NULL ? "new" : "part");
     (void)unlink(part); /* A killed process may have left it. */
     int unnamed = store == NULL ? openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
     int fd = unnamed >= 0 ? unnamed : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -329,7 +344,7 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd, owner, group) : error;
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
                     fsync(fd) == 0 &&
-                    (unnamed >= 0 ? give_name(fd, part, file) : rename(part, file) == 0);
+                    (unnamed >= 0 ? give_name(fd, part, file) : move_in_place(part, file, store));
     error = error == RAFT_OK && !is_saved ? copy_fail(copy, "write", file) : error;
     (void)close(fd); /* It was synced. */
     if (!is_saved) {

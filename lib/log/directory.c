@@ -17,6 +17,17 @@
 
 enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
 
+bool raft_directory_is_recovering(const char *directory, char *text, size_t text_bytes)
+{
+    char mark[PATH_MAX];
+    (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, directory);
+    (void)snprintf(text, text_bytes,
+                   "warning: --recover has not finished, so this node founds no cluster. Run it "
+                   "again, or delete %s",
+                   mark);
+    return access(mark, F_OK) == 0;
+}
+
 bool raft_directory_is_open_file(const char *directory)
 {
     static const char prefix[] = "/proc/self/fd/";

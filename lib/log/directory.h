@@ -11,6 +11,10 @@
 /* This file is in the directory while raftnode --recover runs, and after it was killed. */
 #define RAFT_DIRECTORY_RECOVERING "data.mdb.part"
 
+/* Whether the directory has that file, so that its node must found no cluster. The text is a
+ * warning for that case. */
+bool raft_directory_is_recovering(const char *directory, char *text, size_t text_bytes);
+
 /* Locks <directory>/owner.lock until the descriptor is closed. RAFT_BUSY: another process has the
  * lock. */
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,

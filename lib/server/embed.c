@@ -267,16 +267,6 @@ static enum raft_error open_log(const struct raft_server_config *config,
     return error;
 }
 
-/* A node founds no cluster while its folder waits for the data of raftnode --recover. */
-static enum raft_founding find_founding(const struct raft_server_config *config)
-{
-    char mark[PATH_MAX] = "";
-    if (config->working_dir != NULL) {
-        (void)snprintf(mark, sizeof mark, "%s/log/" RAFT_DIRECTORY_RECOVERING, config->working_dir);
-    }
-    return access(mark, F_OK) == 0 ? RAFT_FOUNDING_NEVER : config->founding;
-}
-
 /* Translates the configuration into the options of the node and of the server. */
 static void fill_parts(const struct raft_server_config *config, struct raft_server_parts *parts)
 {
@@ -295,7 +285,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .check = true,
         .forwards = config->forward,
         .folder = is_durable ? raft_random_system() | 1 : 0, /* id for a new data folder */
-        .founding = find_founding(config),
+        .founding = config->founding,
         .copies = config->copies};
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];
@@ -344,6 +334,8 @@ static enum raft_error open_server(const struct raft_server_config *config,
                                    char *message, size_t message_bytes)
 {
     char error_file[PATH_MAX];
+    char log[PATH_MAX];
+    char warning[PATH_MAX];
     enum raft_error error = check_config(config, parts->names, message, message_bytes);
     if (error == RAFT_OK) {
         error = check_descriptors(message, message_bytes);
@@ -362,6 +354,11 @@ static enum raft_error open_server(const struct raft_server_config *config,
         return error;
     }
     fill_parts(config, parts);
+    (void)snprintf(log, sizeof log, "%s/log", config->working_dir);
+    bool is_recovering = raft_directory_is_recovering(log, warning, sizeof warning);
+    if (is_recovering) {
+        parts->options.node.founding = RAFT_FOUNDING_NEVER;
+    }
     parts->options.error_file = error_file;
     parts->options.shm = raft_shm_private(parts->cluster);
     error = raft_server_open_with(parts, server, message, message_bytes);
@@ -369,6 +366,9 @@ static enum raft_error open_server(const struct raft_server_config *config,
     if (error == RAFT_OK) {
         (*server)->table = parts->options.shm; /* The server owns it. */
         (*server)->publisher.has_no_readers = true;
+        if (is_recovering) {
+            raft_errors_say((*server)->errors, RAFT_LINE_NOTICE, "%s", warning);
+        }
     } else {
         raft_shm_close(&parts->options.shm);
     }

@@ -6,7 +6,9 @@
 #include "server/mailbox.h"
 #include "unit/embed_fixture.h"
 
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 
 /* -- on the loop's own thread --------------------------------------------------------------------
  */
@@ -253,6 +255,23 @@ static void test_a_program_gets_the_lines_for_its_own_log(void **state)
     assert_string_equal(journal.notice, "app.apply kept the loop for 80 ms, 50 are allowed");
 }
 
+static void test_an_unfinished_recover_is_reported(void **state)
+{
+    (void)state;
+    char mark[PATH_MAX];
+    struct journal journal = {.events = 0};
+    struct raft_server_config config = make_config(make_probe(), make_gate());
+    config.lines = (struct raft_server_lines){note_line, &journal};
+    (void)snprintf(mark, sizeof mark, "%s/log", directory);
+    assert_int_equal(mkdir(mark, 0700), 0);
+    (void)snprintf(mark, sizeof mark, "%s/log/data.mdb.part", directory);
+    assert_int_equal(close(creat(mark, 0600)), 0);
+    struct raft_server *server = open_server(&config);
+    raft_server_free(&server);
+    assert_int_equal(unlink(mark), 0);
+    assert_non_null(strstr(journal.notice, "--recover has not finished"));
+}
+
 static void test_a_server_whose_start_failed_does_not_run(void **state)
 {
     (void)state;
@@ -338,6 +357,7 @@ int main(void)
         TEST(test_any_node_answers_a_query),
         TEST(test_a_digest_that_blocks_is_reported),
         TEST(test_a_program_gets_the_lines_for_its_own_log),
+        TEST(test_an_unfinished_recover_is_reported),
         TEST(test_a_server_whose_start_failed_does_not_run),
         TEST(test_a_broken_pipe_does_not_end_the_program),
         TEST(test_freeing_a_server_waits_for_the_threads_that_use_it),
