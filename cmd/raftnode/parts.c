@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "app/apps.h"
 #include "base/assert.h"
@@ -17,6 +16,7 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "log/directory.h"
+#include "spec/founders.h"
 #include "spec/spec_file.h"
 
 enum {
@@ -189,24 +189,20 @@ static void choose_snapshots(const struct node_options *options, const struct ra
 
 /* Forbids a founding in a folder that waits for its recovered data. Warns of a rule by which a
  * minority of the voters can found: a restore by an edited file needs it, so it is not changed. */
-static void check_founding(const struct node_options *options, struct raft_node_options *node)
+static void check_founding(const struct node_options *options, const struct raft_spec *spec,
+                           struct raft_node_options *node)
 {
-    char mark[PATH_MAX] = "";
-    if (options->data != NULL) {
-        (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, options->data);
-    }
-    if (access(mark, F_OK) == 0) {
+    char text[PATH_MAX + RAFT_FOUNDERS_TEXT];
+    if (options->data != NULL && raft_directory_is_recovering(options->data, text, sizeof text)) {
         node->founding = RAFT_FOUNDING_NEVER;
-        (void)fprintf(stderr,
-                      "raftnode: warning: --recover has not finished, so this node founds no "
-                      "cluster. Run it again, or delete %s\n",
-                      mark);
+        (void)fprintf(stderr, "raftnode: %s\n", text);
     } else if (node->founding == RAFT_FOUNDING_MAJORITY && node->config.count > 0 &&
-               node->others.count > 0) {
+               node->others.count > 0 && raft_founders_can_split(spec)) {
+        raft_founders_explain_all(spec, text);
         (void)fprintf(stderr,
                       "raftnode: warning: %s: n%u is no founder, and founding is majority, so "
-                      "emptied founders could found a second cluster. Set founding to all\n",
-                      options->spec, node->others.members[0].id);
+                      "emptied founders could found a second cluster. Set founding to all%s\n",
+                      options->spec, node->others.members[0].id, text);
     }
 }
 
@@ -241,7 +237,7 @@ static void choose_founding(const struct node_options *options, const struct raf
         }
     }
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
-    check_founding(options, node);
+    check_founding(options, spec, node);
 }
 
 static struct raft_node_options make_node_options(const struct node_options *options,

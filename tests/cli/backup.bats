@@ -234,7 +234,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "is in the data folder of a node"
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
-  echo half > new/data.mdb.part # as after kill -9
+  echo half | tee new/data.mdb.part > new/data.mdb.new # as after kill -9
   mkdir new/.copy.abcdef
   touch new/.copy.abcdef/lock.mdb
   recover new file
@@ -252,6 +252,11 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   kill -9 "$LOAD"
   wait "$LOAD" || true
   run -64 recover new missing
+  mkdir -p new/origin.1/in-the-way # This one fails while it saves the store.
+  run ! recover new "$DATA"
+  assert_output --partial "cannot write in new"
+  rm -r new/origin.1
+  assert_equal "$(echo new/data.mdb*)" new/data.mdb.part
   raftnode --spec "$SPEC" --id 1 --data new 2> log 3>&- &
   LOAD=$!
   until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
@@ -266,10 +271,12 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 
 @test "backup: a founder warns if the cluster has grown and founding is majority" {
   raftctl member add
+  raftctl member add
   raftctl down
   raftnode --spec "$SPEC" --id 1 --data "$DATA" 2> log 3>&- &
   LOAD=$!
   until grep -F "n2 is no founder, and founding is majority" log; do kill -0 "$LOAD"; poll_pause; done
+  grep -F "Set founding to all. With all, a restore needs raftnode --recover" log
 }
 
 @test "backup: root recovers for the owner of the folder above" {

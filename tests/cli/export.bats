@@ -269,18 +269,25 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
 }
 
-@test "export: a cluster whose founders are not its voters gets founding all" {
-  raftctl up 2 -d --timing fast
-  raftctl export systemd -o same
-  raftctl member demote n2 --force # also if n1 stalls
-  run -0 raftctl export systemd -o demoted
-  assert_output --partial "a founder is no voter, so founding is all"
-  raftctl member remove n2
-  raftctl export systemd -o shrunk
-  raftctl member add
+@test "export: founding is all only if a minority of the voters could found a cluster" {
+  printf '%s\n' 'nodes: 3' 'http_token: secret' > three.yaml
+  raftctl up -f three.yaml -d --timing fast
+  raftctl member replace n3 --force # also if a node stalls
+  run -0 raftctl export systemd -o replaced
+  refute_output --partial founding
+  raftctl export compose -o containers
+  raftctl member demote n2 --force
+  raftctl member add --force
   run -0 raftctl export systemd -o grown
   assert_output --partial "the cluster has grown, so founding is all"
-  assert_equal "$(for name in same demoted shrunk grown; do founding "$name"; done | xargs)" "majority all majority all"
+  assert_output --partial "n3 was removed, so with all, empty nodes begin no cluster. To begin one, set founding to majority"
+  assert_equal "$(for name in replaced containers grown; do founding "$name"; done | xargs)" "majority majority all"
+}
+
+@test "export --update: a single founder that has grown is restored with --recover" {
+  raftctl export systemd -f <(sed /10.9.0.2/d shop.yaml) -o units
+  run -0 raftctl export systemd -f shop.yaml -o units --update
+  assert_output --partial "With all, a restore needs raftnode --recover"
 }
 
 @test "export --update: the same cluster file changes no field of the description" {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "cluster/export.h"
+#include "spec/founders.h"
 
 void export_place_in_containers(struct export_plan *plan)
 {
@@ -16,8 +17,9 @@ void export_place_in_containers(struct export_plan *plan)
               "one, such as http_token: SECRET",
               plan->source);
     }
-    if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY) {
-        spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all nodes anyway. */
+    if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY &&
+        raft_founders_find_removed(spec) == 0) {
+        spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all founders anyway. */
     }
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];

@@ -8,6 +8,7 @@
 
 #include "cluster/export.h"
 #include "comms/endpoint.h"
+#include "spec/founders.h"
 
 static bool has_file(const struct export_plan *plan, const char *name)
 {
@@ -47,26 +48,26 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
 }
 
-/* `founding` says whether all first members ("founders") or a majority of them must be empty to
- * bootstrap the cluster. A majority of the founders may be a minority of the voters if a node has
- * joined, or if a founder has no vote. A removed founder is no danger: its node does not run. */
 void export_tighten_founding(struct export_plan *plan, bool has_grown)
 {
     struct raft_spec *spec = &plan->spec;
-    bool has_non_voter = false;
+    char cost[RAFT_FOUNDERS_TEXT];
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        has_grown |= !raft_spec_is_founder(spec, spec->nodes[i].id);
-        has_non_voter |= spec->nodes[i].member != RAFT_SPEC_VOTER;
+        const struct raft_spec_node *node = &spec->nodes[i];
+        has_grown |= node->member != RAFT_SPEC_GONE && !raft_spec_is_founder(spec, node->id);
     }
-    if (!(has_grown || has_non_voter) || spec->founding != RAFT_FOUNDING_MAJORITY) {
+    /* A cluster file does not say which nodes vote, so an update cannot count them. */
+    bool is_needed = plan->is_update ? has_grown : raft_founders_can_split(spec);
+    if (!is_needed || spec->founding != RAFT_FOUNDING_MAJORITY) {
         return;
     }
     spec->founding = RAFT_FOUNDING_ALL;
-    if (plan->has_founding || !plan->is_update) {
+    raft_founders_explain_all(spec, cost);
+    if (plan->has_founding || !plan->is_update || cost[0] != '\0') {
         say(plan->call,
             "warning: %s: %s, so founding is all and not majority. Otherwise a minority of lost "
-            "disks could found a second cluster",
-            plan->source, has_grown ? "the cluster has grown" : "a founder is no voter");
+            "disks could found a second cluster%s",
+            plan->source, has_grown ? "the cluster has grown" : "a founder is no voter", cost);
     }
 }
 

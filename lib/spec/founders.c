@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/* Compares the founders of a cluster with its present members. */
+#include "spec/founders.h"
+
+#include "base/text.h"
+
+bool raft_founders_can_split(const struct raft_spec *spec)
+{
+    uint32_t voters = 0;
+    uint32_t founders = 0;
+    uint32_t learning_founders = 0;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *node = &spec->nodes[i];
+        if (node->member != RAFT_SPEC_GONE) {
+            bool is_founder = raft_spec_is_founder(spec, node->id);
+            voters += node->member != RAFT_SPEC_LEARNER;
+            founders += is_founder;
+            learning_founders += is_founder && node->member == RAFT_SPEC_LEARNER;
+        }
+    }
+    uint32_t needed = spec->founders_count / 2 + 1;
+    uint32_t lost_voters = needed > learning_founders ? needed - learning_founders : 0;
+    return founders >= needed && 2 * lost_voters < voters;
+}
+
+raft_id raft_founders_find_removed(const struct raft_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->founders_count; i++) {
+        const struct raft_spec_node *node = raft_spec_find(spec, spec->founders[i]);
+        if (node == NULL || node->member == RAFT_SPEC_GONE) {
+            return spec->founders[i];
+        }
+    }
+    return 0;
+}
+
+void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUNDERS_TEXT])
+{
+    raft_id removed = raft_founders_find_removed(spec);
+    text[0] = '\0';
+    if (spec->founders_count == 1) { /* See consider_restore() in node/founding.c. */
+        raft_text_append(text, RAFT_FOUNDERS_TEXT,
+                         ". With all, a restore needs raftnode --recover");
+    }
+    if (removed != 0) {
+        raft_text_append(text, RAFT_FOUNDERS_TEXT,
+                         ". The founder n%u was removed, so with all, empty nodes begin no "
+                         "cluster. To begin one, set founding to majority in cluster.json for the "
+                         "first start",
+                         removed);
+    }
+}

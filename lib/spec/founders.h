@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Tells when a cluster needs the rule `founding: all`, and what that rule costs. With `founding:
+ * majority`, a majority of empty "founders" (the first members) begins a new cluster. After a
+ * change of the members, these may be a minority of the voters.
+ */
+#ifndef RAFT_SPEC_FOUNDERS_H
+#define RAFT_SPEC_FOUNDERS_H
+
+#include "spec/spec.h"
+
+enum { RAFT_FOUNDERS_TEXT = 256 };
+
+/* Whether a majority of the founders can be empty while a majority of the voters has its data. A
+ * removed node does not run, and a node that joins counts as a voter. */
+bool raft_founders_can_split(const struct raft_spec *spec);
+
+/* Returns a founder that was removed; 0 = none. */
+raft_id raft_founders_find_removed(const struct raft_spec *spec);
+
+/* Writes what stops working with `founding: all`, to be appended to a warning; "" = nothing. */
+void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUNDERS_TEXT]);
+
+#endif
