@@ -105,7 +105,6 @@ struct raft_http_call {
     uint64_t deadline;                /* for the answer; 0 = the call does not wait */
     struct raft_gate_input input;     /* the command */
     struct raft_span command;         /* owned while it is held */
-    uint64_t command_hash;            /* of an update with a session */
     struct raft_span ran;             /* in on_result: the update that gave it; empty = unknown */
     bool is_held;                     /* it waits at the gate of the node */
     TAILQ_ENTRY(raft_http_call) link; /* in the list of waiting calls */
@@ -263,8 +262,9 @@ struct raft_http {
     uint64_t frozen_since;                /* monotonic milliseconds; 0 = the node is not frozen */
     uint32_t held_count;                  /* calls with is_held, and the size of their commands */
     size_t held_bytes;
-    uint64_t requests;   /* since start */
-    uint64_t answers[6]; /* by the first digit of the code */
+    const struct raft_http_call *delivered; /* the node is getting its command; NULL = none */
+    uint64_t requests;                      /* since start */
+    uint64_t answers[6];                    /* by the first digit of the code */
     char input[RAFT_HTTP_INPUT_BYTES];
 };
 

@@ -16,7 +16,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/hash.h"
 #include "base/text.h"
 #include "node/native.h"
 #include "server/http.h"
@@ -73,10 +72,12 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
            (known == NULL || read_number(known, &name->known));
 }
 
-static uint64_t hash_command(struct raft_span command)
+/* Returns the command of an entry; data NULL = it is not in memory. */
+static struct raft_span find_command(const struct raft_node *node, raft_index index)
 {
-    return raft_hash_words(raft_hash_word(RAFT_HASH_SEED, command.bytes), command.data,
-                           command.bytes);
+    struct raft_entry entry;
+    return raft_node_tail(node, index, index, &entry, 1) == 1 ? raft_node_command(&entry)
+                                                              : (struct raft_span){.data = NULL};
 }
 
 /* A session keeps only the result of its last command, and gives it to any request with that name.
@@ -85,17 +86,21 @@ static uint64_t hash_command(struct raft_span command)
 static void find_command_that_ran(struct raft_http_call *call, raft_index index)
 {
     const struct raft_node *node = call->http->server->node;
-    struct raft_entry entry;
     if (call->is_read || call->name.seq == 0 || node->kind != &raft_native_kind) {
         return;
     }
-    if (raft_node_tail(node, index, index, &entry, 1) == 0) {
+    call->ran = find_command(node, index);
+    struct raft_span own = call->command;
+    if (call != call->http->delivered) { /* It was proposed, and its entry has just been applied. */
+        struct raft_node_status status;
+        raft_node_status(node, &status);
+        own = find_command(node, status.applied);
+    }
+    if (call->ran.data == NULL || own.data == NULL) {
         raft_http_header(call, "X-Raft-Warning",
                          "not compared: an earlier request with this X-Raft-Seq ran instead");
-        return;
-    }
-    call->ran = raft_node_command(&entry);
-    if (hash_command(call->ran) != call->command_hash) {
+    } else if (own.data != call->ran.data &&
+               (own.bytes != call->ran.bytes || memcmp(own.data, call->ran.data, own.bytes) != 0)) {
         raft_http_header(call, "X-Raft-Warning",
                          "different: another command with this X-Raft-Seq ran instead");
     }
@@ -118,7 +123,6 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
     }
     call->on_result = on_result;
     call->command = command;
-    call->command_hash = call->name.seq != 0 ? hash_command(command) : 0;
     begin_waiting(call);
     raft_server_turn_begin(server);
     call->input = raft_http_input();

@@ -77,10 +77,12 @@ static void *end_holding(struct raft_http_call *call)
 static void deliver(struct raft_gate_input *input)
 {
     struct raft_http_call *call = call_of(input);
-    struct raft_node *node = call->http->server->node;
+    struct raft_http *http = call->http;
+    struct raft_node *node = http->server->node;
     const struct raft_span command = call->command;
     void *copy = end_holding(call);
     call->is_pending = true;
+    http->delivered = call;
     if (call->is_read) {
         raft_node_query(node, command, raft_http_outcome, call);
     } else if (call->name.seq != 0) {
@@ -88,6 +90,7 @@ static void deliver(struct raft_gate_input *input)
     } else {
         raft_node_submit(node, command, raft_http_outcome, call);
     }
+    http->delivered = NULL;
     free(copy);
 }
 
