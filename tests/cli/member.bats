@@ -281,9 +281,11 @@ n2"
 n2"
 }
 
-@test "member replace names a learner that an interrupted replace may have left" {
+@test "member replace and add --learner name a learner that an interrupted command may have left" {
   cluster_up 1 --timing fast
   raftctl member add --learner
+  run -0 raftctl member add --learner
+  assert_output --partial "If an interrupted command has left n2: raftctl member remove n2"
   run -0 raftctl member replace n1 --force # also if the new node stalls
   assert_output --partial "If an interrupted command has left n2: raftctl member remove n2"
 }

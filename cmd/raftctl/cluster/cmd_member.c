@@ -169,7 +169,7 @@ static void print_changed(const struct member_run *run, raft_id id, const char *
 static void run_add(struct member_run *run)
 {
     bool is_learner = options_given(&run->call->options, "learner");
-    warn_of_leftovers(run->call, 0);
+    warn_of_leftovers(run->call, is_learner ? RAFT_MEMBER_LEARNER : 0);
     raft_id id = start_and_add(run, is_learner ? "learner" : "joining");
     must(await_state(run, id, is_learner ? "learner" : "voter"));
     print_changed(run, id, is_learner ? "added as a learner" : "added as a voter");
