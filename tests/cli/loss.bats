@@ -20,10 +20,11 @@ with open(sys.argv[1], "r+b") as file:
 END
 }
 
-# fill_journal NODE: a store gets its journal after some writes.
+# fill_journal NODE: writes until its journal has a frame. A store gets the file after some writes,
+# full of zeros, and uses it a little later.
 fill_journal() {
-  local count=0
-  until [[ -s $CLUSTER_HOME/data/default/$1/journal ]]; do
+  local count=0 journal=$CLUSTER_HOME/data/default/$1/journal
+  until [[ -s $journal ]] && ! cmp -s -n 32 "$journal" /dev/zero; do
     raftctl -q put key "$((++count))" > /dev/null
   done
 }
