@@ -28,10 +28,11 @@ static int measure_converged(int argc, const char *const *argv)
 }
 
 /* Are the words a valid condition of `wait` with `not`, `&` or `|`? Then they are grouped as there:
- * in "not leader term=9", term=9 is no claim about the leader. */
-static bool is_combined_as_in_wait(int argc, const char *const *argv)
+ * in "not leader term=9", term=9 is no claim about the leader. Warns if that splits a claim. */
+static bool is_combined_as_in_wait(struct raft_story *story, int argc, const char *const *argv)
 {
     struct raft_condition *condition = NULL;
+    struct raft_condition *claims = NULL;
     char unused[TEXT_BYTES];
     bool is_combined = false;
     bool is_valid =
@@ -41,6 +42,14 @@ static bool is_combined_as_in_wait(int argc, const char *const *argv)
         const struct raft_condition_term *term = &condition->terms[i];
         is_combined |= term->negated || term->join != RAFT_CONDITION_CLAUSE;
     }
+    if (is_combined &&
+        raft_condition_parse_with(raft_story_measure_term, argc, argv, &claims, unused,
+                                  sizeof unused) == RAFT_OK &&
+        claims->terms_count != condition->terms_count) {
+        raft_story_warn(story, "with not, & or |, the words after leader are about the cluster: "
+                               "put them before it, or write \"leader up ..\" for the leader");
+    }
+    raft_condition_free(&claims);
     raft_condition_free(&condition);
     return is_combined;
 }
@@ -54,7 +63,7 @@ static bool parse(struct expectation *expectation, unsigned end)
     const char *const *argv = (const char *const *)story->words + expectation->first;
     raft_story_view(raft_story_world(story), &view);
     raft_condition_extension *measure =
-        is_combined_as_in_wait(argc, argv) ? measure_converged : raft_story_measure_term;
+        is_combined_as_in_wait(story, argc, argv) ? measure_converged : raft_story_measure_term;
     if (raft_condition_parse_with(measure, argc, argv, &expectation->condition, message,
                                   sizeof message) != RAFT_OK ||
         raft_condition_check(expectation->condition, &view, message, sizeof message) != RAFT_OK) {

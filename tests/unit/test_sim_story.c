@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "story/play.h"
+#include "story/story.h"
 
 struct wrong {
     const char *text;
@@ -232,6 +233,22 @@ static void stories_have_the_conditions_of_wait(void **state)
     }
 }
 
+static void a_line_with_two_readings_gets_a_warning(void **state)
+{
+    static const char *const lines[] = {"expect leader term=1 & up n1", "expect leader term=1",
+                                        "expect leader up term=1 & up n1",
+                                        "expect term=1 leader & up n1"};
+    static struct raft_story story;
+    (void)state;
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        raft_story_init(&story);
+        assert_true(raft_story_play_lines(&story, "nodes 3\nstart all\nelect n1\nrun for 50ms\n"));
+        assert_true(raft_story_play_lines(&story, lines[i]));
+        assert_int_equal(strstr(story.warning, "about the cluster") != NULL, i == 0);
+        raft_story_finish(&story);
+    }
+}
+
 static void words_are_separated_and_quoted_as_in_a_shell(void **state)
 {
     static const char text[] = "nodes 3\n\tstart\tn1 n2 \"n3\"  \nrun until leader\n"
@@ -413,6 +430,7 @@ int main(void)
         cmocka_unit_test(a_wrong_story_is_refused_with_its_line),
         cmocka_unit_test(a_long_failure_is_whole_or_marked_as_cut),
         cmocka_unit_test(stories_have_the_conditions_of_wait),
+        cmocka_unit_test(a_line_with_two_readings_gets_a_warning),
         cmocka_unit_test(words_are_separated_and_quoted_as_in_a_shell),
         cmocka_unit_test(the_words_of_raftctl_do_the_same_as_others),
         cmocka_unit_test(data_is_written_and_read),
