@@ -39,14 +39,18 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
-/* Looks for a fault without a deadline that has this rule (its command line). *unmatched has a bit
- * for each entry of the list to search; the bit of the found one is cleared. */
-static bool match_former_fault(const struct raft_faults *faults, const char *rule,
+/* Looks for a fault without a deadline that equals `wanted`, whose rule (its command line) may be
+ * truncated. *unmatched has a bit for each entry of the list to search; the bit of the found one is
+ * cleared. */
+static bool match_former_fault(const struct raft_faults *faults, const struct raft_fault *wanted,
                                uint64_t *unmatched)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        if ((*unmatched >> i & 1) != 0 && fault->until == 0 && strcmp(fault->rule, rule) == 0) {
+        bool has_links = fault->rule[0] != '\0' ? strcmp(fault->rule, wanted->rule) == 0
+                                                : strcmp(fault->target, wanted->target) == 0;
+        if ((*unmatched >> i & 1) != 0 && fault->until == 0 && has_links &&
+            memcmp(&fault->link, &wanted->link, sizeof fault->link) == 0) {
             *unmatched &= ~(UINT64_C(1) << i);
             return true;
         }
@@ -77,10 +81,10 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
         char link[RAFT_LINK_TEXT];
         raft_link_text(&fault.link, link, sizeof link);
         snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link);
-        forget_truncated_rule(&fault);
-        if (match_former_fault(&supervisor->faults, fault.rule, &unmatched)) {
+        if (match_former_fault(&supervisor->faults, &fault, &unmatched)) {
             continue;
         }
+        forget_truncated_rule(&fault);
         fault.made = raft_shm_now(supervisor->shm);
         fault.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
         if (raft_faults_add(&supervisor->faults, &fault, false, &fault.id) == RAFT_OK) {

@@ -241,6 +241,33 @@ static void the_faults_of_the_file_are_made_once_and_hold_for_a_new_node(void **
     assert_int_equal(child_of(9)->slot, 2);
 }
 
+static void a_fault_of_the_file_with_a_long_rule_matches_only_itself(void **state)
+{
+    struct raft_spec_fault *wanted = &supervisor.spec.faults[0];
+    struct raft_fault *made = &supervisor.faults.list[0];
+    char link[RAFT_LINK_TEXT];
+    (void)state;
+    *wanted = (struct raft_spec_fault){
+        .links = "n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7,n7>n2"};
+    for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+        wanted->link.quality[i] = 111111;
+    }
+    supervisor.spec.faults_count = 1;
+    raft_fault_begin(&supervisor);
+    raft_fault_begin(&supervisor);
+    assert_string_equal(made->rule, "");
+    raft_link_text(&wanted->link, link, sizeof link);
+    /* Earlier versions store the truncated rule. */
+    assert_true(snprintf(made->rule, sizeof made->rule, "link %s %s", wanted->links, link) >=
+                (int)sizeof made->rule);
+    raft_fault_begin(&supervisor);
+    assert_int_equal(supervisor.faults.used, 1);
+    made->rule[0] = '\0';
+    made->target[1] = '8'; /* another fault without a rule */
+    raft_fault_begin(&supervisor);
+    assert_int_equal(supervisor.faults.used, 3);
+}
+
 static void each_end_of_a_fault_has_its_event(void **state)
 {
     static const char *const requests[] = {
@@ -323,6 +350,7 @@ int main(void)
         CASE(a_node_that_leaves_frees_all_that_it_had),
         CASE(nothing_changes_while_the_file_cannot_be_written),
         CASE(the_faults_of_the_file_are_made_once_and_hold_for_a_new_node),
+        CASE(a_fault_of_the_file_with_a_long_rule_matches_only_itself),
         CASE(each_end_of_a_fault_has_its_event),
         CASE(a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up),
     };
