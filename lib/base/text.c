@@ -207,24 +207,27 @@ void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t
     }
 }
 
-void raft_text_mark_cut(char *text, size_t bytes)
+void raft_text_cut(char *text, size_t end, const char *mark)
 {
     enum { WORD_BYTES_MAX = 32 };
-    static const char mark[] = " ...";
-    if (bytes < sizeof mark || strlen(text) + 1 < bytes) {
-        return;
-    }
-    size_t end = bytes - sizeof mark;
     while (end > 0 && is_continuation((uint8_t)text[end])) {
         end--;
     }
     for (size_t back = 0; back < end && back < WORD_BYTES_MAX; back++) {
-        if (strchr(" \n,", text[end - back]) != NULL) {
+        if (strspn(text + end - back, " \n,") > 0) {
             end -= back;
             break;
         }
     }
-    memcpy(text + end, mark, sizeof mark);
+    memcpy(text + end, mark, strlen(mark) + 1);
+}
+
+void raft_text_mark_cut(char *text, size_t bytes)
+{
+    static const char mark[] = " ...";
+    if (bytes >= sizeof mark && strlen(text) + 1 >= bytes) {
+        raft_text_cut(text, bytes - sizeof mark, mark);
+    }
 }
 
 void raft_text_format(char *text, size_t bytes, const char *format, ...)

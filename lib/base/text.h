@@ -46,8 +46,10 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
  * Adds nothing if count is 0. */
 void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count);
 
-/* If a text fills its buffer, ends it with " ...": after a whole word, or inside of a long word
+/* Ends a text with `mark` at byte `end` or before: after a whole word, or inside of a long word
  * after a whole character. */
+void raft_text_cut(char *text, size_t end, const char *mark);
+/* If a text fills its buffer, cuts it with the mark " ...". */
 void raft_text_mark_cut(char *text, size_t bytes);
 
 /* As snprintf(), but a text that does not fit is marked as cut. */

@@ -190,15 +190,6 @@ static void add_links(const struct raft_fault *fault, const raft_id *ids, char *
     }
 }
 
-void raft_fault_cut_text(char *text, size_t length_max)
-{
-    size_t end = length_max;
-    while (end > 0 && text[end] != ' ' && text[end] != ',') {
-        end--;
-    }
-    memcpy(text + (end > 0 ? end : length_max), "..", sizeof "..");
-}
-
 void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                        char *text, size_t bytes)
 {
@@ -215,9 +206,9 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
         raft_text_append(text, bytes, "%.*s", (int)length, fault->target);
     }
     if (is_truncated && sides.count == 0 && length + sizeof ".." <= bytes) {
-        raft_fault_cut_text(text, length);
+        raft_text_cut(text, length, "..");
     } else if (strlen(text) == bytes - 1 || (is_truncated && sides.count == 0)) {
-        raft_fault_cut_text(text, bytes - sizeof "..");
+        raft_text_cut(text, bytes - sizeof "..", "..");
     }
 }
 

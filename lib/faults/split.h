@@ -28,9 +28,6 @@ uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side);
 /* Writes "n1 n2 | n3 n4 n5". has_ranges: four or more nodes in a row are "n3-n7". */
 void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes);
 
-/* Ends an incomplete text with "..", after the last whole word within length_max bytes. */
-void raft_fault_cut_text(char *text, size_t length_max);
-
 /* Writes the fault's target. If there is none, or its field is too short for it, writes the sides
  * or the links ("n1>n2,n3") instead. A text that is cut ends in "..". */
 void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],

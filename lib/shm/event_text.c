@@ -196,6 +196,6 @@ void raft_shm_event_fault_text(const struct raft_shm_event *event, char *text, s
                      ? snprintf(text, bytes, "%s %s", event->data.kind, event->data.detail)
                      : snprintf(text, bytes, "%s", event->text);
     if ((size_t)length >= bytes) {
-        raft_fault_cut_text(text, bytes - sizeof "..");
+        raft_text_cut(text, bytes - sizeof "..", "..");
     }
 }
