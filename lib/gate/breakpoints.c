@@ -53,7 +53,9 @@ static uint32_t read_fields(const struct raft_node *node, struct raft_moment *mo
     fields[RAFT_BREAK_FIELD_TERM] = status.core.term;
     fields[RAFT_BREAK_FIELD_ROLE] = status.core.role;
     fields[RAFT_BREAK_FIELD_SUBSTATE] = status.core.substate;
-    fields[RAFT_BREAK_FIELD_COMMIT] = status.core.commit;
+    /* A program reports a commit before its status has it. */
+    bool is_early = moment->point == RAFT_POINT_COMMIT && moment->value > status.core.commit;
+    fields[RAFT_BREAK_FIELD_COMMIT] = is_early && node != NULL ? moment->value : status.core.commit;
     fields[RAFT_BREAK_FIELD_APPLIED] = status.applied;
     fields[RAFT_BREAK_FIELD_LAST] = status.core.last;
     fields[RAFT_BREAK_FIELD_LEADER] = status.core.leader;

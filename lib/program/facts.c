@@ -207,8 +207,9 @@ static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiv
 
 /* An append shows that the program leads its term. Updates log, role and commit index. */
 static void on_append(struct raft_facts *facts, const struct raft_program_message *message,
-                      struct raft_program_peer *peer, bool is_snapshot)
+                      struct raft_program_peer *peer, const struct raft_program_message *whole)
 {
+    bool is_snapshot = message != whole;
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
     bool is_new_leader = meaning->term > facts->term || facts->role != RAFT_ROLE_LEADER;
@@ -244,6 +245,7 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     /* A new leader shows a lower commit index than we have concluded, and has not restarted. */
     bool is_first_process = facts->rules.process == 1;
     facts->is_commit_doubted |= is_new_leader && is_first_process && append->commit < facts->commit;
+    raft_facts_note_known(facts, whole, NULL); /* for the observers of the commit */
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);
 }
@@ -303,6 +305,7 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     } else if (match == request->last.index) { /* Only the end of the entries is known. */
         raft_facts_take_entries(facts, request->last, NULL, 0);
     }
+    raft_facts_note_known(facts, facts->present, request); /* for the observers of the commit */
     raft_facts_follow_commit(facts, request->commit, match);
     const struct raft_program_had *had = &facts->rules.had;
     note_promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
@@ -346,6 +349,7 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     facts->accepts_heartbeats |= is_heartbeat && reply->ok;
     if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= acked &&
         !facts->rules.is_exact) {
+        raft_facts_note_known(facts, message, request);
         raft_facts_follow_commit(facts, request->commit, 0);
         is_reliable = false;
     }
@@ -401,7 +405,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         on_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        on_append(facts, message, peer, is_snapshot);
+        on_append(facts, message, peer, whole);
     } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         on_vote_reply(facts, message, request);
     } else {

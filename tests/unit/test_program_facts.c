@@ -207,6 +207,39 @@ static void the_bytes_of_open_requests_come_back(void **state)
     program_end(&p, "");
 }
 
+static void note_unknown(void *context, raft_index from, raft_index to)
+{
+    struct program *p = context;
+    struct raft_node_status status;
+    raft_facts_status(p->facts, &status);
+    uint32_t shown = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER | RAFT_KNOWN_LOG;
+    program_note(p, "unknown:%u@%d>%d ", status.unknown & shown, (int)from, (int)to);
+}
+
+/* The condition of a breakpoint reads the status at this moment. */
+static void the_state_is_known_at_a_commit_in_the_first_message(void **state)
+{
+    static const char append[] =
+        "'type': 'append_entries', 'msg_id': 10, 'term': 3, 'prev_log_index': 0, "
+        "'prev_log_term': 0, 'entries': [{'term': 3, 'op': 'a'}], 'leader_commit': 1";
+    (void)state;
+    for (int is_leader = 0; is_leader <= 1; is_leader++) {
+        struct program p;
+        program_start(&p, 1, 3, NULL);
+        p.observer.committed = note_unknown;
+        if (is_leader) {
+            program_sends(&p, 2, append);
+        } else {
+            program_gets(&p, 2, append);
+            program_sends(
+                &p, 2,
+                "'type': 'append_entries_res', 'in_reply_to': 10, 'term': 3, 'success': true");
+        }
+        assert_non_null(strstr(p.seen, "unknown:0@0>1 "));
+        raft_facts_destroy(&p.facts);
+    }
+}
+
 static void the_cases_have_their_results(void **state)
 {
     (void)state;
@@ -222,6 +255,7 @@ int main(void)
         cmocka_unit_test(leader_is_seen),
         cmocka_unit_test(the_bytes_of_open_requests_come_back),
         cmocka_unit_test(follower_is_seen),
+        cmocka_unit_test(the_state_is_known_at_a_commit_in_the_first_message),
         cmocka_unit_test(replies_without_numbers),
         cmocka_unit_test(restart_keeps_promises),
         cmocka_unit_test(old_entries_are_forgotten),
