@@ -24,6 +24,7 @@ static struct {
     bool hides_absence;
     bool lacks_cas;
     bool ignores_expected;
+    bool only_refuses_cas; /* A cas that fits gets no answer. */
     uint32_t cas_count;
     uint32_t ignored; /* mask of the actions that get no answer */
     raft_id node;
@@ -63,8 +64,9 @@ static void serve(uint32_t count)
                    !store.ignores_expected) {
             result[0] = RAFT_KV_MISMATCH;
         } else if (request.action != RAFT_HISTORY_GET) {
-            *value = request.argument;
-            answer.outcome = store.write_outcome;
+            bool hangs = store.only_refuses_cas && request.action == RAFT_HISTORY_CAS;
+            *value = hangs ? request.expected : request.argument;
+            answer.outcome = hangs ? RAFT_CLIENT_UNKNOWN : store.write_outcome;
         } else if (*value == 0) {
             result[0] = store.hides_absence ? RAFT_KV_BAD : RAFT_KV_NOT_FOUND;
         } else {
@@ -103,6 +105,16 @@ static void a_correct_store_gives_all_demanded_answers(void **state)
         serve(3 * CHAOS_KEYS);
         assert_int_equal(chaos_answers_missing(&store.answers), missing);
     }
+}
+
+static void a_cas_that_must_fail_does_not_meet_the_demand(void **state)
+{
+    (void)state;
+    serve(100);
+    store.only_refuses_cas = true;
+    chaos_answers_demand(&store.answers);
+    serve(300);
+    assert_int_equal(chaos_answers_missing(&store.answers), 1);
 }
 
 static void the_loss_of_an_old_key_is_found_and_names_the_nodes(void **state)
@@ -432,6 +444,7 @@ int main(void)
         cmocka_unit_test(long_timeouts_of_a_program_do_not_make_faults_rare),
         STORE_TEST(a_store_without_cas_is_judged_without_it),
         STORE_TEST(a_cas_that_does_not_compare_is_found),
+        STORE_TEST(a_cas_that_must_fail_does_not_meet_the_demand),
         cmocka_unit_test(exactly_the_chosen_faults_are_drawn),
         STORE_TEST(only_a_clear_answer_counts_as_executed_or_refused),
         STORE_TEST(stale_reads_are_not_judged_and_a_missing_cas_is_not_sent),

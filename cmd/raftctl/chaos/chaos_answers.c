@@ -170,7 +170,9 @@ static void note_cas(struct chaos_answers *answers, const struct raft_history_op
     /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
     bool is_answered = answer->outcome == RAFT_CLIENT_OK;
     answers->cas_failed += !is_done && (is_answered || answer->outcome == RAFT_CLIENT_UNKNOWN);
-    if (is_answered && operation->call > answers->cas_after) {
+    /* A node may refuse a cas that must fail without its log, so that one shows too little. */
+    if (is_answered && operation->call > answers->cas_after &&
+        operation->expected != CHAOS_NO_VALUE) {
         answers->cas_after = 0;
     }
 }
