@@ -60,12 +60,13 @@ void adapter_take_lesson(struct raft_adapter *common, const struct raft_program_
 
 /* edits.c: marks the node as edited if its folder has changed since its program ended. Returns the
  * end_file for the next program (lines.h), or -1. */
-int adapter_check_folder(void);
-/* Records the time after which a change of the folder is an edit. */
+int adapter_check_folder(bool is_server);
+/* Stores the state of the folder in an end_file. A later change is an edit. */
+void adapter_write_end(int file);
+/* Does that with the present end_file, and closes it. */
 void adapter_record_end(void);
-/* Kills the processes of the program, and then records the time: until then they can write. */
+/* Kills the processes of the program, and then records the end: until then they can write. */
 void adapter_end_program(void);
-bool adapter_is_any_edited(void);
 
 /* -- verdicts.c -------------------------------------------------------------------------------- */
 

@@ -71,6 +71,7 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                                          ? open_terminal(&lines->errors)
                                                          : open_pipe(&lines->errors, WE_READ),
                                            .end_file = options->end_file,
+                                           .write_end = options->write_end,
                                            .has_clock = options->has_clock,
                                            .is_server = options->is_all_log,
                                            .time = options->time,

@@ -47,8 +47,9 @@ struct lines_options {
     const char *command; /* as in a cluster file */
     const char *folder;
     struct raft_program_time time;
-    struct raft_program_time (*read_time)(void); /* this and the next: see program/process.h */
+    struct raft_program_time (*read_time)(void); /* this and the next two: program/process.h */
     int end_file;
+    void (*write_end)(int file);
     bool has_clock;
     bool is_all_log;                       /* its stdout and stderr are one pseudo-terminal */
     void (*logged)(struct raft_span text); /* gets each piece of its stderr; may be NULL */

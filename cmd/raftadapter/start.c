@@ -156,7 +156,8 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
                                         .folder = folder,
                                         .time = adapter.time,
                                         .read_time = adapter_read_cluster_time,
-                                        .end_file = adapter_check_folder(),
+                                        .end_file = adapter_check_folder(false),
+                                        .write_end = adapter_write_end,
                                         .has_clock = !spec->program_real_time};
     lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);

@@ -15,6 +15,7 @@
 #include "adapter.h"
 #include "check/live.h"
 #include "program/rules.h"
+#include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/notes.h"
 
@@ -70,7 +71,7 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     static bool is_published[RAFT_PROGRAM_RULE_COUNT];
     char earlier[RAFT_SHM_NOTE_BYTES];
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
-    if (is_published[verdict->rule] || adapter_is_any_edited()) {
+    if (is_published[verdict->rule] || raft_shm_is_edited(adapter.shm)) {
         return;
     }
     is_published[verdict->rule] = true;

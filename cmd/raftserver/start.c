@@ -45,6 +45,7 @@ static void launch_program(void *context)
                                         .time = adapter.time,
                                         .read_time = adapter_read_cluster_time,
                                         .end_file = launch->end_file,
+                                        .write_end = adapter_write_end,
                                         .has_clock = !parts->spec.program_real_time,
                                         .is_all_log = true,
                                         .logged = probes_take_output};
@@ -128,7 +129,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
-    struct launch launch = {.parts = parts, .end_file = adapter_check_folder()};
+    struct launch launch = {.parts = parts, .end_file = adapter_check_folder(true)};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {

@@ -52,7 +52,7 @@ struct raft_live {
     uint64_t chaos_judged[RAFT_LIVE_COUNT]; /* comparisons in the last `raftctl chaos` */
     uint64_t lost;                          /* events that were overwritten */
     bool adapters_compare;                  /* the adapters compare the applied commands */
-    bool is_edited;                         /* a person has changed the state of a node */
+    uint32_t edited;                        /* mask of the checks that an edit makes unknown */
     bool is_remote; /* the nodes run elsewhere, and may be restored unseen */
 };
 
@@ -354,9 +354,9 @@ void raft_live_gap(struct raft_live *live, uint64_t lost)
     live->lost += lost;
 }
 
-void raft_live_edited(struct raft_live *live)
+void raft_live_edited(struct raft_live *live, uint32_t failed)
 {
-    live->is_edited = true;
+    live->edited = ~failed;
 }
 
 /* Makes an ok result "not checked" if an adapter cannot make the check, a node lacks a field that
@@ -415,7 +415,7 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
     *result = live->results[check];
-    if (live->is_edited) {
+    if ((live->edited >> check & 1) != 0) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
         (void)snprintf(result->text, sizeof result->text, "a node was edited by hand%s%.160s",

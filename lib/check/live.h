@@ -121,9 +121,9 @@ void raft_live_stopped(struct raft_live *live, raft_id id);
 /* Events were overwritten before they were read. */
 void raft_live_gap(struct raft_live *live, uint64_t lost);
 
-/* `poke` has changed the state of a node. What then breaks an invariant may be the user's work, so
- * the result of each check is unknown from now on. */
-void raft_live_edited(struct raft_live *live);
+/* A user has changed the state of a node. What then breaks an invariant may be the user's work, so
+ * all results are unknown, except for the mask of the checks that have `failed` before. */
+void raft_live_edited(struct raft_live *live, uint32_t failed);
 
 void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result);

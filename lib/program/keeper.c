@@ -24,7 +24,7 @@
 
 /* In the program's process before its exec: the failure pipe, and room for temporary copies. */
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
-/* In the keeper: its socket, and a file that gets a byte at the end, to record that time. */
+/* In the keeper: its socket, and the end_file of the options. */
 enum { SOCKET_FD = STDIN_FILENO, END_FD = STDOUT_FILENO };
 enum { EVENTS_MAX = 64 }; /* After so many wait statuses, the keeper looks for requests. */
 /* The keeper waits STOP_MS for all threads to stop. A thread that stops later, such as one that
@@ -36,6 +36,7 @@ struct keeper {
     struct raft_tracer *tracer; /* NULL: the program has real time */
     sigset_t signals;           /* SIGCHLD, and SIGUSR1 for a request; Linux gives SIGUSR1 first */
     struct raft_program_time (*read_time)(void);
+    void (*write_end)(int file);
 };
 
 /* Writes the failed step and errno to the failure pipe, and exits. */
@@ -217,7 +218,9 @@ _Noreturn static void serve(struct keeper *keeper)
         woken_by = events < EVENTS_MAX ? sigwaitinfo(&keeper->signals, NULL) : 0;
     }
     raft_family_kill(keeper->program);
-    (void)!ftruncate(END_FD, 1); /* It needs no free block, and fails without an end_file. */
+    if (keeper->write_end != NULL) {
+        keeper->write_end(END_FD);
+    }
     send_event(RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }
@@ -225,7 +228,7 @@ _Noreturn static void serve(struct keeper *keeper)
 _Noreturn static void run_keeper(const struct raft_program_options *options, int socket,
                                  int failure)
 {
-    struct keeper keeper = {.read_time = options->read_time};
+    struct keeper keeper = {.read_time = options->read_time, .write_end = options->write_end};
     sigset_t all;
     sigfillset(&all);
     sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */

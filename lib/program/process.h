@@ -51,7 +51,9 @@ struct raft_program_options {
     /* The date (CLOCK_REALTIME, in ns) when its clock shows 0. Nodes with the same value have the
      * same date. 0: the program starts with the date of this machine. */
     uint64_t date;
-    int end_file; /* gets a byte when all its processes have ended; 0 or -1 = none */
+    /* The keeper calls it with end_file when all processes have ended. May be NULL. */
+    void (*write_end)(int file);
+    int end_file; /* 0 or -1 = none */
 };
 
 /* Starts the program. RAFT_NOT_FOUND, RAFT_PERMISSION: message names the program and what to do. */

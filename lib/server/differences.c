@@ -11,7 +11,7 @@
  * - state_differs: the entry after which the state differed.
  * - commit_lost: the id of the data folder. The reason why the node has ended follows.
  *
- * After `raftctl poke` has edited a node, differences are expected and are not reported. A node
+ * After a user has edited a node, differences are expected and are not reported. A node
  * whose leader lacks a committed entry then keeps running, and its record says that it is stuck.
  */
 #include <errno.h>
@@ -76,7 +76,7 @@ static void remove_file(const struct raft_server *server, const char *name)
     }
 }
 
-/* Returns whether `raftctl poke` has edited this node or another one. */
+/* Returns whether a user has edited this node or another one. */
 static bool is_edited(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;

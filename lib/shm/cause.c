@@ -192,3 +192,14 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     }
     diagnose_disk(shm, slot, record, cause);
 }
+
+bool raft_shm_is_edited(const struct raft_shm *shm)
+{
+    struct raft_shm_cluster cluster;
+    struct raft_shm_node node;
+    bool is_found = raft_shm_cluster_read(shm, &cluster) && cluster.edited != 0;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX && !is_found; slot++) {
+        is_found = raft_shm_node_read(shm, slot, &node) && node.edited != 0;
+    }
+    return is_found;
+}

@@ -24,7 +24,7 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_FOREIGN,   /* it hears only another founding, or its leader lacks commits */
     RAFT_SHM_CAUSE_SILENT,    /* a server does not answer its probe */
     RAFT_SHM_CAUSE_TOLD,      /* the answer to its probe names a cause; set by lib/view */
-    RAFT_SHM_CAUSE_APART,     /* a server is not seen to follow the leader; set by lib/view */
+    RAFT_SHM_CAUSE_APART,     /* a server or program is not seen to follow; set by lib/view */
     RAFT_SHM_CAUSE_JOINS,     /* it is empty, is no founder, and knows no leader */
     RAFT_SHM_CAUSE_COUNT
 };
@@ -71,6 +71,9 @@ struct raft_shm_cause {
 /* Finds what keeps the node in this slot from its work; `record` is its last one. */
 void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft_shm_node *record,
                     struct raft_shm_cause *cause);
+
+/* Has a user changed any node, by `poke`, by --accept-loss or in its folder? */
+bool raft_shm_is_edited(const struct raft_shm *shm);
 
 /* The writes of a node to its log; times in microseconds of real time. */
 enum { RAFT_SHM_WRITES = 3 };

@@ -80,7 +80,7 @@ struct raft_shm_node {
     uint32_t held_in;   /* inputs that wait while it is parked */
     uint32_t held_out;  /* messages that a breakpoint keeps from leaving */
     uint64_t held_lost; /* inputs that were lost because too many waited */
-    uint32_t edited;    /* 1: `poke` has changed its state, in this life or an earlier one */
+    uint32_t edited;    /* 1: a user has changed its state or folder, also in an earlier life */
     uint32_t peers_count; /* of a leader */
     struct {
         raft_id id;
@@ -164,7 +164,7 @@ struct raft_shm_cluster {
     char app[16];
     char timing[16];
     uint32_t going_down;  /* 1 while `down` runs */
-    uint32_t edited;      /* 1: `poke` has changed the state of a node, as in cluster.json */
+    uint32_t edited;      /* 1: a user has changed a node or its folder, as in cluster.json */
     uint32_t has_program; /* 1: the nodes run a program of the user */
     uint32_t lacks;       /* mask of what the nodes cannot do (shm/abilities.h) */
 };

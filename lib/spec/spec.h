@@ -93,7 +93,7 @@ struct raft_spec {
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* the nodes are servers with ports; "" = they are not */
     bool has_own_ports; /* a person chose the ports: they are changed only on request */
     uint64_t file;      /* digest of the cluster file; 0 = made without one */
-    bool edited;        /* `poke` has changed the state of a node: Raft's guarantees may be lost */
+    bool edited;        /* a user has changed a node or its folder: Raft's guarantees may be lost */
     raft_id next_id;    /* ids are never reused */
     raft_id founders[RAFT_NODES_MAX]; /* the configuration at index 0; ascending */
     uint32_t founders_count;

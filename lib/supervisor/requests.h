@@ -42,7 +42,7 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
 struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request);
 
-/* Marks the cluster as edited, in cluster.json and the table, if `poke` has changed a node. */
+/* Marks the cluster as edited, in cluster.json and the table, if a user has changed a node. */
 void raft_time_note_edits(struct raft_supervisor *supervisor);
 
 /* Applies the faults that the cluster's description begins with. */

@@ -25,7 +25,6 @@ enum { PASSED_COUNTS_NOTE = RAFT_LIVE_COUNT };
 
 static void check_event(struct raft_live *live, const struct raft_shm_event *event);
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
-static bool is_edited(const struct raft_shm *shm);
 
 void raft_view_checks_init(struct raft_view_checks *checks)
 {
@@ -67,19 +66,38 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     }
 }
 
-/* Loads the check's stored verdict, PROVED before FOUND. If there is none and `text` is not NULL,
- * stores `text` as the verdict. If there is a verdict then, marks the check as broken. */
+/* Returns the check's stored verdict, PROVED before FOUND, or NULL. */
+static struct raft_json *load_verdict(const struct raft_shm *shm, enum raft_live_check check)
+{
+    struct raft_json *verdict = raft_view_note(shm, RAFT_SHM_NOTE_PROVED, check);
+    return verdict != NULL ? verdict : raft_view_note(shm, RAFT_SHM_NOTE_FOUND, check);
+}
+
+/* Returns the mask of the checks whose verdict is older than the first edit of a node. */
+static uint32_t find_failed_before_edit(const struct raft_shm *shm)
+{
+    uint32_t failed = 0;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        struct raft_json *verdict = load_verdict(shm, check);
+        failed |= verdict != NULL && !raft_json_bool(verdict, "edited", false) ? 1U << check : 0;
+        raft_json_free(&verdict);
+    }
+    return failed;
+}
+
+/* Loads the check's stored verdict. If there is none and `text` is not NULL, stores `text` as the
+ * verdict. If there is a verdict then, marks the check as broken. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)
 {
-    struct raft_json *verdict = raft_view_note(shm, RAFT_SHM_NOTE_PROVED, check);
-    verdict = verdict != NULL ? verdict : raft_view_note(shm, RAFT_SHM_NOTE_FOUND, check);
+    struct raft_json *verdict = load_verdict(shm, check);
     if (verdict == NULL && text != NULL && checks->verdicts[check] == NULL) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
         verdict = raft_json_object();
         raft_json_add_string(verdict, "text", text);
+        raft_json_add_bool(verdict, "edited", raft_shm_is_edited(shm));
         raft_json_add_count(verdict, "cluster_time_ms", raft_shm_now(shm) / 1000);
         raft_json_add_string(verdict, "rule", rule != NULL ? rule->words : NULL);
         raft_json_add_string(verdict, "causes", rule != NULL ? rule->causes : NULL);
@@ -238,22 +256,10 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         raft_live_gap(checks->live, checks->cursor.lost - lost);
     }
     checks->is_reading = true;
-    if (is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
-        raft_live_edited(checks->live);
+    if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
+        raft_live_edited(checks->live, find_failed_before_edit(shm));
     }
     exchange_notes(checks, shm);
-}
-
-/* Has a user changed the state of a node by hand, as with `poke`? */
-static bool is_edited(const struct raft_shm *shm)
-{
-    struct raft_shm_cluster cluster;
-    struct raft_shm_node node;
-    bool is_found = raft_shm_cluster_read(shm, &cluster) && cluster.edited != 0;
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX && !is_found; slot++) {
-        is_found = raft_shm_node_read(shm, slot, &node) && node.edited != 0;
-    }
-    return is_found;
 }
 
 /* In a ROLE event, b is the new role and c the term. In a PROGRAM event, a is 1 + the check that

@@ -19,7 +19,7 @@ struct raft_view_checks {
     struct raft_shm_cursor cursor; /* of the next event */
     bool is_reading;               /* there was a first read */
     /* Of failed checks, else NULL: text, rule, node, cluster_time_ms, messages, causes,
-     * zero_us, end_us. */
+     * zero_us, end_us, edited. */
     struct raft_json *verdicts[RAFT_LIVE_COUNT];
 };
 

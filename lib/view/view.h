@@ -61,7 +61,7 @@ struct raft_view {
     char name[64];
     bool supervised; /* a live supervisor holds it */
     bool frozen;     /* the cluster's clock stands still */
-    bool edited;     /* `poke` has changed a node: Raft's guarantees may be lost */
+    bool edited;     /* a user has changed a node or its folder: Raft's guarantees may be lost */
     bool is_probed;  /* made by raft_view_probe: no seq, faults, exits and heartbeats */
     uint64_t seq;
     raft_time now;                   /* cluster time */

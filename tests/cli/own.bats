@@ -312,6 +312,34 @@ if body["type"] == "write":
   refute_output --partial "applied other commands"
 }
 
+@test "own nodes: only a change of its files is an edit, and an earlier verdict stays" {
+  write_program '
+if body["type"] == "write":
+    print(body["value"], file=open("state", "w"), flush=True)
+    send("raftctl", type="applied", index=body["key"], command=body["value"])
+    send(message["src"], type="write_ok", in_reply_to=body["msg_id"])'
+  folder=data/default/n1
+  raftctl up 1 -d -- python3 my.py
+  raftctl put 1 7
+  touch -d 2020-01-01 $folder/state && cp -p $folder/state old
+  raftctl kill n1
+  until [[ -s $folder.ended ]]; do poll_pause; done
+  cp -al $folder backup && chmod -R go-rwx $folder && touch $folder/swap && rm $folder/swap
+  raftctl start n1
+  run -0 raftctl status
+  refute_output --partial edited
+  raftctl put 1 8
+  run -10 raftctl check
+  raftctl kill n1
+  until [[ -s $folder.ended ]]; do poll_pause; done
+  cp -p old $folder/state
+  raftctl start n1
+  run -10 raftctl check
+  assert_line --regexp '^election_safety +unknown .*edited by hand$'
+  run raftctl status
+  assert_line --index 0 --regexp 'UNSAFE.*edited'
+}
+
 @test "own nodes: a check names the field that was not read" {
   sed 's/"last_log_index"/"x"/; s/"last_log_term"/"y"/' "$root/clusters/own/raft.py" > my.py
   raftctl up 3 -d -- python3 my.py

@@ -91,7 +91,7 @@ static void test_an_edited_cluster_is_never_judged(void **state)
 {
     struct raft_live *live = *state;
     struct raft_live_result result;
-    raft_live_edited(live);
+    raft_live_edited(live, 0);
     raft_live_leader(live, 1, 3);
     raft_live_leader(live, 2, 3);
     assert_int_equal(find_broken(live), 0);

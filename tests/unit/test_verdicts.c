@@ -343,6 +343,26 @@ static void only_a_written_record_of_the_present_process_counts(void **state)
     assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNKNOWN, "a node was edited by hand");
 }
 
+static void only_a_verdict_from_before_an_edit_stays(void **state)
+{
+    static const char text[] = "entry 5 of term 2 differs on n1 and n2";
+    struct raft_view_checks checks;
+    (void)state;
+    append(1, 7);
+    append(2, 8);
+    assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_BROKEN, text);
+    assert_true(
+        raft_shm_note_write(writer, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_VOTES, "{\"text\":\"twice\"}"));
+    raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.edited = 1});
+    raft_view_checks_init(&checks);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_STATE_MACHINE, "late", NULL);
+    raft_view_checks_finish(&checks);
+    assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_BROKEN, text);
+    assert_check(RAFT_LIVE_VOTES, RAFT_LIVE_BROKEN, "twice");
+    assert_check(RAFT_LIVE_STATE_MACHINE, RAFT_LIVE_UNKNOWN, "a node was edited by hand: late");
+    assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNKNOWN, "a node was edited by hand");
+}
+
 static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
 {
     const struct raft_view_rule rule = {"words", "causes", 11, 12};
@@ -389,6 +409,7 @@ int main(void)
         TEST(the_last_notes_of_all_kinds_do_not_overlap),
         TEST(watched_nodes_may_be_restored_without_notice),
         TEST(only_a_written_record_of_the_present_process_counts),
+        TEST(only_a_verdict_from_before_an_edit_stays),
         TEST(a_stored_verdict_has_its_rule_and_its_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -164,9 +164,9 @@ static void describe_change(const struct call *call, const struct raft_target *t
     }
 }
 
-/* A program or server outlives its killed node for a moment. Waits until FOLDER.ended has the time
- * of its end, and the clock of files has passed that time. Only then is a change of the folder seen
- * as an edit (raftadapter/edits.c). raftctl's own nodes have no such file. */
+/* A program or server outlives its killed node for a moment. Waits until FOLDER.ended is written,
+ * and the clock of files has passed that time. Only then is a change of the folder seen as an edit
+ * (raftadapter/edits.c). raftctl's own nodes have no such file. */
 static void await_program_ends(const struct call *call, const struct raft_target *target)
 {
     uint64_t deadline = raft_clock_ms() + END_MS;
