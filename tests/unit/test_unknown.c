@@ -82,8 +82,10 @@ static void each_field_depends_on_its_own_bit(void **state)
         assert_false(is_null(set_unknown(RAFT_KNOWN_ALL & ~rows[i].bit), rows[i].key));
     }
     assert_false(is_null(set_unknown(0), "promised_term"));
-    assert_true(is_null(set_unknown(RAFT_SHM_POLLED), "promised_term"));
-    assert_true(is_null(set_unknown(RAFT_SHM_POLLED), "promised_index"));
+    set_unknown(RAFT_SHM_POLLED);
+    fixture.view.cluster.lacks = RAFT_CAN_REPORT; /* as for every server */
+    assert_true(is_null(&fixture.view, "promised_term"));
+    assert_true(is_null(&fixture.view, "promised_index"));
     fixture.view.nodes[1].node.election_deadline = 1;
     assert_false(is_null(&fixture.view, "election_in_ms"));
     fixture.view.nodes[1].process = RAFT_SHM_PROCESS_DOWN;
