@@ -75,6 +75,14 @@ teardown() { cluster_down; }
   run -124 raftctl wait 'stable | quorum' --hold 1h --timeout 0.1
 }
 
+@test "wait stable knows the election in a frozen cluster" {
+  keep_leader
+  raftctl wait stable --hold 10ms
+  raftctl freeze
+  run -0 raftctl wait stable --hold 10ms --timeout 0
+  assert_output ""
+}
+
 @test "wait commit+N counts from its beginning" {
   keep_leader
   must_put a 1

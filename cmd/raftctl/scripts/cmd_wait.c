@@ -115,6 +115,17 @@ static void print_result(const struct call *call, const struct raft_condition *c
     print_object(json);
 }
 
+/* Says that time stands still, unless the condition holds already. It tests a copy, because a
+ * condition must get each event once, and the old ones before its first test. */
+static void warn_of_freeze(struct call *call, const struct raft_condition *condition)
+{
+    static struct raft_condition copy; /* static because it is large */
+    copy = *condition;
+    if (call->view->frozen && !waiting_test(call, &copy, &(struct raft_shm_cursor){.next = 1})) {
+        say_frozen(call, "raftctl thaw lets time go on");
+    }
+}
+
 static int run_wait(struct call *call)
 {
     struct waiting waiting = {.timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
@@ -126,9 +137,7 @@ static int run_wait(struct call *call)
     if (or_fail != NULL) {
         parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
-    if (call->view->frozen && !raft_condition_holds(waiting.condition, call->view)) {
-        say_frozen(call, "raftctl thaw lets time go on");
-    }
+    warn_of_freeze(call, waiting.condition);
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
     int code = waiting_run(call, &waiting);
     if (code == EXIT_DONE && call->verbose && !call->json) {
