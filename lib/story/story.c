@@ -115,6 +115,10 @@ void raft_story_note_leader(struct raft_story *story)
         story->leader_term = term;
         story->leader_since = raft_sim_now(story->sim);
     }
+    raft_time resumed_at = leader != 0 ? raft_sim_process(story->sim, leader)->resumed_at : 0;
+    if (resumed_at > story->leader_since) { /* It did not lead during a pause. */
+        story->leader_since = resumed_at;
+    }
 }
 
 bool raft_story_step(struct raft_story *story, raft_time until)

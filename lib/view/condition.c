@@ -198,19 +198,21 @@ bool raft_condition_may_hold(const struct raft_condition *condition)
 }
 
 /* Notes since when there is this leader, for `stable`: the time of its event, else the time when it
- * was first seen. A leader that comes back in the same term begins again. */
+ * was first seen. A leader that comes back in the same term begins again, also if only the events
+ * show its pause. A paused node does not count, although the view of a simulator names it. */
 static void update_leader_from_view(struct raft_condition *condition, const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    raft_term term = leader == NULL ? 0 : leader->node.term;
-    if (condition->looked && condition->leader == view->leader && condition->term == term) {
+    raft_id id = leader != NULL && leader->process != RAFT_SHM_PROCESS_PAUSED ? leader->id : 0;
+    raft_term term = id == 0 ? 0 : leader->node.term;
+    bool has_event = id != 0 && condition->role_leader == id && condition->role_term == term &&
+                     condition->role_since >= condition->since &&
+                     condition->role_since <= view->now;
+    if (condition->looked && condition->leader == id && condition->term == term && !has_event) {
         return;
     }
-    condition->leader = view->leader;
+    condition->leader = id;
     condition->term = term;
-    bool has_event = leader != NULL && condition->role_leader == view->leader &&
-                     condition->role_term == term && condition->role_since >= condition->since &&
-                     condition->role_since <= view->now;
     condition->since = has_event ? condition->role_since : view->now;
     condition->is_older = has_event ? condition->is_role_older : !condition->looked;
 }
@@ -298,7 +300,7 @@ static bool is_converged(const struct raft_view *view)
 /* Has the leader led for the hold time? If not yet, sets the deadline to the end of that time. */
 static bool is_stable(struct raft_condition *condition, const struct raft_view *view)
 {
-    if (view->leader == 0) {
+    if (condition->leader == 0) {
         return false;
     }
     raft_time hold = condition->hold != 0 ? condition->hold : 2 * view->cluster.election_timeout;

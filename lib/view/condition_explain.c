@@ -154,9 +154,11 @@ static void print_stable(const struct raft_condition *condition,
 {
     print_leader(view, file);
     fprintf(file, " for %s%" PRIu64 " ms",
-            view->leader != 0 && condition->is_older ? "at least " : "",
-            view->leader == 0 ? 0 : (view->now - condition->since) / 1000);
-    if (view->leader != 0 && term->is_unknown) {
+            condition->leader != 0 && condition->is_older ? "at least " : "",
+            condition->leader == 0 ? 0 : (view->now - condition->since) / 1000);
+    if (view->leader != condition->leader) {
+        fputs("; it is paused", file);
+    } else if (view->leader != 0 && term->is_unknown) {
         fputs("; no event shows when it was elected", file);
     }
 }

@@ -113,6 +113,12 @@ static void stable_counts_from_the_event_of_the_leader(void **state)
                                     .time = fixture.view.now};
     raft_condition_event(condition, &event);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
+    /* The same after a pause between two looks. */
+    fixture_pass(&fixture, 61000000);
+    assert_true(raft_condition_holds(condition, fixture_look(&fixture)));
+    event.time = fixture.view.now;
+    raft_condition_event(condition, &event);
+    assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
     raft_condition_free(&condition);
     fixture_close(&fixture);
 }
