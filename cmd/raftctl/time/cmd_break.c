@@ -193,6 +193,11 @@ static int add_break(struct call *call)
     bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
     print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
                  begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
+    if (options_given(&call->options, "once") && !options_given(&call->options, "count") &&
+        breakpoint.action != RAFT_BREAK_FREEZE) {
+        call_warn(call, "--once removes it only after the cluster has stopped, and this action "
+                        "does not stop it: use --count 1 to act on one hit");
+    }
     if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE)) {
         warn_of_unseen_point(call, &breakpoint);
         warn_of_unknown_fields(call, &breakpoint);
