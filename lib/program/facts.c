@@ -342,13 +342,16 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
     /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
-     * appended". That does not count as a refusal. */
+     * appended". That does not count as a refusal. Only acknowledgements of this process reveal
+     * such a program: the entries of an earlier one may be lost. */
     raft_index acked = find_acked(facts);
+    raft_index fitting = facts->refuses_heartbeats ? acked : facts->rules.success.index;
     bool is_heartbeat = is_reliable && request->last.index == request->prev.index &&
                         raft_facts_has_prev(request->missing);
     facts->accepts_heartbeats |= is_heartbeat && reply->ok;
-    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= acked &&
+    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= fitting &&
         !facts->rules.is_exact) {
+        facts->refuses_heartbeats = true;
         raft_facts_note_known(facts, message, request);
         raft_facts_follow_commit(facts, request->commit, 0);
         is_reliable = false;

@@ -65,6 +65,7 @@ struct raft_facts {
     raft_index commit;
     bool is_commit_doubted;  /* later messages put it in doubt, and none has confirmed it since */
     bool accepts_heartbeats; /* it has answered one with success */
+    bool refuses_heartbeats; /* a process of the program has refused one that fitted its log */
     bool asks_pre_votes;     /* of a candidate of etcd */
     bool may_campaign; /* since it last followed, it has sent what may be a request for votes */
     raft_time heard;

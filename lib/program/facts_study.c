@@ -9,8 +9,8 @@
  * raft_facts_study(), at the end of this file, does this with each message:
  * 1. Learns whether the program's log counts from 0, and where an entry has its term.
  * 2. Reads a message of an unknown type as a reply, if it answers a request of Raft.
- * 3. Learns to ignore heartbeats that followers may send, and replies whose "success" may be a
- *    refusal.
+ * 3. Learns to ignore heartbeats that followers may send, refusals of heartbeats that fit, and
+ *    replies whose "success" may be a refusal.
  * 4. Finds the types and fields that the user must name.
  *
  * It may change the message's meaning. What it learns is added to the names, as text such as
@@ -371,6 +371,11 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
         discard_doubtful_append(facts, message) && !raft_facts_ignores_heartbeats(names)) {
         learn_word(names, lesson, "ignore=unelected_heartbeat");
+    }
+    if (raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "refusedheartbeat")) {
+        facts->refuses_heartbeats = true;
+    } else if (facts->refuses_heartbeats) {
+        learn_word(names, lesson, "ignore=refused_heartbeat");
     }
     if (!raft_facts_ignores_replies(names) && disproves_success(facts, peer, message, is_sent)) {
         learn_word(names, lesson, "ignore=append_entries_reply");

@@ -434,6 +434,7 @@ static void refused_heartbeat_that_must_fit(void **state)
     offer(&p, 12, 4, "", false);
     raft_facts_status(p.facts, &status);
     assert_int_equal(status.core.substate, RAFT_SUBSTATE_OUT_OF_SYNC);
+    assert_true(raft_program_names_has(&p.names, RAFT_PROGRAM_IGNORE, "refusedheartbeat"));
     program_end(&p, "");
 }
 
