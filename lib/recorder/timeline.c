@@ -448,8 +448,9 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
     for (uint32_t i = 0; i < view->nodes_count && view->seq >= timeline->seq; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);
-        /* A start is recorded from its event. */
-        if (node != NULL && seen->process != RAFT_SHM_PROCESS_STARTING) {
+        if (node != NULL && seen->process == RAFT_SHM_PROCESS_STARTING) {
+            forget_assumed_role(node); /* The start itself is recorded from its event. */
+        } else if (node != NULL) {
             enum raft_timeline_state state = raft_timeline_state(seen);
             if (state == RAFT_TIMELINE_PAUSED && last_state(node) != RAFT_TIMELINE_PAUSED) {
                 node->role = last_state(node);

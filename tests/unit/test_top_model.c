@@ -114,6 +114,25 @@ static void test_samples(void **state)
     assert_int_equal(tf_model.view.leader, 0);
 }
 
+static void test_role_of_a_start_is_not_assumed(void **state)
+{
+    (void)state;
+    struct raft_shm_event start = {.type = RAFT_SHM_EVENT_PROCESS,
+                                   .node = 1,
+                                   .real = TF_NOW + TF_SECOND,
+                                   .a = RAFT_SHM_PROCESS_STARTING};
+    for (int is_program = 0; is_program < 2; is_program++) {
+        tf_begin(3);
+        top_model_forget(&tf_model);
+        tf_model.view.cluster.lacks = is_program ? RAFT_PROGRAM_LACKS : 0;
+        tf_node(1)->process = is_program ? RAFT_SHM_PROCESS_UP : RAFT_SHM_PROCESS_STARTING;
+        tf_node(1)->node.unknown = RAFT_KNOWN_ALL;
+        top_model_event(&tf_model, &start);
+        top_model_update(&tf_model, start.real + 2 * TF_SECOND);
+        assert_string_equal(read_lane(1, 4), "    ");
+    }
+}
+
 /* The dashboard may see the time between the two clusters, or only the events of the new one. */
 static void test_freeze_ends_with_its_cluster(void **state)
 {
@@ -372,6 +391,7 @@ int main(void)
         cmocka_unit_test(test_last_column_is_the_present),
         cmocka_unit_test(test_wrong_times),
         cmocka_unit_test(test_samples),
+        cmocka_unit_test(test_role_of_a_start_is_not_assumed),
         cmocka_unit_test(test_rates),
         cmocka_unit_test(test_freeze_ends_with_its_cluster),
         cmocka_unit_test(test_words),

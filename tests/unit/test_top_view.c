@@ -399,8 +399,8 @@ static void test_split_vote(void **state)
         tf_trace(id, RAFT_TRACE_VOTE_DENIED, 4 - id, 8);
     }
     tf_update();
-    expect_shown(140, 40, "n3 asks. Yes: n3 n4. No: n1 n2.");
-    expect_shown(140, 40, "n1 asks. Yes: n1 n2. No: n3 n4.");
+    expect_shown(140, 40, "n3 asks. Yes: n3 n4. No: n1.");
+    expect_shown(140, 40, "n1 asks. Yes: n1 n2. No: n3.");
 }
 
 static int finish(void **state)

@@ -69,6 +69,8 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     }
     uint64_t time = unfrozen_time(model, event->real);
     raft_timeline_note_lost(&model->timeline, model->lost);
+    /* A program or server has no role until it shows one. */
+    model->timeline.is_complete &= raft_view_can(&model->view, RAFT_CAN_REPORT);
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);

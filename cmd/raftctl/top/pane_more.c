@@ -49,17 +49,22 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     }
 }
 
-/* Draws a candidate, and the nodes that are for it and those that are not. */
+/* Draws a candidate, and the nodes that are for it and those that are not. A node that has voted
+ * for another one may never have got the request, so it is a "no" only if it was seen to refuse. */
 static void draw_candidacy(const struct top_model *model, const struct raft_candidacy *candidacy,
                            struct top_flow *flow)
 {
-    char voters[2][RAFT_SIDES_TEXT] = {"", ""}; /* yes, no */
-    char text[2 * RAFT_SIDES_TEXT + 64];
+    char voters[3][RAFT_SIDES_TEXT] = {"", "", ""}; /* yes, no, for another */
+    char text[sizeof voters + 64];
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        enum raft_answer answer = raft_elections_vote(candidacy, &model->view.nodes[i]);
+        const struct raft_view_node *node = &model->view.nodes[i];
+        enum raft_answer answer = raft_elections_vote(candidacy, node);
+        const struct raft_answered *seen =
+            raft_elections_answer(candidacy, node->id, !candidacy->has_requested_votes);
+        size_t against = seen != NULL && seen->answer == RAFT_ANSWER_REFUSED ? 1 : 2;
         if (answer != RAFT_ANSWER_NONE) {
-            raft_text_append(voters[answer == RAFT_ANSWER_REFUSED], sizeof voters[0], " n%u",
-                             model->view.nodes[i].id);
+            raft_text_append(voters[answer == RAFT_ANSWER_REFUSED ? against : 0], sizeof voters[0],
+                             " n%u", node->id);
         }
     }
     const char *ended = candidacy->has_requested_votes ? "lost" : "asked";
@@ -68,8 +73,9 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
              candidacy->is_elected ? "won" : unelected);
     top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
     /* The labels for pre-votes, then for votes. */
-    static const char *const labels[2][2] = {{"Would vote:", "Would not:"}, {"Yes:", "No:"}};
-    for (size_t i = 0; i < 2; i++) {
+    static const char *const labels[2][3] = {{"Would vote:", "Would not:", ""},
+                                             {"Yes:", "No:", "For another:"}};
+    for (size_t i = 0; i < 3; i++) {
         snprintf(text, sizeof text, "%s%s.", labels[candidacy->has_requested_votes][i], voters[i]);
         top_flow_text(flow, TOP_PLAIN, voters[i][0] != '\0' ? text : "");
     }
