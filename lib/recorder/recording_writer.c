@@ -103,11 +103,14 @@ static void write_log(const struct raft_recording_writer *writer, uint64_t time,
     }
 }
 
+/* Index 0 counts as unknown, except for raftctl's own nodes: others may have more on their disk. */
 static void write_commit(const struct raft_recording_writer *writer, uint64_t time,
                          const struct raft_scene_node *node)
 {
     struct raft_json *event = add_node_event(writer, time, "commit", node->id);
-    bool is_known = raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG) || node->commit > 0;
+    bool is_known =
+        node->commit > 0 ||
+        (is_own_node(node) && raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG));
     raft_json_add_known(event, NULL, is_known, (int64_t)node->commit);
     if (!is_own_node(node)) { /* Adds where the index was read. */
         raft_json_add_string(event, NULL,

@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -89,11 +91,24 @@ static void a_later_message_does_not_move_the_step_of_a_commit(void **state)
     assert_int_equal(measure_delay_of_commit(UINT64_C(13000000000)), 0);
 }
 
+static void commit_index_0_of_a_program_is_unknown(void **state)
+{
+    (void)state;
+    begin(RAFT_KNOWN_TIMER);
+    raft_recording_end(recording, ++now);
+    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    char *text = raft_json_text(json);
+    assert_non_null(strstr(text, "\"commit\",1,null,\"messages\"]"));
+    free(text);
+    raft_json_free(&json);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_commit_index_of_a_server_is_no_new_commit),
         cmocka_unit_test(a_later_message_does_not_move_the_step_of_a_commit),
+        cmocka_unit_test(commit_index_0_of_a_program_is_unknown),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

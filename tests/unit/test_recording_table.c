@@ -262,7 +262,7 @@ static void a_watched_node_has_no_role_until_a_probe_shows_one(void **state)
     TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_DOWN, .data.change = RAFT_SHM_CHANGE_WATCHER);
     TELL(LEADER, 2, .a = 4, .c = 3);
     expect("raftctl begins to watch n2, n4 and n6.");
-    assert_true(has_json("\"node\",1,null,null,0]") && has_json("\"commit\",1,0,\"probes\"]"));
+    assert_true(has_json("\"node\",1,null,null,0]") && has_json("\"commit\",1,null,\"probes\"]"));
     TELL(LEADER, 2, .b = RAFT_SHM_ROLE_BASE + RAFT_ROLE_FOLLOWER, .c = 3);
     TELL(ROLE, 4, .b = RAFT_ROLE_LEADER, .c = 3);
     TELL(ROLE, 6, .b = RAFT_ROLE_LEADER, .c = 3);
