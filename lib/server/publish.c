@@ -136,6 +136,10 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .a = leader, .c = term};
     publisher->has_led = leader != 0 ? leader == publisher->record.id : publisher->has_led;
     publisher->record.leader = leader;
+    if (publisher->record.role == RAFT_ROLE_FOLLOWER &&
+        (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
+        publisher->record.substate = leader != 0 ? RAFT_SUBSTATE_JOINED : RAFT_SUBSTATE_STARTING;
+    }
     publish_with_term(publisher, &event);
 }
 

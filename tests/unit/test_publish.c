@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "raft/known.h"
 #include "server/internal.h"
 
 enum { SLOT = 4, WRITES = 5000 };
@@ -146,6 +147,19 @@ static void a_leader_that_has_sent_entries_shows_them_before_its_turn_ends(void 
     assert_int_equal(record.last_term, 3);
 }
 
+static void a_program_with_a_leader_is_not_starting(void **state)
+{
+    struct raft_shm_node record;
+    (void)state;
+    publisher.record.unknown = RAFT_KNOWN_INVARIANTS;
+    publisher.observer.leader(publisher.observer.context, 2, 3);
+    assert_true(raft_shm_node_read(shm, SLOT, &record));
+    assert_int_equal(record.substate, RAFT_SUBSTATE_JOINED);
+    publisher.observer.leader(publisher.observer.context, 0, 4);
+    assert_true(raft_shm_node_read(shm, SLOT, &record));
+    assert_int_equal(record.substate, RAFT_SUBSTATE_STARTING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +170,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_frequent_substate_is_published_with_the_number_left_out,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(rare_substates_are_always_published, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_program_with_a_leader_is_not_starting, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             a_leader_that_has_sent_entries_shows_them_before_its_turn_ends, set_up, tear_down),
     };
