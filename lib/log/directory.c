@@ -57,7 +57,12 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
         snprintf(message, message_bytes, "log: %s is in use by another node or process", directory);
         return RAFT_BUSY;
     }
-    snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(code));
+    if (code == ENOENT) { /* O_CREAT makes the file, so its directory is missing. */
+        snprintf(message, message_bytes, "log: there is no data: the folder %s does not exist",
+                 directory);
+    } else {
+        snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(code));
+    }
     return raft_error_of_errno(code);
 }
 
