@@ -117,6 +117,19 @@ client_script() {
   unset 'PIDS[0]'
 }
 
+@test "a node warns that it votes on an empty data folder" {
+  place 3
+  launch 0 --data data
+  stop 0
+  run -0 cat log.0
+  assert_line --partial "warning: data has no log, and with a config this node votes at once"
+  : > log.0
+  launch 0 --data data
+  assert_equal "$READY" ok
+  run -0 cat log.0
+  refute_output --partial "votes at once"
+}
+
 # has_grown: at least 50 entries were committed since the last success.
 has_grown() {
   local commit
