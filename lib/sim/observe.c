@@ -22,7 +22,7 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
-    bool lacks_term = term == 0 && process->sim->options.nodes == 1; /* a lone program */
+    bool lacks_term = term == 0 && process->sim->guest != NULL && process->sim->options.nodes == 1;
     raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id,
                    lacks_term ? "%s -> %s" : "%s -> %s (term %llu)%s", raft_role_name(from),
                    raft_role_name(to), (ull)term, process->sim->guest != NULL ? inferred : "");

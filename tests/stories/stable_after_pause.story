@@ -2,7 +2,7 @@
 nodes 1
 start all
 [    0.000] n1 starts
-[    0.000] n1 follower -> candidate
+[    0.000] n1 follower -> candidate (term 0)
 [    0.000] n1 election started for term 1
 run until stable
 [    1.000] n1 election won with 1 of 1 votes
