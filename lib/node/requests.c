@@ -15,7 +15,6 @@
  * The core answers a proposal before propose_entries() returns, through raft_node_proposed(). That
  * function leaves a refusal in node->is_batch_refused or node->last_refusal.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -100,9 +99,8 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
 void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_pending *pending = node->proposed;
-    if (pending == NULL) { /* the empty entries of fill_log() */
-        node->last_refusal = effect->proposed.refusal;
-    } else if (effect->proposed.refusal == RAFT_REFUSAL_NONE) {
+    ASSERT(pending != NULL);
+    if (effect->proposed.refusal == RAFT_REFUSAL_NONE) {
         for (uint32_t i = 0; i < node->source_count; i++) {
             pending[i].index = effect->proposed.first + i;
             pending[i].term = effect->proposed.term;
@@ -253,32 +251,6 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
     node->proposed = NULL;
 }
 
-/* A command runs only once if its entry comes after its `known` (sessions.h). After a restore from
- * a backup the log can end before that, so the leader appends empty entries. One request fills at
- * most a quarter of the room for proposals. Returns why the command must wait, if it must. */
-static enum raft_refusal fill_log(struct raft_native *node, raft_index known)
-{
-    struct raft_status status;
-    if (!node->leading || known <= node->commit) {
-        return RAFT_REFUSAL_NONE;
-    }
-    raft_status(node->core, &status);
-    if (known <= status.last) {
-        return RAFT_REFUSAL_NONE;
-    }
-    raft_index missing = known - status.last;
-    uint32_t count_max = (node->options.limits.proposals_max + 3) / 4;
-    uint32_t count = missing < count_max ? (uint32_t)missing : count_max;
-    struct raft_entry *entries = raft_malloc(count * sizeof *entries);
-    for (uint32_t i = 0; i < count; i++) {
-        entries[i] = (struct raft_entry){.type = RAFT_ENTRY_NOOP};
-    }
-    propose_entries(node, NULL, entries, count);
-    free(entries);
-    bool is_too_short = node->last_refusal == RAFT_REFUSAL_NONE && count < missing;
-    return is_too_short ? RAFT_REFUSAL_BUSY : node->last_refusal;
-}
-
 /* Refuses, forwards, gathers or proposes a command. A client's command is never forwarded or
  * gathered, so that a duplicate finds it pending. */
 static void propose_command(struct raft_native *node, struct raft_pending *pending,
@@ -293,15 +265,10 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
-    enum raft_refusal refusal = fill_log(node, pending->caller.name.known);
-    if (refusal != RAFT_REFUSAL_NONE) {
-        raft_id self = node->options.core.id;
-        reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, self), self);
-        return;
-    }
     /* Commands keep their order. So a full batch is proposed first. If it gets "busy", an own
      * command gets that too. After another refusal it is not gathered. */
     bool is_own = is_own_command(pending);
+    enum raft_refusal refusal = RAFT_REFUSAL_NONE;
     if (node->gathered.count > 0 && !raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_node_propose(node);
         refusal = node->last_refusal;

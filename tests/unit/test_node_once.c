@@ -440,28 +440,6 @@ static void the_nodes_own_commands_have_no_session(void **state)
     assert_int_equal(f->reply.index, 2);
 }
 
-/* The log was restored from a backup, and the client knows an index of the former one. */
-static void a_command_that_knows_more_than_the_log_runs_once(void **state)
-{
-    struct fixture *f = *state;
-    f->sessions_max = 1;
-    boot_alone(f);
-    request(f, name_of(1, 1, 1500));
-    assert_int_equal(f->reply.status, RAFT_REPLY_BUSY);
-    assert_int_equal(f->counter.runs, 0);
-    request(f, name_of(1, 1, 1500));
-    assert_int_equal(f->reply.status, RAFT_REPLY_OK);
-    assert_int_equal(f->reply.index, 1501);
-    request(f, name_of(2, 1, 1502)); /* It removes the first session. */
-    assert_int_equal(f->reply.index, 1503);
-    request(f, name_of(1, 1, 1500));
-    assert_int_equal(f->reply.status, RAFT_REPLY_EXPIRED);
-    request(f, name_of(3, 1, UINT64_MAX));
-    assert_int_equal(f->reply.status, RAFT_REPLY_BUSY);
-    assert_int_equal(last_of(f), 1503 + 1024);
-    assert_int_equal(f->counter.runs, 2);
-}
-
 #define CASE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -473,7 +451,6 @@ int main(void)
         CASE(batches_do_not_change_the_digest),
         CASE(a_command_of_a_removed_session_is_refused_at_once),
         CASE(a_copy_that_expires_in_the_log_is_answered),
-        CASE(a_command_that_knows_more_than_the_log_runs_once),
         CASE(seq_0_is_answered_by_a_leader_and_never_stored),
         CASE(the_nodes_own_commands_have_no_session),
     };
