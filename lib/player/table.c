@@ -303,7 +303,9 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
 {
     const struct raft_player_node *shown = context;
-    if (shown->player->observer != NULL && shown->player->observer->message != NULL) {
+    /* A process that is killed within a step runs to the end of the step, but sends nothing. */
+    bool is_unsent = outgoing && shown->player->story.sim->processes[shown->id - 1].dead;
+    if (!is_unsent && shown->player->observer != NULL && shown->player->observer->message != NULL) {
         shown->player->observer->message(shown->player->observer->context, outgoing, message);
     }
 }
@@ -448,7 +450,10 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
     struct raft_shm_event event = raft_shm_event_of_fault(&sim->faults, sim->now, &fault, change);
     fault.target[0] = '\0';
     raft_sides_of_fault(&fault, ids, &event.data.nodes);
-    raft_fault_describe(&fault, ids, event.data.detail, sizeof event.data.detail);
+    raft_fault_target(&fault, ids, event.data.detail, sizeof event.data.detail);
+    if (event.data.detail[0] != '\0') { /* Else it has only links of spare nodes. */
+        raft_fault_describe(&fault, ids, event.data.detail, sizeof event.data.detail);
+    }
     (void)snprintf(event.data.kind, sizeof event.data.kind, "%s",
                    raft_link_is_shaped(&fault.link) ? "link"
                    : event.data.nodes.count > 0     ? "partition"

@@ -60,6 +60,12 @@ static void describe_probed(const struct raft_recording *recording, struct raft_
     WHY("Probes show no votes and no entries, so the picture leaves them out.");
 }
 
+static void describe_clock(const struct raft_recording *recording, struct raft_describe *out)
+{
+    SAY("The clock of n%u %s.", recording->facts.list[0].node, recording->facts.list[0].text);
+    WHY("A node measures its timeouts with its own clock.");
+}
+
 /* For a step about logs, says whether it is inferred from messages or probes, or is incomplete. */
 static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
@@ -87,18 +93,31 @@ static void describe_source(const struct raft_recording *recording, struct raft_
 bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *out)
 {
     static raft_describe_function *const functions[] = {
-        [RAFT_FACT_START] = raft_describe_start,       [RAFT_FACT_PROCESS] = raft_describe_process,
-        [RAFT_FACT_NETWORK] = raft_describe_network,   [RAFT_FACT_ASK] = raft_describe_ask,
-        [RAFT_FACT_ANSWER] = raft_describe_answer,     [RAFT_FACT_SPLIT] = raft_describe_split,
-        [RAFT_FACT_WON] = raft_describe_won,           [RAFT_FACT_LEAVE] = raft_describe_leave,
-        [RAFT_FACT_WRITE] = raft_describe_write,       [RAFT_FACT_MISFIT] = raft_describe_misfit,
-        [RAFT_FACT_STORE] = raft_describe_store,       [RAFT_FACT_COMMIT] = raft_describe_commit,
-        [RAFT_FACT_LEARN] = raft_describe_learn,       [RAFT_FACT_MEMBERS] = raft_describe_members,
-        [RAFT_FACT_SNAPSHOT] = raft_describe_snapshot, [RAFT_FACT_BUSY] = raft_describe_busy,
-        [RAFT_FACT_TIME] = raft_describe_time,         [RAFT_FACT_DELETE] = raft_describe_delete,
-        [RAFT_FACT_BROKEN] = describe_broken,          [RAFT_FACT_ROLE] = raft_describe_role,
-        [RAFT_FACT_LOSS] = raft_describe_loss,         [RAFT_FACT_DROP] = describe_drop,
-        [RAFT_FACT_PROBED] = describe_probed,          [RAFT_FACT_EDIT] = describe_edit,
+        [RAFT_FACT_START] = raft_describe_start,
+        [RAFT_FACT_PROCESS] = raft_describe_process,
+        [RAFT_FACT_NETWORK] = raft_describe_network,
+        [RAFT_FACT_ASK] = raft_describe_ask,
+        [RAFT_FACT_ANSWER] = raft_describe_answer,
+        [RAFT_FACT_SPLIT] = raft_describe_split,
+        [RAFT_FACT_WON] = raft_describe_won,
+        [RAFT_FACT_LEAVE] = raft_describe_leave,
+        [RAFT_FACT_WRITE] = raft_describe_write,
+        [RAFT_FACT_MISFIT] = raft_describe_misfit,
+        [RAFT_FACT_STORE] = raft_describe_store,
+        [RAFT_FACT_COMMIT] = raft_describe_commit,
+        [RAFT_FACT_LEARN] = raft_describe_learn,
+        [RAFT_FACT_MEMBERS] = raft_describe_members,
+        [RAFT_FACT_SNAPSHOT] = raft_describe_snapshot,
+        [RAFT_FACT_BUSY] = raft_describe_busy,
+        [RAFT_FACT_TIME] = raft_describe_time,
+        [RAFT_FACT_DELETE] = raft_describe_delete,
+        [RAFT_FACT_BROKEN] = describe_broken,
+        [RAFT_FACT_ROLE] = raft_describe_role,
+        [RAFT_FACT_LOSS] = raft_describe_loss,
+        [RAFT_FACT_DROP] = describe_drop,
+        [RAFT_FACT_PROBED] = describe_probed,
+        [RAFT_FACT_EDIT] = describe_edit,
+        [RAFT_FACT_CLOCK] = describe_clock,
     };
     *out = (struct raft_describe){.text = ""};
     describe_source(recording, out);

@@ -39,6 +39,19 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     }
 }
 
+/* Counts the running voters, unless one of them may have no vote. */
+static void explain_majority(const struct raft_recording *recording, struct raft_describe *out)
+{
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_scene_node *node =
+            raft_scene_find(&recording->past, recording->infos[i].id);
+        if (recording->infos[i].may_lack_vote && node->votes && node->role != RAFT_SCENE_DOWN) {
+            return;
+        }
+    }
+    raft_scene_explain_majority(&recording->past, &out->why);
+}
+
 void raft_describe_process(const struct raft_recording *recording, struct raft_describe *out)
 {
     static const char *const verbs[][2] = {
@@ -70,7 +83,7 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     } else if (has_led && raft_scene_leader(&recording->past) == NULL) {
         WHY("The heartbeats of the leader end. ");
     }
-    raft_scene_explain_majority(&recording->past, &out->why);
+    explain_majority(recording, out);
 }
 
 /* Returns the mask of the nodes that are down. skips_members: leaves out voters and learners. */
@@ -125,9 +138,10 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     } else if (split->has_hidden_cuts) {
         SAY("Some links are cut. The picture does not show which.");
     } else {
-        SAY("The network is whole again.");
+        SAY(scene->has_bad_links ? "The split ends, but the network has other faults."
+                                 : "The network is whole again.");
     }
-    raft_scene_explain_majority(scene, &out->why);
+    explain_majority(recording, out);
 }
 
 /* Says for each node of the step what kind of member it has become. */

@@ -131,7 +131,7 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
             is_one ? "elects" : "elect");
         break;
     case RAFT_VOTE_REASON_REPAIRING:
-        WHY("%s lost entries, and may vote only after getting them again.", who);
+        WHY("%s lost entries that n%u may lack.", who, fact->peer);
         break;
     }
 }

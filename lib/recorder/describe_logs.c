@@ -21,6 +21,29 @@ static const struct raft_scene_node *find_leader(const struct raft_recording *re
     return NULL;
 }
 
+/* Names the troubled disks of the nodes that have the leader's entry. Counts the copies only if
+ * there are none, because a copy in memory does not count for a commit. */
+static void explain_copies(const struct raft_recording *recording,
+                           const struct raft_scene_node *leader, raft_index index,
+                           struct raft_describe *out)
+{
+    uint64_t holders =
+        raft_scene_holders(&recording->past, index, raft_terms_at(&leader->log, index));
+    bool has_trouble = false;
+    for (uint32_t i = 0; i < recording->present.count && index > leader->commit; i++) {
+        const struct raft_recording_info *info = &recording->infos[i];
+        if (info->disk != NULL && (holders & raft_describe_bit(recording, info->id)) != 0) {
+            WHY("The disk of n%u %s. ", info->id, info->disk);
+            has_trouble = true;
+        }
+    }
+    if (has_trouble) {
+        WHY("A copy counts for a commit only when it is on a disk.");
+    } else {
+        (void)raft_scene_explain_entry(&recording->past, leader, index, &out->why);
+    }
+}
+
 void raft_describe_write(const struct raft_recording *recording, struct raft_describe *out)
 {
     char text[RAFT_SCENE_ENTRIES];
@@ -42,7 +65,7 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &out->why)) {
         WHY("A new leader needs an entry of its own term before it can commit.");
     } else if (!is_empty && raft_scene_reports_log(node)) {
-        (void)raft_scene_explain_entry(&recording->past, node, fact->last, &out->why);
+        explain_copies(recording, node, fact->last, out);
     }
 }
 
@@ -138,12 +161,17 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     struct raft_scene_group group = raft_describe_nodes(recording);
     /* A real node reports an entry before it is on disk. A user's program shows it later. */
     bool may_be_in_memory = !recording->is_simulated && raft_scene_reports_log(node);
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_recording_info *info = &recording->infos[i];
+        may_be_in_memory |=
+            info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0;
+    }
     SAY("%s %s%s the %s at %s.", group.names, may_be_in_memory ? "append" : "store",
         group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
     say_further(recording, last, out);
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
-        (void)raft_scene_explain_entry(&recording->past, leader, last, &out->why);
+        explain_copies(recording, leader, last, out);
     }
 }
 

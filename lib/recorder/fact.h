@@ -33,7 +33,8 @@
     X(ROLE, "role")     /* only the state was seen */                                              \
     X(DROP, "drop")     /* a held message from `peer` to `node`; 0 = a client */                   \
     X(EDIT, "edit")     /* by `poke` */                                                            \
-    X(PROBED, "probed") /* probes take the place of a node's messages */
+    X(PROBED, "probed") /* probes take the place of a node's messages */                           \
+    X(CLOCK, "clock")   /* a simulated clock jumps or changes its speed */
 
 enum raft_fact_kind {
 #define X(name, text) RAFT_FACT_##name,
@@ -120,7 +121,8 @@ struct raft_fact {
         uint64_t voters;        /* WON */
         uint64_t breakpoint;    /* TIME: id of the breakpoint that was hit, or 0 */
     };
-    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries */
+    char text[RAFT_SCENE_ENTRIES]; /* NETWORK: a fault; PROCESS: an error; DELETE, LOSS: entries;
+                                      CLOCK: what it does */
 };
 
 #endif

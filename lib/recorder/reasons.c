@@ -288,6 +288,9 @@ const char *raft_reasons_step_down(uint64_t reason)
         [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
         [RAFT_STEP_DOWN_REMOVED] = "It is not a voter any more.",
         [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk does not answer."};
+    if (reason == 1 + RAFT_REASONS_OWN_TIME) {
+        return "By its own clock, it has not heard a majority in time.";
+    }
     /* `reason` is 1 + the enum value. For 0 (not known) the subtraction wraps around. */
     return reason - 1 < sizeof texts / sizeof texts[0] ? texts[reason - 1] : "";
 }

@@ -12,6 +12,10 @@
 
 enum { RAFT_REASONS_TEXT = RAFT_SHM_CAUSE_TEXT + 64 }; /* room for three node names and a cause */
 
+/* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
+ * then have answered all of its heartbeats. */
+enum { RAFT_REASONS_OWN_TIME = 64 };
+
 enum raft_reason_kind {
     RAFT_REASON_NONE,
     RAFT_REASON_DOWN,     /* too few nodes are up */

@@ -176,6 +176,9 @@ static const char *name_step_down(enum raft_step_down_reason reason)
         [RAFT_STEP_DOWN_DISK_HANGS] = "its disk did not answer",
         [RAFT_STEP_DOWN_REMOVED] = "it was no longer a voter",
     };
+    if ((int)reason == RAFT_REASONS_OWN_TIME) {
+        return "by its own clock, it had not heard a majority in time";
+    }
     return (size_t)reason < sizeof texts / sizeof texts[0] ? texts[reason] : "unknown";
 }
 

@@ -331,6 +331,8 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
                                                .b = node->term,
                                                .c = node->vote};
     bool is_new = present->log.last == 0;
+    raft_recording_loss(recording, present,
+                        1 + raft_scene_common(&present->log, &node->log, node->log.last));
     /* The step of the node's start begins here. */
     raft_recording_info(recording, node->id)->input = recording->count;
     raft_recording_add_log_diff(recording, present, node, false);

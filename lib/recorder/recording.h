@@ -68,6 +68,16 @@ void raft_recording_set_fate(struct raft_recording *recording, size_t i,
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
                            uint64_t time);
 
+/* The state of a node's disk, as words that are kept: "is full". NULL = it works as usual. */
+void raft_recording_disk(struct raft_recording *recording, raft_id id, const char *trouble);
+/* A node's clock has jumped by so many us, and runs at this speed. */
+void raft_recording_clock(struct raft_recording *recording, raft_id id, int64_t jump,
+                          uint32_t rate_permille, uint64_t time);
+/* Whether a link holds messages back. This has no event. */
+void raft_recording_holds(struct raft_recording *recording, bool has_holds, uint64_t time);
+/* From here on, no sentence says that an entry up to this index is not committed. */
+void raft_recording_doubt(struct raft_recording *recording, raft_index last);
+
 /* The fields that the record of a node lacks (raft/known.h). */
 void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32_t unknown);
 

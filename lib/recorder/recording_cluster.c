@@ -11,6 +11,9 @@
  * The input is events of the status table. shm/event.h explains their fields a to d.
  * event->data.change is the subtype of an event, and no change of the scene.
  */
+#include <stdlib.h>
+
+#include "base/text.h"
 #include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
@@ -49,6 +52,45 @@ void raft_recording_update_sides(struct raft_recording *recording)
     raft_facts_mark_end(recording);
 }
 
+/* Sets has_bad_links for the open step. A step about the network takes all changes of one moment.
+ * Any other step whose sentence depends on the flag ends first. */
+static void update_bad_links(struct raft_recording *recording)
+{
+    bool has_bad_links = recording->has_holds;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        has_bad_links |= recording->sideless[i] != 0;
+    }
+    enum raft_fact_kind open = recording->facts.list[0].kind;
+    bool is_earlier = open == RAFT_FACT_PROCESS ||
+                      (open == RAFT_FACT_NETWORK && recording->facts_last < recording->now);
+    if (is_earlier && has_bad_links != recording->past.has_bad_links) {
+        raft_facts_end_step(recording, recording->count);
+    }
+    recording->past.has_bad_links = has_bad_links;
+}
+
+void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool is_present)
+{
+    uint64_t *unused = NULL;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        recording->sideless[i] = recording->sideless[i] == id ? 0 : recording->sideless[i];
+        unused = recording->sideless[i] == 0 ? &recording->sideless[i] : unused;
+    }
+    if (is_present && unused != NULL) {
+        *unused = id;
+    }
+    update_bad_links(recording);
+}
+
+void raft_recording_holds(struct raft_recording *recording, bool has_holds, uint64_t time)
+{
+    if (has_holds != recording->has_holds) {
+        raft_recording_advance(recording, time);
+        recording->has_holds = has_holds;
+        update_bad_links(recording);
+    }
+}
+
 /* Records the sides after a fault begins or ends. If they cannot show the fault, records its text
  * too. */
 static void record_fault(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -73,9 +115,29 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
     }
+    if (event->type == RAFT_SHM_EVENT_FAULT) {
+        raft_recording_sideless(recording, event->a, has_begun && makes_no_sides && !is_elsewhere);
+    }
 }
 
 /* -- time ---------------------------------------------------------------------------------------*/
+
+void raft_recording_clock(struct raft_recording *recording, raft_id id, int64_t jump,
+                          uint32_t rate_permille, uint64_t time)
+{
+    struct raft_fact fact = {.kind = RAFT_FACT_CLOCK, .node = id};
+    if (jump != 0) {
+        raft_text_append(fact.text, sizeof fact.text, "jumps %s by %.10g ms%s",
+                         jump > 0 ? "forwards" : "back", (double)llabs(jump) / 1000,
+                         rate_permille != 1000 ? ", and " : "");
+    }
+    if (jump == 0 || rate_permille != 1000) {
+        raft_text_append(fact.text, sizeof fact.text, "runs at %g%% of the true speed",
+                         (double)rate_permille / 10);
+    }
+    raft_recording_advance(recording, time);
+    raft_facts_record(recording, &fact, NULL);
+}
 
 /* Freezes or thaws one node. A thaw also clears recording->hit, the breakpoint that froze it. */
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
@@ -93,6 +155,7 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     }
     raft_recording_advance(recording, time);
     recording->hit = is_frozen ? recording->hit : 0;
+    raft_recording_info(recording, id)->was_stopped = true;
     if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
         raft_facts_are_starts(recording)) {
         /* A real node is frozen while the step of a start collects facts. A new fact could end that
@@ -222,6 +285,9 @@ static void record_member(struct raft_recording *recording, const struct raft_sh
         set_member(recording, node, member);
     } else if (node != NULL && recording->lacks_configs) {
         set_member(recording, node, member);
+    }
+    if (node != NULL && member == RAFT_RECORDING_VOTER) {
+        raft_recording_info(recording, node->id)->may_lack_vote = false;
     }
     bool is_shown = node != NULL && node->votes == (member == RAFT_RECORDING_VOTER);
     if (is_shown && (!is_joining || node->votes)) { /* A joining learner waits until it votes. */

@@ -46,6 +46,7 @@ static void record_edit(struct raft_recording *recording, const struct raft_shm_
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     raft_facts_add(recording, &(struct raft_fact){.kind = RAFT_FACT_EDIT, .node = node->id});
+    raft_recording_doubt(recording, RAFT_INDEX_MAX);
     if (event->a != 0) {
         raft_recording_set_node(recording, node->id, node->role, event->c, (raft_id)event->b);
     }
@@ -321,6 +322,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         info->paused = role != RAFT_SCENE_PAUSED ? role : info->paused;
         role = RAFT_SCENE_PAUSED;
         fact.process = RAFT_FACT_PAUSED;
+        info->was_stopped = true;
     } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
         role = RAFT_SCENE_DOWN;
         read_exit(event, &fact);

@@ -88,6 +88,10 @@ struct raft_recording_info {
     bool has_traces;             /* it reports why it acts */
     bool is_probed;              /* probes have taken the place of its messages */
     bool is_pre_voting;          /* it asks for pre-votes */
+    bool may_lack_vote;          /* it has lost its data, and has not been seen to vote since */
+    bool was_stopped;            /* it was paused or frozen since it last won */
+    const char *disk;            /* see raft_recording_disk() */
+    struct raft_last committed;  /* the last entry that it has ever known as committed */
     enum raft_scene_role paused; /* its role before a pause */
     raft_term voted;             /* the last term in which a step has told its vote */
     raft_term won;               /* the last term that it was seen to win */
@@ -162,6 +166,8 @@ struct raft_recording {
     struct raft_sides sides; /* of the network, after its last change */
     uint32_t sides_nodes;    /* nodes of the present scene when they were given their sides */
     bool has_hidden_cuts;    /* a link is cut within a side */
+    bool has_holds;          /* see raft_recording_holds() */
+    uint64_t sideless[RAFT_FAULTS_MAX]; /* ids of the present faults that make no sides; 0 = free */
 };
 
 /* recording.c */
@@ -197,6 +203,11 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
 void raft_recording_vanished(struct raft_recording *recording, const struct raft_view *view,
                              uint64_t now);
 
+/* recording_logs.c */
+/* Records that a node has started without its entries from `first` on. Skips a user's program. */
+void raft_recording_loss(struct raft_recording *recording, const struct raft_scene_node *node,
+                         raft_index first);
+
 /* recording_traces.c */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event);
 
@@ -204,6 +215,8 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
 enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);
 /* Puts each node on its side of the network. */
 void raft_recording_update_sides(struct raft_recording *recording);
+/* Notes that a fault that makes no sides is present, or has ended. */
+void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool is_present);
 /* Records an event about faults, frozen nodes, dropped messages or members. Ignores others. */
 void raft_recording_cluster_event(struct raft_recording *recording,
                                   const struct raft_shm_event *event);

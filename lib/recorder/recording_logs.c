@@ -87,18 +87,24 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
     raft_facts_record(recording, &fact, &change);
 }
 
-/* Returns YES only if some node knows of the commit, and NO only if the logs exclude it. */
-static enum raft_scene_answer was_committed(const struct raft_scene *scene,
+/* Returns YES only if some node has known of the commit, and NO only if the logs exclude it. */
+static enum raft_scene_answer was_committed(const struct raft_recording *recording,
                                             const struct raft_scene_node *node, raft_index index)
 {
+    const struct raft_scene *scene = &recording->present;
     raft_term term = raft_terms_at(&node->log, index);
     for (uint32_t i = 0; i < scene->count && term != 0; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
-        if (other->commit >= index && raft_terms_at(&other->log, index) == term) {
+        struct raft_last known = recording->infos[i].committed; /* A restart may forget it. */
+        if ((other->commit >= index && raft_terms_at(&other->log, index) == term) ||
+            (known.index >= index && known.term != 0 &&
+             raft_terms_at(&node->log, known.index) == known.term)) {
             return RAFT_SCENE_YES;
         }
     }
-    return raft_scene_reports_log(node) && raft_scene_can_count(scene, index) &&
+    /* Copies of an entry that is older than the recording may have been lost unseen. */
+    bool is_seen = recording->is_simulated || raft_terms_at(&node->stored_in, index) != 0;
+    return is_seen && raft_scene_reports_log(node) && raft_scene_can_count(scene, index) &&
                    raft_scene_is_committed(scene, node, index) == RAFT_SCENE_NO
                ? RAFT_SCENE_NO
                : RAFT_SCENE_UNKNOWN;
@@ -122,7 +128,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .kind = RAFT_RECORDING_CUT, .node = id, .a = first};
     struct raft_fact fact = {
         .kind = RAFT_FACT_DELETE,
-        .was_committed = was_committed(scene, node, first),
+        .was_committed = was_committed(recording, node, first),
         .node = id,
         .term = term,
         .first = first,
@@ -131,6 +137,40 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
     (void)raft_scene_entries(&node->log, first, node->log.last, fact.text); /* "indexes 4 to 6" */
     info->deleted = 0;
     raft_facts_record(recording, &fact, &change);
+    raft_recording_doubt(recording, fact.was_committed == RAFT_SCENE_YES ? fact.last : 0);
+}
+
+void raft_recording_doubt(struct raft_recording *recording, raft_index last)
+{
+    recording->present.lost = last > recording->present.lost ? last : recording->present.lost;
+    recording->past.lost = recording->present.lost;
+}
+
+void raft_recording_loss(struct raft_recording *recording, const struct raft_scene_node *node,
+                         raft_index first)
+{
+    const struct raft_recording_change cut = {
+        .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
+    struct raft_fact fact = {
+        .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
+    if (first <= node->log.last && raft_scene_reports_log(node)) {
+        /* An empty folder has no vote, nor has a real one that is an old copy. */
+        raft_recording_info(recording, node->id)->may_lack_vote |=
+            first == 1 || (first <= node->commit && !recording->is_simulated);
+        raft_recording_doubt(recording, node->is_late ? RAFT_INDEX_MAX : fact.last);
+        (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
+        raft_facts_record(recording, &fact, &cut);
+    }
+}
+
+void raft_recording_disk(struct raft_recording *recording, raft_id id, const char *trouble)
+{
+    struct raft_recording_info *info = raft_recording_info(recording, id);
+    enum raft_fact_kind open = recording->facts.list[0].kind;
+    if (info->disk != trouble && (open == RAFT_FACT_WRITE || open == RAFT_FACT_STORE)) {
+        raft_facts_end_step(recording, recording->count); /* It has met the former state. */
+    }
+    info->disk = trouble;
 }
 
 void raft_recording_install(struct raft_recording *recording, raft_id id,
@@ -164,5 +204,9 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
                                    .node = id,
                                    .first = node->commit + 1,
                                    .last = commit};
+    struct raft_last *known = &raft_recording_info(recording, id)->committed;
+    if (commit > known->index) {
+        *known = (struct raft_last){commit, raft_terms_at(&node->log, commit)};
+    }
     raft_facts_record(recording, &fact, &change);
 }

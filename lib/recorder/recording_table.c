@@ -153,20 +153,6 @@ static void resume_if_paused(struct raft_recording_table *table, raft_id id, uin
     }
 }
 
-/* Records that a node has started without its entries from `first` on. Skips a user's program. */
-static void record_loss(struct raft_recording *recording, const struct raft_scene_node *node,
-                        raft_index first)
-{
-    const struct raft_recording_change cut = {
-        .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
-    struct raft_fact fact = {
-        .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
-    if (first <= node->log.last && raft_scene_reports_log(node)) {
-        (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
-        raft_facts_record(recording, &fact, &cut);
-    }
-}
-
 /* Records entries that a node had before it started, unless the scene has them already. */
 static void record_kept_entries(struct raft_recording *recording,
                                 const struct raft_scene_node *node,
@@ -185,7 +171,7 @@ static void record_kept_entries(struct raft_recording *recording,
     for (raft_index i = run->first; i <= run->last && i <= node->log.last; i++) {
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != run->term) {
-            record_loss(recording, node, i);
+            raft_recording_loss(recording, node, i);
         }
     }
     if (run->last < node->log.last && raft_scene_reports_log(node)) {
@@ -204,7 +190,7 @@ static void record_loaded(struct raft_recording *recording, const struct raft_sc
                                                 .a = node->role,
                                                 .b = loaded->own_term,
                                                 .c = loaded->vote};
-    record_loss(recording, node, loaded->last + 1);
+    raft_recording_loss(recording, node, loaded->last + 1);
     raft_recording_set(recording, RAFT_RECORDING_COMMIT, node->id, loaded->commit);
     if (loaded->has_vote && (node->term != loaded->own_term || node->vote != loaded->vote)) {
         raft_recording_change(recording, &state);
@@ -399,6 +385,10 @@ static void update_masks(struct raft_recording_table *table, const struct raft_v
             is_unreported ? find_unreported_mask(table, view, node->id) : node->node.unknown;
         uint32_t unknown = find_earlier_mask(table, node->id, present);
         raft_recording_unknown(table->recording, node->id, unknown | lost);
+        if (raft_view_lacks_vote(node) &&
+            raft_scene_find(&table->recording->present, node->id) != NULL) {
+            raft_recording_info(table->recording, node->id)->may_lack_vote = true;
+        }
         any_mask |= is_unreported && raft_view_can(view, RAFT_CAN_REPORT) ? 0 : unknown;
     }
     /* A node that has left the cluster has no record. Assumes that it was like the others. */
@@ -462,6 +452,10 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
         find_first_members(table, view);
         for (uint32_t i = 0; i < view->nodes_count && table->events_cursor.lost > 0; i++) {
             record_if_running(table, &view->nodes[i]);
+        }
+        for (uint32_t i = 0; i < RAFT_FAULTS_MAX && table->events_cursor.lost > 0; i++) {
+            raft_recording_sideless(table->recording, view->faults.list[i].id,
+                                    (view->faults.shaping >> i & 1) != 0);
         }
     }
     update_masks(table, view);

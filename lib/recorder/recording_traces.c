@@ -11,6 +11,7 @@
  */
 #include "raft/config.h"
 #include "raft/effect.h"
+#include "recorder/reasons.h"
 #include "recorder/recording_internal.h"
 #include "shm/event_fields.h"
 #include "shm/timers.h"
@@ -38,6 +39,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     }
     info->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
     info->is_pre_voting = is_pre;
+    info->may_lack_vote &= is_pre;
     for (uint32_t i = 0; i < recording->present.count; i++) {
         struct raft_fact *timeout = &recording->infos[i].timeout;
         timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
@@ -173,6 +175,7 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     }
     bool is_as_before = is_same_answer(&info->answer, &fact);
     info->answer = fact;
+    info->may_lack_vote &= !is_vote;
     info->voted = is_vote ? fact.term : info->voted;
     *to_request = fact;
     if (!is_any_recorded(recording, &fact) && is_as_before) {
@@ -235,12 +238,21 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
                                    .voters = event->d};
     raft_facts_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
+    raft_recording_info(recording, event->node)->was_stopped = false;
     raft_recording_set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
     raft_recording_use_config_of(recording, event->node);
     raft_facts_mark_end(recording);
 }
 
 /* -- traces -------------------------------------------------------------------------------------*/
+
+static enum raft_fact_cause find_timeout_cause(const struct raft_recording *recording,
+                                               const struct raft_recording_info *info)
+{
+    bool by_command =
+        info->commanded != 0 && recording->now < info->commanded + RAFT_FACT_COMMAND_NS;
+    return by_command ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER;
+}
 
 /* A trace WON has a peer only if no election was seen: the node that got the new leader's first
  * append. The event ROLE then records the win. */
@@ -252,15 +264,14 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
                                      .node = event->node,
                                      .peer = peer,
                                      .first = raft_shm_index_of(event)};
-    bool by_command =
-        info->commanded != 0 && recording->now < info->commanded + RAFT_FACT_COMMAND_NS;
+    bool is_own_time = event->c == RAFT_STEP_DOWN_QUORUM && info->was_stopped;
     info->has_traces = true;
     switch (raft_shm_trace_of(event)) {
     case RAFT_TRACE_TIMEOUT:
         info->input = recording->count; /* The timeout counts as its last input. */
         info->timeout =
             (struct raft_fact){.peer = peer, .silence_ms = event->c, .rival_left_ms = event->d};
-        info->timeout.cause = by_command ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER;
+        info->timeout.cause = find_timeout_cause(recording, info);
         info->commanded = 0;
         break;
     case RAFT_TRACE_TRANSFER_ASKED:
@@ -288,7 +299,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        info->leave = 1 + event->c; /* 1 + enum raft_step_down_reason, because 0 = none */
+        info->leave = 1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->c); /* 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);

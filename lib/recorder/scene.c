@@ -276,7 +276,9 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
                                                const struct raft_scene_node *node, raft_index index)
 {
     bool is_in_snapshot = index <= node->log.base;
-    enum raft_scene_answer answer = is_in_snapshot ? RAFT_SCENE_YES : RAFT_SCENE_NO;
+    enum raft_scene_answer answer = is_in_snapshot         ? RAFT_SCENE_YES
+                                    : index <= scene->lost ? RAFT_SCENE_UNKNOWN
+                                                           : RAFT_SCENE_NO;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
         bool other_has_committed =

@@ -120,7 +120,10 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
         WRITE("%u of %u voters run%s. An election or a commit needs %u.", count_places(running),
               voters, voters == 1 ? "s" : "", quorum);
     } else if (sentence->places != 0) {
-        WRITE("Only the side of %s has a majority: that takes %u of %u voters.",
+        WRITE(scene->has_bad_links
+                  ? "Only the side of %s has enough voters, %u of %u, but other faults may keep "
+                    "them apart."
+                  : "Only the side of %s has a majority: that takes %u of %u voters.",
               raft_scene_group(scene, sentence->places).names, quorum, voters);
     } else if (count_places(running) < quorum) {
         WRITE("Only %u of %u voters run%s. An election or a commit needs %u.",

@@ -47,6 +47,7 @@ void raft_sim_clock(struct raft_sim *sim, raft_id id, uint32_t rate_permille, in
     ASSERT(rate_permille > 0);
     process->is_due_valid = false;
     process->clock.local = jump < 0 && local < (raft_time)-jump ? 0 : local + (raft_time)jump;
+    process->clock.jumps += (int64_t)(process->clock.local - local);
     process->clock.world = sim->now;
     process->clock.rate_permille = rate_permille;
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a clock at %u permille that jumps by %lld us",

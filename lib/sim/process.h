@@ -18,6 +18,7 @@ enum { RAFT_SIM_INBOX = 256 }; /* The buffer of a real socket is bounded too. */
 struct raft_sim_clock {
     raft_time world; /* a time of the world */
     raft_time local; /* what this clock showed at that time */
+    int64_t jumps;   /* the sum of its jumps */
     uint32_t rate_permille;
     bool stopped;
 };

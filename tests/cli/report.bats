@@ -61,6 +61,50 @@ print(eval("data" + sys.argv[2]))' "$@"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][0]["candidates"][0]["ending"]')" "it went down"
 }
 
+# tell COMMAND..: prints the page of a story in which n1 leads three nodes before these commands.
+tell() {
+  printf '%s\n' 'nodes 3' 'start all' 'run until converged' 'run for 20ms' "$@" > "$RAFTCTL_HOME/told.story"
+  raftctl sim --story "$RAFTCTL_HOME/told.story" --report "$RAFTCTL_HOME/told.html" > /dev/null 2>&1
+  grep -o '"say",[^]]*' "$RAFTCTL_HOME/told.html"
+}
+
+@test "a story's page tells lost entries, and does not deny their commit" {
+  run -0 tell 'isolate n3' 'put a 1' 'run for 20ms' 'kill n1' 'wipe n2' heal 'start n2' 'run for 600ms' 'start n1' 'run for 300ms'
+  assert_output --partial "n2 has lost its entries at indexes 1 to 2"
+  assert_output --partial "Index 2 was committed."
+  refute_output --partial "never committed"
+  refute_output --partial "2 of 3 voters run"
+  run -0 tell 'disk n2 hold' 'disk n3 full' 'put a 1' 'run for 100ms' 'kill n2' 'start n2' 'run for 10ms'
+  assert_output --regexp "n2 and n3 append the entry at index 2 [^ ]+ [^ ]+The disk of n2 hangs. The disk of n3 is full."
+  assert_output --partial "n2 has lost its entry at index 2"
+}
+
+@test "a story's page does not call a network whole that loses or holds messages" {
+  for fault in 'link all loss=100%' 'hold n1>n2'; do
+    run -0 tell 'isolate n3' "$fault" 'run for 20ms' 'heal f1' 'run for 20ms'
+    assert_output --partial "The split ends, but the network has other faults."
+    refute_output --partial "has a majority"
+  done
+  run -0 tell 'link all loss=100%' 'isolate n3' 'run for 20ms' heal 'run for 20ms'
+  assert_output --partial "The network is whole again."
+}
+
+@test "a story's page tells a clock's jump and a thaw before what follows from them" {
+  run -0 tell 'clock n2 +1s' 'run for 50ms' 'clock n1 +1s' 'run for 10ms'
+  assert_output --regexp "The clock of n2 jumps forwards by 1000 ms.*n2 times out.*By its own clock"
+  refute_output --partial "no heartbeat for 1"
+  run -0 tell 'freeze n1' 'run for 400ms' 'thaw n1' 'run for 10ms'
+  assert_output --regexp "n1 goes on.*n1 stops leading"
+}
+
+@test "a story's page shows no message of a node that a breakpoint has killed" {
+  run -0 tell 'break add role=leader then=kill' 'transfer n3' 'run for 20ms'
+  assert_output --partial "n3 goes down."
+  run -0 grep -Eo '"send",[0-9]+,3,[^]]*' "$RAFTCTL_HOME/told.html"
+  assert_output --partial "vote?"
+  refute_output --partial '"terms"'
+}
+
 @test "a change of the members that the next leader lacks leaves the picture" {
   printf '%s\n' 'nodes 3' 'start all' 'run until n1,n2,n3 commit=1' 'isolate n1' 'change n1 voters=n1,n2' \
     'kill n1' 'run until leader' > "$RAFTCTL_HOME/lost.story"

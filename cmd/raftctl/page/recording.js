@@ -184,7 +184,7 @@ function findCauses({ steps, failure }) {
   const wanted = term || before.findLast((one) => one.kind === "won")?.term;
   const begin = before.find((one) => isElection(one) && one.term === wanted)?.i ?? failure;
   const earlier = before.slice(0, begin);
-  const since = before.slice(begin).filter((one) => isElection(one) ? one.term === wanted || one.node === node : ["process", "network", "delete", "loss"].includes(one.kind));
+  const since = before.slice(begin).filter((one) => isElection(one) ? one.term === wanted || one.node === node : ["process", "network", "delete", "loss", "clock"].includes(one.kind));
   return [...earlier.filter((one) => one.kind === "network").slice(-1), ...earlier.filter((one) => one.isChanged).slice(-2), ...since].map((one) => one.i).sort((a, b) => a - b);
 }
 

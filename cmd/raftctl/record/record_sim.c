@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The note_*() callbacks pass what the simulated nodes do to the recording. After each step of the
- * player, record_sim_step() adds comments, frozen nodes, timers, and lost or held messages.
+ * player, record_sim_step() adds comments, the state of the world, timers, and lost or held
+ * messages.
  */
 #include "record/record_sim.h"
 
@@ -11,6 +12,7 @@
 
 #include "base/assert.h"
 #include "record/report.h"
+#include "recorder/reasons.h"
 #include "sim/internal.h"
 
 uint64_t record_sim_time(const struct raft_player *player)
@@ -31,9 +33,96 @@ static uint64_t switch_recording_if_new(struct record_sim *sim)
         sim->recording = raft_recording_create(true);
         sim->recordings[sim->count++] = sim->recording;
     }
+    if (is_new) {
+        memset(sim->clocks, 0, sizeof sim->clocks);
+    }
     sim->cluster = raft_player_clusters(sim->player);
     sim->now = now;
     return now;
+}
+
+/* -- what has no event --------------------------------------------------------------------------*/
+
+static void record_clock(struct record_sim *sim, const struct raft_sim_process *process,
+                         uint64_t now)
+{
+    struct record_sim_clock *told = &sim->clocks[process->id - 1];
+    const struct raft_sim_clock *clock = &process->clock;
+    int32_t drift = (int32_t)clock->rate_permille - 1000;
+    if (clock->jumps != told->jumps || drift != told->drift) {
+        raft_recording_clock(sim->recording, process->id, clock->jumps - told->jumps,
+                             clock->rate_permille, now);
+        *told = (struct record_sim_clock){.jumps = clock->jumps, .drift = drift, .changed = now};
+    }
+}
+
+static const char *name_disk_trouble(const struct raft_sim_disk *disk)
+{
+    bool is_slow = disk->latency_max > disk->sim->options.disk_max;
+    return disk->held ? "hangs" : disk->full ? "is full" : is_slow ? "is slow" : NULL;
+}
+
+/* Records whether a link holds messages, and whether a wipe or a poke may have removed entries. */
+static void record_holds_and_edits(struct record_sim *sim, uint64_t now)
+{
+    const struct raft_sim *world = raft_player_world(sim->player);
+    size_t ends = world != NULL ? world->options.nodes + 1 : 0; /* The end 0 is the clients. */
+    bool has_holds = false;
+    for (size_t i = ends; i < ends * ends; i++) {
+        has_holds |=
+            i % ends != 0 && (world->links[i].hold != 0 || world->links[i].clog > world->now);
+    }
+    raft_recording_holds(sim->recording, has_holds, now);
+    raft_recording_doubt(sim->recording,
+                         world != NULL && world->has_forgotten ? RAFT_INDEX_MAX : 0);
+}
+
+void record_sim_world(struct record_sim *sim)
+{
+    uint64_t now = switch_recording_if_new(sim);
+    const struct raft_sim *world = raft_player_world(sim->player);
+    const struct raft_scene *scene = raft_recording_present(sim->recording);
+    for (uint32_t i = 0; world != NULL && i < world->options.nodes; i++) {
+        const struct raft_sim_process *process = &world->processes[i];
+        if (raft_scene_find(scene, process->id) != NULL) {
+            raft_recording_disk(sim->recording, process->id, name_disk_trouble(&process->disk));
+            record_clock(sim, process, now);
+        }
+    }
+    record_holds_and_edits(sim, now);
+}
+
+/* A thawed node acts within the step of its thaw, so the thaw is recorded before each act. Returns
+ * the time. */
+static uint64_t record_thaws(struct record_sim *sim)
+{
+    uint64_t now = switch_recording_if_new(sim);
+    const struct raft_scene *scene = raft_recording_present(sim->recording);
+    for (uint32_t i = 0; i < scene->count; i++) {
+        const struct raft_scene_node *node = &scene->nodes[i];
+        if (node->is_frozen && !raft_sim_is_frozen(raft_player_world(sim->player), node->id)) {
+            raft_recording_freeze(sim->recording, node->id, false, now);
+        }
+    }
+    return now;
+}
+
+/* A node measures silence with its own clock. Removes from its trace what a wrong clock may have
+ * made false: the length of a silence, and that a majority has stopped answering. */
+static void allow_for_clock(const struct record_sim *sim, struct raft_shm_event *trace)
+{
+    const struct record_sim_clock *clock = &sim->clocks[trace->node - 1];
+    uint64_t age_us = (sim->now - clock->changed) / 1000;
+    raft_time timeout = raft_player_world(sim->player)->options.election_timeout;
+    if (clock->changed == 0) {
+        return;
+    }
+    if (trace->a == RAFT_TRACE_TIMEOUT && (clock->drift != 0 || age_us / 1000 <= trace->c)) {
+        trace->c = 0; /* the silence in ms; 0 = not known */
+    } else if (trace->a == RAFT_TRACE_STEPPED_DOWN && trace->c == RAFT_STEP_DOWN_QUORUM &&
+               (clock->drift != 0 || age_us <= 2 * timeout)) {
+        trace->c = RAFT_REASONS_OWN_TIME;
+    }
 }
 
 /* -- what the nodes do --------------------------------------------------------------------------*/
@@ -41,10 +130,15 @@ static uint64_t switch_recording_if_new(struct record_sim *sim)
 static void note_event(void *context, const struct raft_shm_event *event)
 {
     struct record_sim *sim = context;
-    uint64_t now = switch_recording_if_new(sim);
-    raft_recording_event(sim->recording, event, now);
+    bool is_act = event->type != RAFT_SHM_EVENT_SUBSTATE; /* A substate makes no step. */
+    uint64_t now = is_act ? record_thaws(sim) : switch_recording_if_new(sim);
+    struct raft_shm_event copy = *event;
+    if (copy.type == RAFT_SHM_EVENT_TRACE && copy.node <= RAFT_NODES_MAX) {
+        allow_for_clock(sim, &copy);
+    }
+    raft_recording_event(sim->recording, &copy, now);
     if (sim->report != NULL) {
-        report_event(sim->report, event, now);
+        report_event(sim->report, &copy, now);
     }
 }
 
@@ -70,33 +164,37 @@ static void note_start(void *context, const struct raft_player_start *start)
 static void note_appended(void *context, raft_id id, const struct raft_entry *entry)
 {
     struct record_sim *sim = context;
-    raft_recording_append(sim->recording, id, entry, 1, record_sim_time(sim->player));
+    raft_recording_append(sim->recording, id, entry, 1, record_thaws(sim));
 }
 
 static void note_truncated(void *context, raft_id id, raft_index first)
 {
     struct record_sim *sim = context;
-    raft_recording_truncate(sim->recording, id, first, record_sim_time(sim->player));
+    raft_recording_truncate(sim->recording, id, first, record_thaws(sim));
 }
 
 static void note_installed(void *context, raft_id id, const struct raft_snapshot *snapshot,
                            bool keep_suffix)
 {
     struct record_sim *sim = context;
-    raft_recording_install(sim->recording, id, snapshot, keep_suffix, record_sim_time(sim->player));
+    raft_recording_install(sim->recording, id, snapshot, keep_suffix, record_thaws(sim));
 }
 
 static void note_commit(void *context, raft_id id, raft_index commit)
 {
     struct record_sim *sim = context;
-    raft_recording_commit(sim->recording, id, commit, record_sim_time(sim->player));
+    const struct raft_scene_node *node =
+        raft_scene_find(raft_recording_present(sim->recording), id);
+    bool is_act = node != NULL && commit > node->commit; /* It also reports an unchanged index. */
+    raft_recording_commit(sim->recording, id, commit,
+                          is_act ? record_thaws(sim) : record_sim_time(sim->player));
 }
 
 static void note_config(void *context, raft_id id, raft_index index,
                         const struct raft_config *config)
 {
     struct record_sim *sim = context;
-    raft_recording_config(sim->recording, id, index, config, record_sim_time(sim->player));
+    raft_recording_config(sim->recording, id, index, config, record_thaws(sim));
 }
 
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
@@ -247,6 +345,7 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
         }
     }
     record_frozen(sim, now);
+    record_sim_world(sim);
     raft_recording_timers(sim->recording, view, now);
     if (sim->is_exact) {
         record_lost_and_held(sim);

@@ -18,7 +18,12 @@ struct record_sim {
     struct raft_recording *recordings[RECORD_SIM_MAX]; /* owned; one for each cluster */
     uint32_t cluster;                                  /* of the story, as a number */
     uint64_t now;
-    struct report *report; /* gets the events too; NULL = none */
+    struct record_sim_clock {
+        int64_t jumps;        /* the sum of those that are recorded, in us */
+        int32_t drift;        /* its recorded speed in permille, less 1000 */
+        uint64_t changed;     /* when it last jumped or changed its speed; 0 = never */
+    } clocks[RAFT_NODES_MAX]; /* by id - 1 */
+    struct report *report;    /* gets the events too; NULL = none */
     struct raft_player_observer observer;
     bool is_exact;       /* it sees each step, so it knows which messages are lost or held */
     const char *verdict; /* after the end: how the run has failed; NULL = it has not */
@@ -32,6 +37,10 @@ void record_sim_begin(struct record_sim *sim, struct raft_player *player);
 
 /* After each step; the view is that of the player's table. */
 void record_sim_step(struct record_sim *sim, const struct raft_view *view);
+
+/* The part of it that needs no view: disks, clocks and held links. Call it after each step for
+ * which record_sim_step() is left out. */
+void record_sim_world(struct record_sim *sim);
 
 /* Writes the last step and the verdict, and stops observing the player. */
 void record_sim_end(struct record_sim *sim);

@@ -155,6 +155,8 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
         uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
         if (raft_player_position(player) % steps == 0) {
             sample_table(&page.sim, view);
+        } else {
+            record_sim_world(&page.sim);
         }
     }
     sample_table(&page.sim, view);
