@@ -223,6 +223,7 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
                             &chaos_wrong_answers);
     report(10, false);
     expect_output("UNSAFE after 2.5 s: ");
+    expect_output("\n    someone has deleted or changed data files while a node ran\n");
     expect_output("again: raftctl -c lab chaos --seed 99 --for 60\n");
     chaos.failed_before = 1;
     report(10, false);
@@ -232,6 +233,16 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
                             &chaos_wrong_answers);
     report(10, false);
     expect_output("UNSAFE (some of this was found before this run): ");
+}
+
+static void a_pass_names_a_foreign_fault(void **state)
+{
+    (void)state;
+    snprintf(chaos.foreign, sizeof chaos.foreign, "a link is cut");
+    report(0, false);
+    expect_output("not checked: recovery: a link is cut\n");
+    expect_output("; it had a fault that this run has not made");
+    expect_part("healed", false);
 }
 
 static void few_answers_prove_no_linearizability(void **state)
@@ -259,6 +270,7 @@ int main(void)
         TEST(a_pass_claims_only_what_was_checked),
         TEST(a_short_run_is_called_short),
         TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
+        TEST(a_pass_names_a_foreign_fault),
         TEST(few_answers_prove_no_linearizability),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -127,7 +127,7 @@ static void a_seed_gives_these_commands(void **state)
         "partition --add --for 2793ms isolate n5;kill n4;link --for 1117ms all dup=20% reorder=20%;"
         "start n4;heal f1 f2 f3 f4 f5 f6 f7;"
         "wait --timeout 60000ms leader & converged | leader & commit+1;");
-    assert_in_range(world.ms - begin_ms, 30000, 30000 + 3 * LOOK_MS);
+    assert_in_range(world.ms - begin_ms, 30000, 30000 + 4 * LOOK_MS);
     expect_output("'tried':{'crash':2,'pause':2,'partition':4,'link':3}");
     expect_restored();
 }
@@ -321,9 +321,12 @@ static void a_lost_key_fails_the_last_test(void **state)
 {
     (void)state;
     store.values[1] = 0;
+    node_of(5)->frozen = true; /* A foreign fault excuses no wrong answer. */
     assert_int_equal(run_part(chaos_demand_work), EXIT_VIOLATED);
     assert_int_equal(raft_json_integer(chaos.wrong, "key", 0), 1);
     assert_string_equal(world.saved, "chaos-7.json");
+    const struct raft_json *verdict = chaos.checks.verdicts[RAFT_LIVE_STATE_MACHINE];
+    assert_non_null(strstr(raft_json_string(verdict, "causes", ""), "\nanother client has"));
 }
 
 /* -- the healed cluster -------------------------------------------------------------------------*/
@@ -334,7 +337,7 @@ static void a_standstill_is_blamed_only_on_a_healed_cluster(void **state)
     give_options("--timeout=20");
     store.per_look = 0;
     assert_int_equal(run_part(chaos_demand_work), EXIT_NOT_LIVE);
-    assert_int_equal(chaos_now_ms(&chaos), 20000 + LOOK_MS);
+    assert_int_equal(chaos_now_ms(&chaos), 20000 + 2 * LOOK_MS);
     expect_output("or needs a longer --timeout: clients have waited 20 s");
     expect_output("  n4 leads\n");
     assert_int_equal(chaos.readers, 0);

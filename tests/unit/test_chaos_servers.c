@@ -264,6 +264,19 @@ static void the_trial_finds_each_mistake_of_a_recipe(void **state)
     assert_int_equal(server.requests, 5);
 }
 
+static void the_trial_blames_no_recipe_if_the_user_has_stopped_the_quorum(void **state)
+{
+    (void)state;
+    chaos.recipe = &recipe;
+    chaos.before.nodes.count = 2;
+    run_on_nodes("kill", "n5,n7,n9");
+    view.has_quorum = false;
+    server = (struct server){.mistake = ALL_ARE_SILENT};
+    assert_int_equal(run_part(chaos_trial), EXIT_INCONCLUSIVE);
+    expect_output("n5 is down, but not by this run, and there is no quorum");
+    expect_part("recipe", false);
+}
+
 /* -- the clients --------------------------------------------------------------------------------*/
 
 static struct chaos_clients *start_clients(enum mistake mistake, const struct raft_recipe *of)
@@ -362,6 +375,7 @@ int main(void)
         TEST(a_server_gets_only_the_faults_that_it_must_survive),
         TEST(only_a_file_of_the_node_itself_allows_crashes),
         TEST(the_trial_finds_each_mistake_of_a_recipe),
+        TEST(the_trial_blames_no_recipe_if_the_user_has_stopped_the_quorum),
         TEST(the_clients_ask_all_nodes_and_then_those_that_work),
         TEST(the_clients_keep_what_the_healed_cluster_said),
     };

@@ -15,6 +15,7 @@
 
 #include "base/text.h"
 #include "chaos/chaos_choose.h"
+#include "chaos/chaos_foreign.h"
 #include "chaos/chaos_watch.h"
 #include "status/explain.h"
 
@@ -145,37 +146,6 @@ static bool has_roles_from_log(const struct raft_recipe *recipe)
     return false;
 }
 
-static int explain_frozen(const struct chaos *chaos, raft_id id)
-{
-    return complain(chaos->call, EXIT_INCONCLUSIVE,
-                    "INCONCLUSIVE: n%u is frozen, so the cluster is not healed (raftctl thaw lets "
-                    "it go on)",
-                    id);
-}
-
-/* Judges a cluster that makes no progress. It is not to blame while a node of the run is frozen, or
- * a link is cut by a fault that chaos has not made. Prints nothing for EXIT_NOT_LIVE. */
-static int judge_standstill(const struct chaos *chaos)
-{
-    const struct raft_view *view = chaos->call->view;
-    const struct raft_target *nodes = &chaos->before.nodes;
-    for (uint32_t i = 0; i < nodes->count; i++) {
-        const struct raft_view_node *node = raft_view_find(view, nodes->ids[i]);
-        if (node != NULL && node->frozen) {
-            return explain_frozen(chaos, node->id);
-        }
-        for (uint32_t k = 0; k < nodes->count; k++) {
-            if (raft_faults_is_cut(&view->faults, view->now, nodes->ids[i], nodes->ids[k])) {
-                return complain(chaos->call, EXIT_INCONCLUSIVE,
-                                "INCONCLUSIVE: the link n%u>n%u is cut, but not by this run, so "
-                                "the cluster is not healed (raftctl heal ends all faults)",
-                                nodes->ids[i], nodes->ids[k]);
-            }
-        }
-    }
-    return EXIT_NOT_LIVE;
-}
-
 /* Returns the id of a frozen leader, or 0. view->leader becomes 0 soon after the leader freezes,
  * so this also looks at the roles. */
 static raft_id find_frozen_leader(const struct raft_view *view)
@@ -219,7 +189,7 @@ static int await_stable(struct chaos *chaos)
     }
     raft_id frozen = find_frozen_leader(chaos->call->view);
     if (can_continue(chaos, code) && frozen != 0) { /* Its role is old. */
-        return explain_frozen(chaos, frozen);
+        return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: " CHAOS_FROZEN, frozen);
     }
     if (code != EXIT_DONE || works) {
         return code;
@@ -228,7 +198,7 @@ static int await_stable(struct chaos *chaos)
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: it is not known who leads the healed cluster");
     }
-    code = judge_standstill(chaos);
+    code = chaos_foreign_judge(chaos, EXIT_NOT_LIVE);
     return code != EXIT_NOT_LIVE
                ? code
                : complain(chaos->call, code, "the healed cluster does not work: it needs %s",
@@ -238,6 +208,7 @@ static int await_stable(struct chaos *chaos)
 
 int chaos_demand_work(struct chaos *chaos)
 {
+    chaos_foreign_begin(chaos);
     if (chaos_look_for_freeze(chaos) != EXIT_DONE) {
         return EXIT_INCONCLUSIVE;
     }
@@ -255,7 +226,7 @@ int chaos_demand_work(struct chaos *chaos)
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
     int code = read_keys(chaos, chaos_patience_ms(chaos));
-    code = code == EXIT_NOT_LIVE ? judge_standstill(chaos) : code;
+    code = code == EXIT_NOT_LIVE ? chaos_foreign_judge(chaos, code) : code;
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 

@@ -244,13 +244,14 @@ static void print_passed(const struct chaos *chaos)
     } else if (judges_reads && !has_few_answers && unchecked > 0) {
         verdict = "PASSED: no wrong answer was found";
     }
-    printf("%s, and the healed cluster %s", verdict,
+    printf("%s, and the %scluster %s", verdict, chaos->foreign[0] == 0 ? "healed " : "",
            has_kept_data ? "accepts writes and still has its data"
            : has_clients ? "accepts writes"
                          : "has a leader");
     printf("%s", has_clients && !judges_reads ? "; reads were not judged" : "");
     printf("%s", has_few_answers ? "; too few requests were answered" : "");
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
+    printf("%s", chaos->foreign[0] != 0 ? "; it had a fault that this run has not made" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,
            RAFT_LIVE_COUNT - 1);
@@ -319,6 +320,9 @@ void chaos_report(struct chaos *chaos, int code)
             "kills them)");
     }
     report_missed_traffic(chaos, not_checked);
+    if (chaos->foreign[0] != 0 && (code == EXIT_DONE || chaos->is_unjudged)) {
+        report_fact(chaos, not_checked, "not checked:", "recovery", chaos->foreign);
+    }
     if (is_safety_unknown(chaos)) {
         raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
     }

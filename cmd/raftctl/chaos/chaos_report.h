@@ -13,6 +13,7 @@
 #include "status/check_results.h"
 
 enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
+enum { CHAOS_FOREIGN_BYTES = 320 };
 
 struct chaos {
     struct call *call;
@@ -43,6 +44,8 @@ struct chaos {
     bool is_unjudged;       /* the servers work, but no rule and no or few answers were checked */
     bool has_few_answers;   /* nothing has failed, but the clients got too few */
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
+    uint64_t test_seq;                       /* of the last event before the latest test */
+    char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (chaos_foreign.h); "" = none */
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */

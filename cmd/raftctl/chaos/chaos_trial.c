@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "chaos/chaos_foreign.h"
 #include "chaos/chaos_watch.h"
 #include "data/ask.h"
 
@@ -67,12 +68,17 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
                                         const char *lines)
 {
     chaos_guard_end(&chaos->guard);
-    complain(chaos->call, outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE,
-             "no fault was made, because %s: a rule of put, get or cas in the recipe is wrong, or "
-             "the server fails without faults (man raftctl-servers)",
-             outcome == WRONG ? "the answers do not fit together" : "a request does not succeed");
+    const char *why =
+        outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
+    int code = chaos_foreign_judge(chaos, outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
+    complain(
+        chaos->call, code, "no fault was made, because %s%s", why,
+        code == EXIT_INCONCLUSIVE
+            ? ""
+            : ": a rule of put, get or cas in the recipe is wrong, or the server fails without "
+              "faults (man raftctl-servers)");
     fputs(lines, stderr);
-    end_program(outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
+    end_program(code);
 }
 
 /* Sends all steps to one node. A request without an answer may take effect later, so another

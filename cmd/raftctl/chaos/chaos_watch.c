@@ -184,7 +184,10 @@ static void update_clients_and_judge(struct chaos *chaos)
     pthread_mutex_unlock(&clients->lock);
     if (chaos->wrong != NULL) {
         struct raft_view_rule rule = chaos_wrong_answers;
-        rule.causes = chaos->recipe != NULL ? server_causes : rule.causes;
+        char causes[2048] = "";
+        append(causes, sizeof causes, "%s\nanother client has written or deleted these keys",
+               chaos->recipe != NULL ? server_causes : rule.causes);
+        rule.causes = causes;
         /* The times of the answers count from the clients' start. This is its wall time. */
         rule.zero_us =
             raft_shm_wall(chaos->call->shm) / 1000 - (raft_clock_ms() - clients->begin_ms) * 1000;

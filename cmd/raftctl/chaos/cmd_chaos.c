@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "chaos/chaos_choose.h"
+#include "chaos/chaos_foreign.h"
 #include "chaos/chaos_healed.h"
 #include "chaos/chaos_trial.h"
 #include "chaos/chaos_watch.h"
@@ -344,7 +345,10 @@ static int run_chaos(struct call *call)
     int code = revive_nodes(&chaos, true);
     if (code == EXIT_DONE && needs_clients &&
         (chaos.recipe == NULL || chaos_has_data(chaos.recipe))) {
-        code = chaos.recipe != NULL ? chaos_trial(&chaos) : code;
+        if (chaos.recipe != NULL) {
+            chaos_foreign_begin(&chaos);
+            code = chaos_trial(&chaos);
+        }
         chaos.clients = chaos_clients_start(call, &chaos.before.nodes, chaos.recipe);
     }
     code = finish(&chaos, code == EXIT_DONE ? run_faults(&chaos, for_ms) : code);

@@ -265,7 +265,12 @@ static void add_failure_details(struct raft_json *json, const struct raft_json *
     for (size_t i = 0; i < raft_json_count(lines); i++) {
         raft_json_add_string(messages, NULL, raft_json_string_at(lines, i));
     }
-    raft_json_add_string(json, "causes", raft_json_string(verdict, "causes", NULL));
+    /* Lost data can break each rule. Only a change while a node is down is noticed as an edit. */
+    const char *causes = raft_json_string(verdict, "causes", NULL);
+    char all[RAFT_SHM_NOTE_BYTES] = "";
+    append(all, sizeof all, "%s\nsomeone has deleted or changed data files while a node ran",
+           causes != NULL ? causes : "");
+    raft_json_add_string(json, "causes", causes != NULL ? all : NULL);
 }
 
 struct raft_json *status_json_checks(const struct raft_view_checks *checks)

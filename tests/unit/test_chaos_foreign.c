@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * `chaos` blames no cluster for a fault that it has not made. The cluster is that of
+ * chaos_fixture.h, and it fails each last test.
+ */
+#include <poll.h>
+
+#include "chaos/chaos_healed.h"
+#include "unit/chaos_fixture.h"
+
+static struct raft_shm_event event;
+
+int poll(struct pollfd *watched, nfds_t count, int ms)
+{
+    (void)watched, (void)count, (void)ms;
+    return 0;
+}
+
+/* text NULL: the cluster is blamed. */
+static void expect_excuse(const char *text)
+{
+    world.failing = "wait";
+    assert_int_equal(run_part(chaos_demand_work), text != NULL ? EXIT_INCONCLUSIVE : EXIT_NOT_LIVE);
+    expect_part("does not work", text == NULL);
+    expect_output(text != NULL ? text : "the healed cluster");
+}
+
+static void heal_during_the_test(void)
+{
+    if (world.commands[0] != 0) {
+        raft_faults_init(&view.faults);
+    }
+}
+
+static void a_bad_link_counts_also_if_it_is_healed_before_the_verdict(void **state)
+{
+    const struct raft_fault slow = {.row = {[0] = 1 << 3}, .link.quality[RAFT_LINK_DELAY] = 80000};
+    uint64_t id;
+    (void)state;
+    assert_int_equal(raft_faults_add(&view.faults, &slow, false, &id), RAFT_OK);
+    expect_excuse("INCONCLUSIVE: the link n9>n4 has delay=80ms, but not by this run");
+    world.change = heal_during_the_test;
+    expect_excuse("At its start: the link n9>n4 has delay=80ms");
+    expect_excuse(NULL);
+}
+
+static void a_node_outside_of_the_run_counts_only_without_a_quorum(void **state)
+{
+    (void)state;
+    run_on_nodes("pause", "n9");
+    expect_excuse("n9 is paused, but not by this run (raftctl resume n9");
+    chaos.before.nodes.count--;
+    expect_excuse(NULL);
+    view.has_quorum = false;
+    expect_excuse("n9 is paused, but not by this run, and there is no quorum");
+}
+
+static void a_breakpoint_counts_while_it_acts(void **state)
+{
+    (void)state;
+    view.breaks.list[1] =
+        (struct raft_break){.id = 6, .action = RAFT_BREAK_DROP, .skip = 1, .count = 2};
+    for (view.hits[1] = 0; view.hits[1] < 4; view.hits[1]++) {
+        expect_excuse(view.hits[1] == 2 ? "the breakpoint b6 acts" : NULL);
+    }
+    view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_MARK};
+    expect_excuse(NULL);
+}
+
+static void write_event_during_the_test(void)
+{
+    if (world.commands[0] != 0) {
+        view.seq = raft_shm_event_write(call.shm, 0, &event);
+    }
+}
+
+static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
+{
+    static const struct {
+        struct raft_shm_event event;
+        bool counts;
+    } rows[] = {
+        {{.type = RAFT_SHM_EVENT_FAULT, .a = 3, .b = 1}, true},
+        {{.type = RAFT_SHM_EVENT_FAULT, .a = 3, .b = 0}, false},
+        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .a = RAFT_SHM_PROCESS_PAUSED}, true},
+        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .a = RAFT_SHM_PROCESS_UP}, false},
+        {{.type = RAFT_SHM_EVENT_FREEZE, .a = 1}, true},
+        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 5}, true},
+        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 6}, false},
+    };
+    (void)state;
+    view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_MARK};
+    world.change = write_event_during_the_test;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        event = rows[i].event;
+        expect_excuse(rows[i].counts ? "During it: " : NULL);
+    }
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, open_world, close_world)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_bad_link_counts_also_if_it_is_healed_before_the_verdict),
+        TEST(a_node_outside_of_the_run_counts_only_without_a_quorum),
+        TEST(a_breakpoint_counts_while_it_acts),
+        TEST(a_fault_counts_that_begins_and_ends_during_the_test),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
