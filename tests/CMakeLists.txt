@@ -107,6 +107,7 @@ foreach(story ${stories})
 endforeach()
 raft_test(recording/seeds story run_recordings seeds 1 6)
 raft_test(recording/vote_of_a_pre_candidate story run_recordings seeds 943 6) # seed 946 has one
+raft_test(recording/vote_given_anew story run_recordings seeds 26 4) # seed 26 has one
 
 file(GLOB explorers CONFIGURE_DEPENDS explore/*.c)
 add_executable(explore ${explorers})

@@ -169,11 +169,13 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     /* Its answer to this candidate's present request. info->answer is its last one to anybody. */
     struct raft_fact *to_request = &raft_recording_peer(info, id)->answer;
     bool is_vote = is_yes && !fact.is_pre;
-    if (is_same_answer(to_request, &fact) ||
+    /* A node that crashes before its vote is on its disk may give the same vote anew. */
+    bool is_new_vote = is_vote && fact.term == node->term && node->vote == 0;
+    if ((!is_new_vote && is_same_answer(to_request, &fact)) ||
         (is_vote && info->voted == fact.term && node->vote == id)) {
         return; /* It answers a repeated request. */
     }
-    bool is_as_before = is_same_answer(&info->answer, &fact);
+    bool is_as_before = !is_new_vote && is_same_answer(&info->answer, &fact);
     info->answer = fact;
     info->may_lack_vote &= !is_vote;
     info->voted = is_vote ? fact.term : info->voted;
