@@ -96,6 +96,8 @@ struct raft_server_publisher {
 
 void raft_server_publish_init(struct raft_server_publisher *publisher, struct raft_shm *shm,
                               uint32_t slot, const struct raft_node_options *options);
+/* promises.c: the publisher's callback `committed`. */
+void raft_server_promise_commit(void *context, raft_index from, raft_index to);
 /* promises.c, right after raft_node_start: checks that the log has the term, vote and entries that
  * the table shows for this node's last process. RAFT_CORRUPT: the data was lost or replaced. */
 enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,

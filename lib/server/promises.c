@@ -1,12 +1,32 @@
 /* SPDX-License-Identifier: MIT
  * Checks at the start that the node has not lost data. A vote or an acknowledgement is a promise to
- * another node. The status table keeps the newest promise (term, vote, entry) when a process ends,
- * and the log that the next process loads must contain it.
+ * another node, and a leader's commit is one to the clients. The status table keeps the newest
+ * promise (term, vote, entry) when a process ends, and the log that the next process loads must
+ * contain it.
  */
 #include <stdio.h>
 
 #include "server/internal.h"
 #include "shm/cause.h"
+
+/* A leader sends no acknowledgements, but it counts its own disk for a commit. That is its promise,
+ * written before a client gets a result. The commit index may be ahead of this disk, and the term
+ * of a leader is always on it. */
+void raft_server_promise_commit(void *context, raft_index from, raft_index to)
+{
+    struct raft_server_publisher *publisher = context;
+    struct raft_node_status status;
+    (void)from;
+    if (publisher->record.role != RAFT_ROLE_LEADER || publisher->record.unknown != 0 ||
+        publisher->has_no_readers) {
+        return;
+    }
+    raft_node_status(publisher->node, &status);
+    if (status.core.role == RAFT_ROLE_LEADER) {
+        publisher->observer.promise(publisher, status.core.term, 0,
+                                    to < status.core.durable ? to : status.core.durable);
+    }
+}
 
 /* Is this node the only voter? Then no leader can send it what its disk has lost. */
 static bool is_only_voter(const struct raft_status *status)
@@ -35,13 +55,17 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
         promised->promised_vote = 0;
         promised->promised_index = 0;
     }
-    bool is_same_term = status.core.term == promised->promised_term;
-    bool is_vote_kept = promised->promised_vote == 0 || status.core.vote == promised->promised_vote;
+    /* An only voter has begun an election at its start. Its log has the term before that one. */
+    bool has_new_term = status.core.substate == RAFT_SUBSTATE_VOTING && status.unknown == 0;
+    raft_term term = status.core.term - (has_new_term ? 1 : 0);
+    bool is_same_term = term == promised->promised_term;
+    bool is_vote_kept =
+        has_new_term || promised->promised_vote == 0 || status.core.vote == promised->promised_vote;
     /* Entries that the disk has lost will come from the leader. */
     bool is_log_kept = status.core.last >= promised->promised_index ||
                        status.core.lost.index >= promised->promised_index;
     bool is_probed = (status.unknown & RAFT_SHM_POLLED) != 0; /* a third-party server */
-    if (status.core.term > promised->promised_term || is_probed ||
+    if (term > promised->promised_term || is_probed ||
         (is_same_term && is_vote_kept && is_log_kept)) {
         return RAFT_OK;
     }
@@ -49,7 +73,7 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
                    "n%u has forgotten what it promised (term %llu, entry %llu; it finds term %llu, "
                    "entry %llu): its data was lost or replaced",
                    promised->id, (unsigned long long)promised->promised_term,
-                   (unsigned long long)promised->promised_index,
-                   (unsigned long long)status.core.term, (unsigned long long)status.core.last);
+                   (unsigned long long)promised->promised_index, (unsigned long long)term,
+                   (unsigned long long)status.core.last);
     return RAFT_CORRUPT;
 }

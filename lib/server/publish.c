@@ -228,6 +228,7 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
                      .role = note_role,
                      .substate = note_substate,
                      .leader = note_leader,
+                     .committed = raft_server_promise_commit,
                      .commit = note_commit,
                      .promise = note_promise,
                      .trace = note_trace,

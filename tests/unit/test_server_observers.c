@@ -90,6 +90,32 @@ static void a_start_must_find_what_was_promised(void **state)
     assert_int_equal(record.promised_index, 2);
 }
 
+/* The commit index of a leader may be ahead of its own disk, or behind it. */
+static void a_leader_promises_what_is_committed_and_on_its_disk(void **state)
+{
+    struct raft_server_publisher *publisher = &world.server->publisher;
+    struct raft_shm_node record;
+    char message[256];
+    (void)state;
+    publisher->record.unknown = 0;
+    publisher->record.role = RAFT_ROLE_LEADER;
+    given.core = (struct raft_status){.id = ID, .role = RAFT_ROLE_LEADER, .term = 7, .durable = 5};
+    for (raft_index commit = 4; commit <= 6; commit++) {
+        publisher->observer.committed(publisher, commit - 1, commit);
+        assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+        assert_int_equal(record.promised_term, 7);
+        assert_int_equal(record.promised_index, commit == 4 ? 4 : 5);
+    }
+    /* An only voter is in its next term when its log is checked. */
+    given.core =
+        (struct raft_status){.id = ID, .substate = RAFT_SUBSTATE_VOTING, .term = 8, .last = 4};
+    assert_int_equal(raft_server_publish_check(publisher, message, sizeof message), RAFT_CORRUPT);
+    given.core.last = 5;
+    assert_int_equal(raft_server_publish_check(publisher, message, sizeof message), RAFT_OK);
+    publisher->observer.promise(publisher, 7, 4, 5); /* Its new vote hides the stored one. */
+    assert_int_equal(raft_server_publish_check(publisher, message, sizeof message), RAFT_OK);
+}
+
 /* n4 has entry 10 and would do. Each row describes n5. */
 static void the_best_voter_takes_over(void **state)
 {
@@ -311,6 +337,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_start_must_find_what_was_promised),
+        TEST(a_leader_promises_what_is_committed_and_on_its_disk),
         TEST(the_best_voter_takes_over),
         TEST(marks_follow_the_log_and_votes_survive_a_restart),
         TEST(a_start_shows_the_terms_of_the_log),
