@@ -15,7 +15,6 @@
 #include "copy.h"
 #include "options.h"
 #include "parts.h"
-#include "raft/config.h"
 #include "server/differences.h"
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
@@ -91,15 +90,15 @@ static void report_ready(struct node_options *options, enum raft_error error)
     options->ready_fd = -1;
 }
 
-/* Counts the voters that the node knew when it last ran, or else the nodes in the cluster file. */
-static bool has_other_voter(void)
+/* Asks cluster.json, because the members in the refused data may be out of date. */
+static bool has_other_voter(raft_id id)
 {
-    struct raft_shm_node record;
-    if (parts.shm == NULL || !raft_shm_node_read(parts.shm, parts.self->slot, &record) ||
-        record.config.count == 0) {
-        return parts.spec.nodes_count > 1;
+    for (uint32_t i = 0; i < parts.spec.nodes_count; i++) {
+        if (parts.spec.nodes[i].id != id && parts.spec.nodes[i].member == RAFT_SPEC_VOTER) {
+            return true;
+        }
     }
-    return raft_config_count(&record.config, RAFT_MEMBER_VOTER) > 1;
+    return false;
 }
 
 /* Has an earlier process left the file that says that committed entries were lost? */
@@ -125,33 +124,35 @@ static bool is_log_readable(const struct node_options *options)
 }
 
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
- * a supervisor, and other voters that have the data. */
+ * a supervisor and other voters that have the data, and replaces no learner. */
 static void add_advice(const struct node_options *options, enum raft_error error)
 {
     size_t used = strlen(parts.message);
     char *end = parts.message + used;
     size_t room = sizeof parts.message - used;
+    bool is_alone = parts.spec.nodes_count <= 1;
+    const char *copy = is_alone ? ": no other node has a copy"
+                                : ", or see --recover in raftctl-troubleshooting(7)";
     if (error == RAFT_VERSION) {
         (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
     } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL ||
                has_lost_commit(options)) {
         return;
-    } else if (has_other_voter()) {
+    } else if (parts.self != NULL && parts.self->member == RAFT_SPEC_LEARNER) {
+        (void)snprintf(end, room, "; put its newest data back, or move it away and start n%u empty",
+                       options->id);
+    } else if (has_other_voter(options->id)) {
         (void)snprintf(end, room,
                        "; put its newest data back, or run raftctl member replace n%u (without a "
                        "majority, see --recover in raftctl-troubleshooting(7))",
                        options->id);
     } else if (error == RAFT_FOREIGN || !is_log_readable(options)) {
-        (void)snprintf(
-            end, room, "; put its newest data back%s",
-            parts.spec.nodes_count > 1
-                ? ", or see --recover in raftctl-troubleshooting(7)"
-                : ": no other node has a copy (or begin anew: raftctl down, then up --fresh)");
+        (void)snprintf(end, room, "; put its newest data back%s%s", copy,
+                       is_alone ? " (or begin anew: raftctl down, then up --fresh)" : "");
     } else {
         (void)snprintf(end, room,
-                       "; put its newest data back: no other node has a copy (or run "
-                       "raftctl start n%u --accept-loss)",
-                       options->id);
+                       "; put its newest data back%s (or run raftctl start n%u --accept-loss)",
+                       copy, options->id);
     }
 }
 

@@ -65,6 +65,27 @@ static int compare_ids(const void *left, const void *right)
     return (a->id > b->id) - (a->id < b->id);
 }
 
+/* Returns the id for a new raftnode. next_id is too low if cluster.json is an older copy, so this
+ * skips each id that has a store, or that a node knows as a member. */
+static raft_id find_unused_id(const struct raft_supervisor *supervisor)
+{
+    for (raft_id id = supervisor->spec.next_id;; id++) {
+        char folder[PATH_MAX];
+        char store[PATH_MAX + 16];
+        raft_paths_node_data(&supervisor->paths, id, folder, sizeof folder);
+        snprintf(store, sizeof store, "%s/data.mdb", folder);
+        bool is_used = access(store, F_OK) == 0;
+        for (uint32_t i = 0; i < supervisor->children_count && !is_used; i++) {
+            struct raft_shm_node record;
+            is_used = raft_child_read(supervisor, &supervisor->children[i], &record) &&
+                      raft_config_flags(&record.config, id) != 0;
+        }
+        if (!is_used || id == UINT32_MAX) {
+            return id;
+        }
+    }
+}
+
 /* Adds a node to cluster.json and starts it. With watched NULL it is a raftnode, and *id gets its
  * id. Otherwise it is a watcher of that server, and the caller has set *id. */
 static enum raft_error add_node(struct raft_supervisor *supervisor,
@@ -75,7 +96,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
     struct raft_spec_sockets sockets = {.count = 0};
     /* raft_spec_add() gives out next_id. For a watched member it is set to that member's id, which
      * may be lower, so it is raised again afterwards. */
-    spec.next_id = watched != NULL ? *id : spec.next_id;
+    spec.next_id = watched != NULL ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id =
         spec.next_id > supervisor->spec.next_id ? spec.next_id : supervisor->spec.next_id;

@@ -433,14 +433,19 @@ static bool has_diverged(const struct raft_view *view)
 static enum raft_health judge_health(const struct raft_view *view)
 {
     uint32_t alive = 0;
+    uint32_t members = 0;
     bool trouble = view->faults.used != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);
+        members += node->member != 0;
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |=
             node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
     }
+    /* An older copy of cluster.json lacks members, which then do not run. */
+    trouble |= members < view->config.count && raft_view_can(view, RAFT_CAN_MANAGE) &&
+               raft_view_can(view, RAFT_CAN_CONTROL);
     if (alive == 0) {
         return RAFT_HEALTH_DOWN;
     }

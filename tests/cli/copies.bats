@@ -231,3 +231,62 @@ assert_write_is_kept() {
   raftctl up -d
   assert_regex "$(raftctl logs n1)" "may be an older copy"
 }
+
+@test "a node that has only led is refused on an older copy, until the loss is accepted" {
+  cluster_up 1 --timing fast
+  must_put colour red
+  raftctl stop n1
+  cp -a "$(folder n1)" "$CLUSTER_HOME/copy"
+  raftctl start n1
+  must_put colour green
+  raftctl kill n1
+  rm -r "$(folder n1)"
+  mv "$CLUSTER_HOME/copy" "$(folder n1)"
+  run -1 raftctl start n1
+  assert_output --partial "n1 has forgotten what it promised"
+  assert_output --partial "raftctl start n1 --accept-loss"
+  run -5 raftctl start n1 --accept-loss
+  assert_output --partial "The data of n1 is an older copy"
+  raftctl start n1 --accept-loss --yes
+  assert_equal "$(raftctl get colour)" red
+}
+
+@test "the advice for a copy from before the cluster grew counts the later nodes" {
+  cluster_up 1 --timing fast
+  raftctl stop n1
+  cp -a "$(folder n1)" "$CLUSTER_HOME/copy"
+  raftctl start n1
+  raftctl member add --learner
+  must_put colour green
+  raftctl stop n1
+  mv "$(folder n1)" "$CLUSTER_HOME/newest"
+  cp -a "$CLUSTER_HOME/copy" "$(folder n1)"
+  run -1 raftctl start n1
+  assert_output --partial "or see --recover"
+  rm -r "$(folder n1)"
+  mv "$CLUSTER_HOME/newest" "$(folder n1)"
+  raftctl start n1
+  wait_for leader
+  raftctl member promote n2 --force
+  raftctl stop all
+  rm -r "$(folder n1)"
+  mv "$CLUSTER_HOME/copy" "$(folder n1)"
+  run -1 raftctl start n1
+  assert_output --partial "raftctl member replace n1"
+  run -5 raftctl start n1 --accept-loss
+  assert_output --partial "n2 may have these entries"
+}
+
+@test "an older cluster.json is noticed, and its next id is not used again" {
+  cluster_up 1 --timing fast
+  cp "$(folder cluster.json)" "$CLUSTER_HOME/old.json"
+  raftctl member add --learner
+  raftctl down
+  cp "$CLUSTER_HOME/old.json" "$(folder cluster.json)"
+  raftctl up -d
+  run raftctl status
+  assert_output --partial "default: degraded"
+  assert_output --partial "n2 is a member, but is not in cluster.json"
+  run -0 raftctl member add --learner
+  assert_output --partial "n3 added"
+}

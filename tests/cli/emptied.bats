@@ -150,6 +150,9 @@ await_vote() {
     --recover "$kept/n4"
   run raftctl up -d
   wait_for leader
+  run raftctl status
+  assert_line --regexp '^n2 has no store.*: raftctl start n2$'
+  refute_output --partial "have theirs"
   raftctl start all
   assert_equal "$(raftctl get a)" precious
   until [[ $(raftctl get a --stale --at n4) == precious ]]; do poll_pause; done

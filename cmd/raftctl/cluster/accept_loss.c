@@ -12,6 +12,7 @@ struct loss {
     uint64_t last;
     uint64_t lost_last;
     bool is_unknown; /* lost_last is only a lower bound */
+    bool is_older;   /* the store is whole, but from a term before the node's newest promise */
 };
 
 /* Asks raftnode what the store of a stopped node has lost. */
@@ -27,11 +28,13 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     const struct raft_json *found = raft_json_at(lines, 0);
     loss->last = (uint64_t)raft_json_integer(found, "last", 0);
     int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
-    loss->is_unknown = lost < 0;
-    loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
+    loss->is_older = lost >= 0 && (uint64_t)lost <= loss->last && node->has_record &&
+                     node->node.promised_term > term;
+    loss->is_unknown = lost < 0 || loss->is_older;
+    loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     /* The store may not know its newest lost entry. The status table has the last index that the
-     * node has acknowledged (promised_index). */
+     * node has promised (promised_index). */
     if (node->has_record && node->node.promised_term == term &&
         node->node.promised_index > loss->last && node->node.promised_index > loss->lost_last) {
         loss->lost_last = node->node.promised_index;
@@ -66,6 +69,21 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
         append(
             text, bytes,
             " None of them is known to be committed. Clients may still have got results of them.");
+    }
+}
+
+/* Names a node from which the entries may still be recovered. */
+static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if (node->has_record && node->id != id && node->node.last >= loss->lost_last) {
+            call_warn(call,
+                      "n%u may have these entries. To keep them, see member replace and --recover "
+                      "in raftctl-troubleshooting(7)",
+                      node->id);
+            return;
+        }
     }
 }
 
@@ -107,9 +125,9 @@ void accept_loss(struct call *call)
     }
     if (loss.is_unknown) {
         snprintf(question, sizeof question,
-                 "The journal of n%u is missing or damaged, so any entries after %" PRIu64
-                 " are lost.",
-                 id, loss.last);
+                 "The %s of n%u is %s, so any entries after %" PRIu64 " are lost.",
+                 loss.is_older ? "data" : "journal", id,
+                 loss.is_older ? "an older copy" : "missing or damaged", loss.last);
     } else {
         snprintf(question, sizeof question, "n%u has lost the entries %" PRIu64 " to %" PRIu64 ".",
                  id, loss.last + 1, loss.lost_last);
@@ -122,6 +140,8 @@ void accept_loss(struct call *call)
                   "n%u leads and can send its log, so `raftctl start n%u` is enough. If that "
                   "fails, move the folder of n%u away first",
                   leader->id, id, id);
+    } else {
+        warn_of_holder(call, id, &loss);
     }
     call_confirm(call, "%s %s", question,
                  is_needless

@@ -227,6 +227,9 @@ static void explain_no_leader(const struct call *call, raft_id only)
                reached < view->quorum && raft_view_knows_voters(view)) {
         fprintf(stderr, "  n%u reaches no majority (%u of %u, a quorum is %u%s)\n", only, reached,
                 view->voters, view->quorum, raft_view_premise(view));
+    } else if (node != NULL && view->leader != 0 && node->cause.kind == RAFT_SHM_CAUSE_FOREIGN) {
+        fprintf(stderr, "  n%u is out of sync with the leader n%u: %s\n", only, view->leader,
+                node->cause.text);
     } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->leader != 0 &&
                only != view->leader) {
         fprintf(stderr, /* A user's program may pass commands on. */

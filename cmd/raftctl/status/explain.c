@@ -4,7 +4,9 @@
  */
 #include "status/explain.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "spec/recipe.h"
 #include "status/status_table.h"
@@ -50,22 +52,48 @@ raft_id explain_cause(const struct call *call)
     return reason.kind == RAFT_REASON_DOWN ? reason.node : 0;
 }
 
+static bool is_store_gone(const struct call *call, raft_id id)
+{
+    char path[PATH_MAX];
+    raft_paths_node_data(&call->paths, id, path, sizeof path);
+    append(path, sizeof path, "/data.mdb");
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 /* Prints why a node is down, unless the node `explained` (may be NULL) has the same failure. */
 static void explain_down(const struct call *call, const struct raft_view_node *node,
                          const struct raft_view_node *explained)
 {
     const char *failure = node->service.failure;
-    bool can_be_replaced = call->view->quorum > 1 && call->view->has_quorum &&
-                           raft_view_can(call->view, RAFT_CAN_MANAGE);
-    if (raft_view_is_voter(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
-        can_be_replaced) {
+    bool can_get_data = node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
+                        call->view->has_quorum && raft_view_can(call->view, RAFT_CAN_MANAGE);
+    if (can_get_data && raft_view_is_voter(node) && call->view->quorum > 1) {
         say(call,
             "n%u cannot use its data, and must not vote without it. A new node gets the data from "
             "the leader and takes its place: raftctl member replace n%u",
             node->id, node->id);
+    } else if (can_get_data && call->view->leader != 0 && is_store_gone(call, node->id)) {
+        /* The failure is from a start without a leader, for example right after a recovery. */
+        say(call, "n%u has no store. It starts empty and gets the leader's data: raftctl start n%u",
+            node->id, node->id);
     } else if (failure[0] != 0 &&
                (explained == NULL || strcmp(explained->service.failure, failure) != 0)) {
         say(call, "n%u: %s", node->id, failure);
+    }
+}
+
+/* Names the members that the supervisor cannot start, because it does not know them. */
+static void explain_unlisted(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    bool lists_all = raft_view_can(view, RAFT_CAN_MANAGE) && raft_view_can(view, RAFT_CAN_CONTROL);
+    for (uint32_t i = 0; i < view->config.count && lists_all && view->leader != 0; i++) {
+        if (raft_view_find(view, view->config.members[i].id) == NULL) {
+            say(call,
+                "n%u is a member, but is not in cluster.json. If that file is an older copy, run "
+                "raftctl down and put the newest one back",
+                view->config.members[i].id);
+        }
     }
 }
 
@@ -102,6 +130,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }
+    explain_unlisted(call);
 }
 
 const char *explain_unread_messages(const struct call *call)
