@@ -150,9 +150,11 @@ await_vote() {
     --recover "$kept/n4"
   run raftctl up -d
   wait_for leader
-  run raftctl status
-  assert_line --regexp '^n2 has no store.*: raftctl start n2$'
-  refute_output --partial "have theirs"
+  if raftctl assert down n2,n3; then # They have started if n1 led before their turn.
+    run raftctl status
+    assert_line --regexp '^n2 has no store.*: raftctl start n2$'
+    refute_output --partial "have theirs"
+  fi
   raftctl start all
   assert_equal "$(raftctl get a)" precious
   until [[ $(raftctl get a --stale --at n4) == precious ]]; do poll_pause; done
