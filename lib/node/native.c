@@ -166,7 +166,7 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     status->first = status->core.last > 0 ? node->first : 0;
     status->applied = node->applied;
     status->applied_term = node->applied_term;
-    status->digest = raft_node_digest(node);
+    status->digest = raft_node_has_state(node) && !node->is_ahead ? raft_node_digest(node) : 0;
     status->boots = node->boots;
     status->events = node->events;
     status->clients = node->clients.pending_count;

@@ -143,11 +143,12 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     publish_with_term(publisher, &event);
 }
 
+/* Only fill_record() sets record.applied, together with the digest that belongs to it. */
 static void note_commit(void *context, raft_index commit, raft_index applied)
 {
     struct raft_server_publisher *publisher = context;
+    (void)applied;
     publisher->record.commit = commit;
-    publisher->record.applied = applied;
     publisher->is_dirty = true;
 }
 

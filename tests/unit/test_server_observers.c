@@ -116,6 +116,22 @@ static void a_leader_promises_what_is_committed_and_on_its_disk(void **state)
     assert_int_equal(raft_server_publish_check(publisher, message, sizeof message), RAFT_OK);
 }
 
+/* A promise or an event writes the record in the middle of a turn. */
+static void a_digest_belongs_to_its_applied_index(void **state)
+{
+    struct raft_server_publisher *publisher = &world.server->publisher;
+    struct raft_shm_node record;
+    (void)state;
+    publisher->record.applied = 4;
+    publisher->record.digest = 44;
+    publisher->observer.commit(publisher, 5, 5);
+    publisher->observer.promise(publisher, 7, 0, 5);
+    assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+    assert_int_equal(record.commit, 5);
+    assert_int_equal(record.applied, 4);
+    assert_int_equal(record.digest, 44);
+}
+
 /* n4 has entry 10 and would do. Each row describes n5. */
 static void the_best_voter_takes_over(void **state)
 {
@@ -338,6 +354,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_start_must_find_what_was_promised),
         TEST(a_leader_promises_what_is_committed_and_on_its_disk),
+        TEST(a_digest_belongs_to_its_applied_index),
         TEST(the_best_voter_takes_over),
         TEST(marks_follow_the_log_and_votes_survive_a_restart),
         TEST(a_start_shows_the_terms_of_the_log),
