@@ -446,6 +446,7 @@ void raft_rules_restart(struct raft_facts *facts)
     rules->higher = (struct raft_program_higher){.led = 0};
     /* The program may ask again in that term, without the entries that it had not stored. */
     rules->campaign_last = 0;
+    rules->success.index = 0; /* The certain acknowledgements stay in `had` and `promised`. */
     if (rules->had.leader == facts->options.self) {
         /* A leader may send an entry before it has stored it. */
         rules->had = (struct raft_program_had){.term = 0};

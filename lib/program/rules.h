@@ -53,7 +53,7 @@ struct raft_program_success {
     raft_index last;    /* the index that it has acknowledged */
     bool is_constant;   /* a reply for another index had the same hash */
     bool is_log_unsure; /* facts->log has entries that the program may have refused */
-    raft_index index;   /* the highest one with "success" in the present term, certain or not */
+    raft_index index;   /* the highest with "success" in this term and process, certain or not */
 };
 
 /* The first message that has told the program, as a leader, of a higher term. */
