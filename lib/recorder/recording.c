@@ -331,8 +331,11 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
                                                .b = node->term,
                                                .c = node->vote};
     bool is_new = present->log.last == 0;
-    raft_recording_loss(recording, present,
-                        1 + raft_scene_common(&present->log, &node->log, node->log.last));
+    raft_index common = raft_scene_common(&present->log, &node->log, node->log.last);
+    /* Otherwise the logs differ at the end of a snapshot, which hides where they agree. */
+    if (common > 0 || present->log.base == 0 || node->log.last == 0) {
+        raft_recording_loss(recording, present, common + 1);
+    }
     /* The step of the node's start begins here. */
     raft_recording_info(recording, node->id)->input = recording->count;
     raft_recording_add_log_diff(recording, present, node, false);

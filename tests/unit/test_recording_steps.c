@@ -424,10 +424,34 @@ static void a_candidate_of_a_program_shows_the_end_of_its_log(void **state)
     }
 }
 
+static void a_crash_during_an_installation_is_no_loss_of_all_entries(void **state)
+{
+    static struct raft_run runs[] = {{.first = 1, .term = 1}, {.first = 4, .term = 2}};
+    static struct raft_scene_node node = {.id = 1, .votes = true};
+    const struct raft_snapshot snapshot = {.index = 5, .term = 3};
+    (void)state;
+    for (uint32_t is_wiped = 0; is_wiped < 2; is_wiped++) {
+        struct raft_recording *run = raft_recording_create(true);
+        node.log = (struct raft_terms){.runs = runs, .runs_max = 2, .count = 2, .last = 5};
+        raft_recording_load(run, &node, MS);
+        raft_recording_install(run, 1, &snapshot, false, 1000 * MS);
+        node.log = is_wiped ? (struct raft_terms){.runs = runs} : node.log;
+        raft_recording_load(run, &node, 2000 * MS);
+        raft_recording_end(run, 3000 * MS);
+        struct raft_json *json = raft_recording_json(run, "", NULL, SIZE_MAX);
+        char *text = raft_json_text(json);
+        assert_int_equal(strstr(text, "n1 has lost") != NULL, is_wiped);
+        free(text);
+        raft_json_free(&json);
+        raft_recording_free(&run);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_step_joins_the_events_within_50_ms_of_its_first_one),
+        cmocka_unit_test(a_crash_during_an_installation_is_no_loss_of_all_entries),
         cmocka_unit_test(a_step_does_not_get_the_time_of_a_much_later_change),
         cmocka_unit_test_teardown(the_log_of_a_node_without_a_record_is_not_called_empty, finish),
         cmocka_unit_test_teardown(a_change_of_members_counts_if_its_traces_are_lost, finish),
