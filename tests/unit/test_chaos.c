@@ -107,14 +107,20 @@ static void a_correct_store_gives_all_demanded_answers(void **state)
     }
 }
 
-static void a_cas_that_must_fail_does_not_meet_the_demand(void **state)
+static void a_refused_cas_does_not_meet_the_demand(void **state)
 {
     (void)state;
     serve(100);
     store.only_refuses_cas = true;
+    store.write_outcome = RAFT_CLIENT_UNKNOWN; /* The clients expect old values. */
     chaos_answers_demand(&store.answers);
     serve(300);
+    store.write_outcome = RAFT_CLIENT_OK;
+    serve(300);
     assert_int_equal(chaos_answers_missing(&store.answers), 1);
+    store.only_refuses_cas = false;
+    serve(30);
+    assert_int_equal(chaos_answers_missing(&store.answers), 0);
 }
 
 static void the_loss_of_an_old_key_is_found_and_names_the_nodes(void **state)
@@ -444,7 +450,7 @@ int main(void)
         cmocka_unit_test(long_timeouts_of_a_program_do_not_make_faults_rare),
         STORE_TEST(a_store_without_cas_is_judged_without_it),
         STORE_TEST(a_cas_that_does_not_compare_is_found),
-        STORE_TEST(a_cas_that_must_fail_does_not_meet_the_demand),
+        STORE_TEST(a_refused_cas_does_not_meet_the_demand),
         cmocka_unit_test(exactly_the_chosen_faults_are_drawn),
         STORE_TEST(only_a_clear_answer_counts_as_executed_or_refused),
         STORE_TEST(stale_reads_are_not_judged_and_a_missing_cas_is_not_sent),

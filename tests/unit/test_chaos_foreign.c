@@ -34,13 +34,13 @@ static void heal_during_the_test(void)
 
 static void a_bad_link_counts_also_if_it_is_healed_before_the_verdict(void **state)
 {
-    const struct raft_fault slow = {.row = {[0] = 1 << 3}, .link.quality[RAFT_LINK_DELAY] = 80000};
+    const struct raft_fault slow = {.row = {[0] = 1 << 3}, .link.quality[RAFT_LINK_DELAY] = 400000};
     uint64_t id;
     (void)state;
     assert_int_equal(raft_faults_add(&view.faults, &slow, false, &id), RAFT_OK);
-    expect_excuse("INCONCLUSIVE: the link n9>n4 has delay=80ms, but not by this run");
+    expect_excuse("INCONCLUSIVE: the link n9>n4 has delay=400ms, but not by this run");
     world.change = heal_during_the_test;
-    expect_excuse("At its start: the link n9>n4 has delay=80ms");
+    expect_excuse("At its start: the link n9>n4 has delay=400ms");
     expect_excuse(NULL);
 }
 
@@ -55,15 +55,15 @@ static void a_node_outside_of_the_run_counts_only_without_a_quorum(void **state)
     expect_excuse("n9 is paused, but not by this run, and there is no quorum");
 }
 
-static void a_breakpoint_counts_while_it_acts(void **state)
+static void a_breakpoint_counts_while_it_holds_messages(void **state)
 {
     (void)state;
     view.breaks.list[1] =
-        (struct raft_break){.id = 6, .action = RAFT_BREAK_DROP, .skip = 1, .count = 2};
+        (struct raft_break){.id = 6, .action = RAFT_BREAK_HOLD, .skip = 1, .count = 2};
     for (view.hits[1] = 0; view.hits[1] < 4; view.hits[1]++) {
         expect_excuse(view.hits[1] == 2 ? "the breakpoint b6 acts" : NULL);
     }
-    view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_MARK};
+    view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_DROP};
     expect_excuse(NULL);
 }
 
@@ -86,15 +86,59 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
         {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .a = RAFT_SHM_PROCESS_UP}, false},
         {{.type = RAFT_SHM_EVENT_FREEZE, .a = 1}, true},
         {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 5}, true},
-        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 6}, false},
+        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .data.action = RAFT_BREAK_MARK}, false},
     };
     (void)state;
-    view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_MARK};
     world.change = write_event_during_the_test;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         event = rows[i].event;
         expect_excuse(rows[i].counts ? "During it: " : NULL);
     }
+}
+
+static void only_a_severe_link_counts(void **state)
+{
+    static const struct {
+        struct raft_link link; /* loss, dup, reorder, corrupt, delay, jitter */
+        bool counts;
+    } rows[] = {
+        {{{200000, 100000, 100000, 50000, 10000, 5000}}, false}, /* clusters/lossy.yaml */
+        {{{[RAFT_LINK_DUP] = RAFT_LINK_SHARE_MAX}}, false},
+        {{{[RAFT_LINK_LOSS] = 500000}}, true},
+        {{{[RAFT_LINK_CORRUPT] = 500000}}, true},
+        {{{[RAFT_LINK_DELAY] = 100000, [RAFT_LINK_JITTER] = 25000}}, false},
+        {{{[RAFT_LINK_DELAY] = 100000, [RAFT_LINK_JITTER] = 26000}}, true},
+    };
+    (void)state;
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .b = 1};
+    world.change = write_event_during_the_test;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct raft_fault fault = {.row = {[0] = 1 << 3}, .link = rows[i].link};
+        assert_int_equal(raft_faults_add(&view.faults, &fault, false, &event.a), RAFT_OK);
+        expect_excuse(rows[i].counts ? "INCONCLUSIVE: " : NULL);
+        expect_output("the link n9>n4 has ");
+        assert_int_equal(raft_faults_heal(&view.faults, event.a, 0), 1);
+    }
+}
+
+/* Stands for clients that get all answers except that of a cas. */
+static void answer_all_but_a_cas(void)
+{
+    chaos.clients->answers.write_after = 0;
+}
+
+static void a_standstill_names_the_request_that_is_missing(void **state)
+{
+    static struct chaos_clients clients = {.lock = PTHREAD_MUTEX_INITIALIZER,
+                                           .has_healed_outcome = true,
+                                           .answers.succeeded[RAFT_HISTORY_CAS] = 1};
+    (void)state;
+    chaos.clients = &clients;
+    expect_excuse(NULL);
+    expect_output("60 s for a put or a get");
+    world.change = answer_all_but_a_cas;
+    expect_excuse(NULL);
+    expect_output("60 s for a cas that succeeds");
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, open_world, close_world)
@@ -104,7 +148,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_bad_link_counts_also_if_it_is_healed_before_the_verdict),
         TEST(a_node_outside_of_the_run_counts_only_without_a_quorum),
-        TEST(a_breakpoint_counts_while_it_acts),
+        TEST(a_breakpoint_counts_while_it_holds_messages),
+        TEST(only_a_severe_link_counts),
+        TEST(a_standstill_names_the_request_that_is_missing),
         TEST(a_fault_counts_that_begins_and_ends_during_the_test),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

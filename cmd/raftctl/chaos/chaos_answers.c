@@ -10,7 +10,7 @@
  * become current, so the history of each key stays short. The newest keys are kept in a ring.
  *
  * After a fault the caller "demands" proof that the cluster works: a put, a read of each key that
- * has a value, and an answer to a cas if one has ever succeeded. The fields write_after,
+ * has a value, and a successful cas if one has ever succeeded. The fields write_after,
  * reread_after and cas_after hold the moment after which such a request must begin; 0 = none is
  * demanded. A key is "due" while its read is demanded.
  */
@@ -92,7 +92,9 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
         .action = RAFT_HISTORY_GET, .call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
     /* key_dice 0 reads any key with a value, 1 to 5 a due key, if there is one. All other
      * requests go to a current key: of ten, two are cas, four put and four get. After a cas has
-     * succeeded there is an eleventh: a cas that must fail. */
+     * succeeded there is an eleventh: a cas that must fail. Concurrent writes make a cas fail,
+     * so while one is demanded and no put is, two of the puts become cas. */
+    uint64_t cas_share = answers->cas_after != 0 && answers->write_after == 0 ? 4 : 2;
     bool has_cas = answers->succeeded[RAFT_HISTORY_CAS] > 0;
     uint64_t key_dice = raft_random_below(&answers->random, 10);
     uint64_t action_dice = raft_random_below(&answers->random, has_cas ? 11 : 10);
@@ -101,9 +103,10 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
         key = pick_current_key(answers);
         bool may_cas = key->value != 0 && !answers->lacks_cas &&
                        (has_cas || answers->cas_failed < CHAOS_CAS_MAX);
-        operation.action = (action_dice < 2 || action_dice == 10) && may_cas ? RAFT_HISTORY_CAS
-                           : action_dice < 6                                 ? RAFT_HISTORY_PUT
-                                                                             : RAFT_HISTORY_GET;
+        operation.action = (action_dice < cas_share || action_dice == 10) && may_cas
+                               ? RAFT_HISTORY_CAS
+                           : action_dice < 6 ? RAFT_HISTORY_PUT
+                                             : RAFT_HISTORY_GET;
     }
     operation.object = key->number;
     operation.argument =
@@ -161,18 +164,8 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
         answers->write_after = 0;
         key->reread_after = operation->done;
     }
-}
-
-/* Counts a cas that has failed or has an unknown outcome, and clears the demand that it meets. */
-static void note_cas(struct chaos_answers *answers, const struct raft_history_operation *operation,
-                     const struct raft_client_answer *answer, bool is_done)
-{
-    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
-    bool is_answered = answer->outcome == RAFT_CLIENT_OK;
-    answers->cas_failed += !is_done && (is_answered || answer->outcome == RAFT_CLIENT_UNKNOWN);
-    /* A node may refuse a cas that must fail without its log, so that one shows too little. */
-    if (is_answered && operation->call > answers->cas_after &&
-        operation->expected != CHAOS_NO_VALUE) {
+    /* A refused cas shows too little: a node may refuse it without its log. */
+    if (operation->action == RAFT_HISTORY_CAS && operation->call > answers->cas_after) {
         answers->cas_after = 0;
     }
 }
@@ -188,9 +181,9 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     bool is_done = chaos_answers_read(&request, answer);
     operation->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
     answers->succeeded[operation->action] += is_done;
-    if (operation->action == RAFT_HISTORY_CAS) {
-        note_cas(answers, operation, answer, is_done);
-    }
+    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
+    bool is_tried = answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN;
+    answers->cas_failed += operation->action == RAFT_HISTORY_CAS && is_tried && !is_done;
     if (key->number != operation->object) { /* A newer key has replaced it. */
         return is_done;
     }

@@ -62,7 +62,7 @@ struct chaos_answers {
     uint64_t moment;       /* counts calls and answers */
     uint64_t recorded;     /* requests that may have run; it chooses the keys to write */
     uint64_t write_after;  /* moment after which a put must succeed; 0 = none must */
-    uint64_t cas_after;    /* the same for any answer to a cas */
+    uint64_t cas_after;    /* the same for a cas */
     bool has_kept;         /* a demanded read has returned the sealed value of its key */
     const char *undecided; /* why the last search that gave up did so; NULL = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
@@ -85,7 +85,7 @@ bool chaos_answers_read(struct chaos_request *request, const struct raft_client_
 /* Ends the writes to all keys so far. A program may answer the read of a lost key with any error,
  * and a new write would hide that loss. */
 void chaos_answers_seal(struct chaos_answers *answers);
-/* Demands a new write, and a new read of each key that has a value. */
+/* Demands a new put, a new read of each key that has a value, and a cas if one has succeeded. */
 void chaos_answers_demand(struct chaos_answers *answers);
 /* Returns how many of the demanded answers are missing. */
 uint32_t chaos_answers_missing(const struct chaos_answers *answers);

@@ -41,7 +41,18 @@ static bool find_node(const struct chaos *chaos, char *text)
     return text[0] != 0;
 }
 
-static bool find_link(const struct chaos *chaos, char *text)
+/* A correct cluster may stand still if half of the messages are lost, or if a request and its reply
+ * may take half an election timeout. */
+static bool is_severe(const struct raft_view *view, const struct raft_link *link)
+{
+    const uint32_t *quality = link->quality;
+    raft_time delay = (raft_time)quality[RAFT_LINK_DELAY] + quality[RAFT_LINK_JITTER];
+    return quality[RAFT_LINK_LOSS] + quality[RAFT_LINK_CORRUPT] >= RAFT_LINK_SHARE_MAX / 2 ||
+           4 * delay > view->cluster.election_timeout;
+}
+
+/* Describes a cut or severe link; with counts_mild, a link with any fault. */
+static bool find_link(const struct chaos *chaos, bool counts_mild, char *text)
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_target *nodes = &chaos->before.nodes;
@@ -51,23 +62,24 @@ static bool find_link(const struct chaos *chaos, char *text)
         struct raft_link link;
         char quality[RAFT_LINK_TEXT];
         bool is_cut = raft_faults_is_cut(&view->faults, view->now, from, to);
-        if (raft_faults_link(&view->faults, view->now, from, to, &link) || is_cut) {
+        bool is_shaped = raft_faults_link(&view->faults, view->now, from, to, &link);
+        if (is_cut || (is_shaped && (counts_mild || is_severe(view, &link)))) {
             raft_link_text(&link, quality, sizeof quality);
             append(text, CHAOS_FOREIGN_BYTES,
-                   "the link n%u>n%u %s%s, but not by this run, so the cluster is not healed "
-                   "(raftctl heal ends all faults)",
-                   from, to, is_cut ? "is cut" : "has ", is_cut ? "" : quality);
+                   "the link n%u>n%u %s%s, but not by this run%s (raftctl heal ends all faults)",
+                   from, to, is_cut ? "is cut" : "has ", is_cut ? "" : quality,
+                   counts_mild ? "" : ", so the cluster is not healed");
         }
     }
     return text[0] != 0;
 }
 
-/* A breakpoint is a fault from its first action until its count is used up. */
+/* Only a held or delayed message outlasts its hit. find_event() finds the hits during the test. */
 static bool find_breakpoint(const struct raft_view *view, char *text)
 {
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && text[0] == 0; i++) {
         const struct raft_break *one = &view->breaks.list[i];
-        if (one->id != 0 && one->action != RAFT_BREAK_MARK && one->action != RAFT_BREAK_FREEZE &&
+        if (one->id != 0 && (one->action == RAFT_BREAK_HOLD || one->action == RAFT_BREAK_DELAY) &&
             view->hits[i] > one->skip &&
             (one->count == 0 || view->hits[i] - one->skip < one->count)) {
             append(text, CHAOS_FOREIGN_BYTES,
@@ -79,24 +91,27 @@ static bool find_breakpoint(const struct raft_view *view, char *text)
     return text[0] != 0;
 }
 
-/* Describes one foreign fault of the view. text has CHAOS_FOREIGN_BYTES. */
+/* Describes a fault of the view that can explain a standstill. text has CHAOS_FOREIGN_BYTES. */
 static bool find_present(const struct chaos *chaos, char *text)
 {
     text[0] = 0;
-    return find_node(chaos, text) || find_link(chaos, text) ||
+    return find_node(chaos, text) || find_link(chaos, false, text) ||
            find_breakpoint(chaos->call->view, text);
 }
 
-static bool is_mark(const struct raft_view *view, uint64_t id)
+/* Events do not have the quality of a link, so a fault that has ended is not known to be mild. */
+static bool is_mild(const struct raft_view *view, uint64_t id)
 {
-    bool is_found = false;
-    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        is_found |= view->breaks.list[i].id == id && view->breaks.list[i].action == RAFT_BREAK_MARK;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &view->faults.list[i];
+        if (fault->id == id) {
+            return raft_link_is_shaped(&fault->link) && !is_severe(view, &fault->link);
+        }
     }
-    return is_found;
+    return false;
 }
 
-/* Describes the first foreign fault that was made during the test. */
+/* Describes the first fault that was made during the test and may explain a standstill. */
 static bool find_event(const struct chaos *chaos, char *text)
 {
     struct raft_shm_cursor cursor = {.next = chaos->test_seq + 1};
@@ -108,10 +123,11 @@ static bool find_event(const struct chaos *chaos, char *text)
                            raft_shm_process_name((uint32_t)event.a));
             return true;
         }
-        if ((event.type == RAFT_SHM_EVENT_FAULT && event.b == 1) ||
+        if ((event.type == RAFT_SHM_EVENT_FAULT && event.b == 1 &&
+             !is_mild(chaos->call->view, event.a)) ||
             (event.type == RAFT_SHM_EVENT_FREEZE && event.a == 1) ||
             (event.type == RAFT_SHM_EVENT_BREAK && event.node != 0 &&
-             !is_mark(chaos->call->view, event.a))) {
+             event.data.action != RAFT_BREAK_MARK)) {
             raft_shm_event_text(&event, text, CHAOS_FOREIGN_BYTES);
             return true;
         }
@@ -123,18 +139,22 @@ void chaos_foreign_begin(struct chaos *chaos)
 {
     call_refresh(chaos->call);
     chaos->test_seq = chaos->call->view->seq;
-    (void)find_present(chaos, chaos->foreign); /* The empty text says the same. */
+    chaos->is_excused = find_present(chaos, chaos->foreign);
+    (void)find_link(chaos, true, chaos->foreign); /* It writes only to an empty text. */
 }
 
-int chaos_foreign_judge(const struct chaos *chaos, int code)
+int chaos_foreign_judge(const struct chaos *chaos)
 {
     char text[CHAOS_FOREIGN_BYTES];
     if (find_present(chaos, text)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: %s", text);
     }
     bool is_event = find_event(chaos, text);
-    if (!is_event && chaos->foreign[0] == 0) {
-        return code;
+    if (!is_event && !chaos->is_excused) {
+        if (find_link(chaos, true, text)) {
+            say(chaos->call, "%s. A cluster must work with such a link", text);
+        }
+        return EXIT_NOT_LIVE;
     }
     return complain(chaos->call, EXIT_INCONCLUSIVE,
                     "INCONCLUSIVE: the user or another chaos has disturbed the test. %s: %s",

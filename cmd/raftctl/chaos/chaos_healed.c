@@ -51,13 +51,16 @@ static void explain_flood(const struct chaos *chaos)
 static int explain_no_progress(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
+    pthread_mutex_lock(&chaos->clients->lock);
+    const struct chaos_answers *answers = &chaos->clients->answers;
+    bool lacks_only_cas = answers->cas_after != 0 && chaos_answers_missing(answers) == 1;
     complain(call, EXIT_NOT_LIVE,
-             "the healed cluster does not work%s: clients have waited %g s for a put or a get",
+             "the healed cluster does not work%s: clients have waited %g s for %s",
              chaos_patience_ms(chaos) < CHAOS_PATIENCE_MS ? ", or needs a longer --timeout" : "",
-             (double)chaos_patience_ms(chaos) / 1000);
+             (double)chaos_patience_ms(chaos) / 1000,
+             lacks_only_cas ? "a cas that succeeds" : "a put or a get");
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool has_unclear_answer = false;
-    pthread_mutex_lock(&chaos->clients->lock);
     for (int i = 0; i <= RAFT_HISTORY_CAS; i++) { /* each kind of request */
         if (chaos->clients->unclear[i][0] != 0) {
             has_unclear_answer = true;
@@ -198,7 +201,7 @@ static int await_stable(struct chaos *chaos)
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: it is not known who leads the healed cluster");
     }
-    code = chaos_foreign_judge(chaos, EXIT_NOT_LIVE);
+    code = chaos_foreign_judge(chaos);
     return code != EXIT_NOT_LIVE
                ? code
                : complain(chaos->call, code, "the healed cluster does not work: it needs %s",
@@ -226,7 +229,7 @@ int chaos_demand_work(struct chaos *chaos)
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
     int code = read_keys(chaos, chaos_patience_ms(chaos));
-    code = code == EXIT_NOT_LIVE ? chaos_foreign_judge(chaos, code) : code;
+    code = code == EXIT_NOT_LIVE ? chaos_foreign_judge(chaos) : code;
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 

@@ -46,6 +46,7 @@ struct chaos {
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
     uint64_t test_seq;                       /* of the last event before the latest test */
     char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (chaos_foreign.h); "" = none */
+    bool is_excused;                         /* that fault can explain a standstill */
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */

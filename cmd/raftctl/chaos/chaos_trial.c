@@ -70,7 +70,7 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     chaos_guard_end(&chaos->guard);
     const char *why =
         outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
-    int code = chaos_foreign_judge(chaos, outcome == WRONG ? EXIT_USAGE : EXIT_NOT_LIVE);
+    int code = outcome == WRONG ? EXIT_USAGE : chaos_foreign_judge(chaos);
     complain(
         chaos->call, code, "no fault was made, because %s%s", why,
         code == EXIT_INCONCLUSIVE
