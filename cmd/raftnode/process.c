@@ -124,7 +124,7 @@ static bool is_log_readable(const struct node_options *options)
 }
 
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
- * a supervisor and other voters that have the data, and replaces no learner. */
+ * a supervisor and other voters that have the data, and replaces only a voter. */
 static void add_advice(const struct node_options *options, enum raft_error error)
 {
     size_t used = strlen(parts.message);
@@ -138,7 +138,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
     } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || options->table == NULL ||
                has_lost_commit(options)) {
         return;
-    } else if (parts.self != NULL && parts.self->member == RAFT_SPEC_LEARNER) {
+    } else if (parts.self != NULL && parts.self->member != RAFT_SPEC_VOTER) {
         (void)snprintf(end, room, "; put its newest data back, or move it away and start n%u empty",
                        options->id);
     } else if (has_other_voter(options->id)) {
@@ -151,8 +151,9 @@ static void add_advice(const struct node_options *options, enum raft_error error
                        is_alone ? " (or begin anew: raftctl down, then up --fresh)" : "");
     } else {
         (void)snprintf(end, room,
-                       "; put its newest data back%s (or run raftctl start n%u --accept-loss)",
-                       copy, options->id);
+                       "; put its newest data back%s (or run raftctl start n%u --accept-loss)%s",
+                       copy, options->id,
+                       is_alone ? ". An older copy also starts after raftctl down and up" : "");
     }
 }
 

@@ -245,9 +245,33 @@ assert_write_is_kept() {
   run -1 raftctl start n1
   assert_output --partial "n1 has forgotten what it promised"
   assert_output --partial "raftctl start n1 --accept-loss"
+  assert_output --partial "also starts after raftctl down and up"
   run -5 raftctl start n1 --accept-loss
   assert_output --partial "The data of n1 is an older copy"
   raftctl start n1 --accept-loss --yes
+  assert_equal "$(raftctl get colour)" red
+}
+
+@test "an only voter goes on with an older copy when the learner that is ahead is emptied" {
+  cluster_up 1 --timing fast
+  raftctl member add --learner
+  must_put colour red
+  raftctl stop n1
+  cp -a "$(folder n1)" "$CLUSTER_HOME/copy"
+  raftctl start n1
+  must_put colour green
+  wait_for converged
+  raftctl stop n1
+  rm -r "$(folder n1)"
+  mv "$CLUSTER_HOME/copy" "$(folder n1)"
+  run -1 raftctl start n1
+  run -5 raftctl start n1 --accept-loss
+  assert_output --partial "first empty each node that is ahead"
+  raftctl stop n2
+  rm -r "$(folder n2)"
+  raftctl start n2
+  raftctl start n1 --accept-loss --yes
+  wait_for leader
   assert_equal "$(raftctl get colour)" red
 }
 

@@ -184,6 +184,10 @@ static void accept_loss_names_what_is_lost(void **state)
            "many entries when it ran last. They were committed up to entry 8. Mark the cluster");
     expect_part("`raftctl start n3` is enough", true);
     expect_part("raftnode --accept-loss", false);
+    ANSWERS("[{'last':5,'lost':0,'term':2}]"); /* older copies */
+    expect(5, "start n3 --accept-loss", "move the folder of n3 away and start it");
+    ANSWERS("[{'last':5,'lost':0,'term':3}]");
+    expect(5, "start n3 --accept-loss", "move the folder of n3 away and start it");
     ANSWERS("[{'last':5,'lost':8,'term':3}]");
     expect(5, "start n3 --accept-loss",
            "6 to 9. n1 had as many entries when it ran last. They were committed up to entry 9.");

@@ -12,7 +12,8 @@ struct loss {
     uint64_t last;
     uint64_t lost_last;
     bool is_unknown; /* lost_last is only a lower bound */
-    bool is_older;   /* the store is whole, but from a term before the node's newest promise */
+    bool is_whole;   /* the store knows of no loss; only the node's promise shows one */
+    bool is_older;   /* it is whole, but from a term before the node's newest promise */
 };
 
 /* Asks raftnode what the store of a stopped node has lost. */
@@ -29,8 +30,8 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     loss->last = (uint64_t)raft_json_integer(found, "last", 0);
     int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
-    loss->is_older = lost >= 0 && (uint64_t)lost <= loss->last && node->has_record &&
-                     node->node.promised_term > term;
+    loss->is_whole = lost >= 0 && (uint64_t)lost <= loss->last;
+    loss->is_older = loss->is_whole && node->has_record && node->node.promised_term > term;
     loss->is_unknown = lost < 0 || loss->is_older;
     loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
     /* The store may not know its newest lost entry. The status table has the last index that the
@@ -72,16 +73,21 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     }
 }
 
-/* Names a node from which the entries may still be recovered. */
+/* Names a node from which the entries may still be recovered. A copy needs the vote of each member
+ * (node/copies.c), and a learner that is ahead refuses it. */
 static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->has_record && node->id != id && node->node.last >= loss->lost_last) {
+            bool is_learner = call->view->voters == 1 && !raft_view_is_voter(node);
             call_warn(call,
                       "n%u may have these entries. To keep them, see member replace and --recover "
-                      "in raftctl-troubleshooting(7)",
-                      node->id);
+                      "in raftctl-troubleshooting(7)%s",
+                      node->id,
+                      is_learner ? ". To go on without them, first empty each node that is ahead: "
+                                   "stop it, move its folder away and start it"
+                                 : "");
             return;
         }
     }
@@ -135,7 +141,10 @@ void accept_loss(struct call *call)
     describe_loss(call, id, &loss, question, sizeof question);
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
-    if (is_needless) {
+    if (is_needless && loss.is_whole) {
+        call_warn(call, "n%u leads and can send its log: move the folder of n%u away and start it",
+                  leader->id, id);
+    } else if (is_needless) {
         call_warn(call,
                   "n%u leads and can send its log, so `raftctl start n%u` is enough. If that "
                   "fails, move the folder of n%u away first",
