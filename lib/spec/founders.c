@@ -20,7 +20,7 @@ bool raft_founders_can_split(const struct raft_spec *spec)
     }
     uint32_t needed = spec->founders_count / 2 + 1;
     uint32_t lost_voters = needed > learning_founders ? needed - learning_founders : 0;
-    return founders >= needed && 2 * lost_voters < voters;
+    return founders >= needed && 2 * lost_voters <= voters;
 }
 
 raft_id raft_founders_find_removed(const struct raft_spec *spec)

@@ -2,7 +2,7 @@
  *
  * Tells when a cluster needs the rule `founding: all`, and what that rule costs. With `founding:
  * majority`, a majority of empty "founders" (the first members) begins a new cluster. After a
- * change of the members, these may be a minority of the voters.
+ * change of the members, these may be only half of the voters, or fewer.
  */
 #ifndef RAFT_SPEC_FOUNDERS_H
 #define RAFT_SPEC_FOUNDERS_H
@@ -11,8 +11,8 @@
 
 enum { RAFT_FOUNDERS_TEXT = 256 };
 
-/* Whether a majority of the founders can be empty while a majority of the voters has its data. A
- * removed node does not run, and a node that joins counts as a voter. */
+/* Whether a majority of the founders can be empty while half of the voters or more have their data.
+ * A removed node does not run, and a node that joins counts as a voter. */
 bool raft_founders_can_split(const struct raft_spec *spec);
 
 /* Returns a founder that was removed; 0 = none. */

@@ -269,7 +269,7 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
 }
 
-@test "export: founding is all only if a minority of the voters could found a cluster" {
+@test "export: founding is all only if half of the voters or fewer could found a cluster" {
   printf '%s\n' 'nodes: 3' 'http_token: secret' > three.yaml
   raftctl up -f three.yaml -d --timing fast
   raftctl member replace n3 --force # also if a node stalls
@@ -282,6 +282,15 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   assert_output --partial "the cluster has grown, so founding is all"
   assert_output --partial "n3 was removed, so with all, empty nodes begin no cluster. To begin one, set founding to majority"
   assert_equal "$(for name in replaced containers grown; do founding "$name"; done | xargs)" "majority majority all"
+}
+
+@test "export --update: containers get founding all with a warning if a founder was removed" {
+  printf '%s\n' 'name: shop' 'nodes: 3' 'http_token: secret' > three.yaml
+  raftctl export compose -f three.yaml -o containers
+  run -0 raftctl export compose -f three.yaml -o containers --update --image raftctl
+  refute_output --partial founding
+  run -0 raftctl export compose -f <(sed s/3/2/ three.yaml) -o containers --update --image raftctl
+  assert_output --partial "founding is all, the default for containers. The founder n3 was removed"
 }
 
 @test "export --update: a single founder that has grown is restored with --recover" {

@@ -11,7 +11,7 @@
 
 #include "spec/founders.h"
 
-static void only_a_minority_of_the_voters_splits_a_cluster(void **state)
+static void at_most_half_of_the_voters_split_a_cluster(void **state)
 {
     static const struct {
         const char *members; /* of n1, n2, ..: voter, learner, joining, gone, or - = not listed */
@@ -19,10 +19,10 @@ static void only_a_minority_of_the_voters_splits_a_cluster(void **state)
         bool can_split;
         raft_id removed;
     } rows[] = {{"vvv", 3, false, 0},   {"vvgv", 3, false, 3},  {"vv-v", 3, false, 3},
-                {"vvvv", 3, false, 0},  {"vvvvv", 3, true, 0},  {"vvvvj", 3, true, 0},
+                {"vvvv", 3, true, 0},   {"vvvvv", 3, true, 0},  {"vvvvj", 3, true, 0},
                 {"vvvll", 3, false, 0}, {"vvgvvv", 3, true, 3}, {"vggvvvv", 3, false, 2},
-                {"vvl", 3, false, 0},   {"vvlv", 3, true, 0},   {"vll", 3, true, 0},
-                {"vv", 1, false, 0},    {"vvv", 1, true, 0},    {"lv", 1, true, 0},
+                {"vvl", 3, true, 0},    {"vvlv", 3, true, 0},   {"vll", 3, true, 0},
+                {"vv", 1, true, 0},     {"vvv", 1, true, 0},    {"lv", 1, true, 0},
                 {"gvvv", 1, false, 1},  {"vvj", 3, false, 0},   {"vl", 2, false, 0}};
     static struct raft_spec spec; /* large */
     (void)state;
@@ -51,7 +51,7 @@ static void only_a_minority_of_the_voters_splits_a_cluster(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_minority_of_the_voters_splits_a_cluster),
+        cmocka_unit_test(at_most_half_of_the_voters_split_a_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,7 +67,7 @@ void export_check_hosts(struct export_plan *plan);
  * Refuses what its nodes could not follow. */
 void export_continue(struct export_plan *plan, const struct export_format *format);
 
-/* Changes founding from "majority" to "all" if a minority of the voters could found a cluster.
+/* Changes founding from "majority" to "all" if at most half of the voters could found a cluster.
  * has_grown: the caller knows that a node has joined, which the plan may not list. */
 void export_tighten_founding(struct export_plan *plan, bool has_grown);
 

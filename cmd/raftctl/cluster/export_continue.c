@@ -58,15 +58,20 @@ void export_tighten_founding(struct export_plan *plan, bool has_grown)
     }
     /* A cluster file does not say which nodes vote, so an update cannot count them. */
     bool is_needed = plan->is_update ? has_grown : raft_founders_can_split(spec);
+    raft_founders_explain_all(spec, cost);
+    if (plan->is_update && !plan->has_founding && spec->founding == RAFT_FOUNDING_ALL &&
+        cost[0] != '\0' && (has_grown || spec->founders_count > 1)) {
+        say(plan->call, "warning: %s: founding is all, the default for containers%s", plan->source,
+            cost);
+    }
     if (!is_needed || spec->founding != RAFT_FOUNDING_MAJORITY) {
         return;
     }
     spec->founding = RAFT_FOUNDING_ALL;
-    raft_founders_explain_all(spec, cost);
     if (plan->has_founding || !plan->is_update || cost[0] != '\0') {
         say(plan->call,
-            "warning: %s: %s, so founding is all and not majority. Otherwise a minority of lost "
-            "disks could found a second cluster%s",
+            "warning: %s: %s, so founding is all and not majority. Otherwise a loss of at most "
+            "half of the disks could found a second cluster%s",
             plan->source, has_grown ? "the cluster has grown" : "a founder is no voter", cost);
     }
 }
