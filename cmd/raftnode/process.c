@@ -16,6 +16,7 @@
 #include "options.h"
 #include "parts.h"
 #include "server/differences.h"
+#include "spec/paths.h"
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 
@@ -211,10 +212,8 @@ static int run_check(struct node_options *options)
 static int accept_loss(struct node_options *options)
 {
     struct raft_shm_node record = {.id = 0};
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/data.mdb", options->data); /* the log's file */
     enum raft_error error = open_table(options, &parts);
-    bool lacks_log = access(path, F_OK) != 0;
+    bool lacks_log = !raft_paths_has_log(options->data);
     if (error == RAFT_OK && options->table == NULL) { /* With --table, raftctl has warned. */
         copy_warn_of_loss(options->data, "accept-loss");
     }

@@ -9,13 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/text.h"
 #include "log/folder.h"
 #include "node/sessions.h"
 #include "parts.h"
+#include "spec/paths.h"
 
 /* Does the store in this folder have no entry, term or vote? It may belong to any node. */
 static bool is_unused(const char *data)
@@ -33,10 +33,8 @@ static bool is_unused(const char *data)
  * out nodes in memory and nodes of earlier versions. A supervisor notices a lost log itself. */
 static void warn_of_empty_folder(const struct node_options *options, const struct raft_spec *spec)
 {
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/data.mdb", options->data);
     bool lacks_ids = options->config != NULL || (options->start != NULL && options->table == NULL);
-    if (lacks_ids && spec->nodes_count > 1 && access(path, F_OK) != 0) {
+    if (lacks_ids && spec->nodes_count > 1 && !raft_paths_has_log(options->data)) {
         (void)fprintf(stderr,
                       "raftnode: warning: %s has no log, and with %s this node votes at once. If "
                       "it has lost its data, the cluster can lose acknowledged writes: let it run "

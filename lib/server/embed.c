@@ -238,7 +238,7 @@ static enum raft_error make_directory(const char *path, const char *field, char 
                           "%s: cannot write in %s: %s", field, path, strerror(code));
 }
 
-static enum raft_error open_log(const struct raft_server_config *config,
+static enum raft_error open_log(const struct raft_server_config *config, const char *path,
                                 struct raft_server_parts *parts, char *message,
                                 size_t message_bytes)
 {
@@ -247,8 +247,6 @@ static enum raft_error open_log(const struct raft_server_config *config,
     if (error != RAFT_OK || parts->options.log != NULL) {
         return error;
     }
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/log", config->working_dir); /* fits: see open_server() */
     error = make_directory(path, parts->names->directory, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
@@ -349,12 +347,12 @@ static enum raft_error open_server(const struct raft_server_config *config,
                               parts->names->directory);
     }
     parts->cluster = raft_hash_bytes(RAFT_HASH_SEED, config->cluster, strlen(config->cluster));
-    error = open_log(config, parts, message, message_bytes);
+    (void)snprintf(log, sizeof log, "%s/log", config->working_dir); /* shorter than error_file */
+    error = open_log(config, log, parts, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
     fill_parts(config, parts);
-    (void)snprintf(log, sizeof log, "%s/log", config->working_dir);
     bool is_recovering = raft_directory_is_recovering(log, warning, sizeof warning);
     if (is_recovering) {
         parts->options.node.founding = RAFT_FOUNDING_NEVER;

@@ -108,6 +108,13 @@ void raft_paths_node_data(const struct raft_paths *paths, raft_id id, char *path
     snprintf(path, bytes, "%s/n%u", paths->data, id);
 }
 
+bool raft_paths_has_log(const char *folder)
+{
+    char path[PATH_MAX + 16];
+    snprintf(path, sizeof path, "%s/data.mdb", folder);
+    return access(path, F_OK) == 0;
+}
+
 void raft_paths_node_log(const struct raft_paths *paths, raft_id id, char *path, size_t bytes)
 {
     snprintf(path, bytes, "%s/n%u.log", paths->data, id);

@@ -71,6 +71,8 @@ void raft_paths_lock(const struct raft_paths *paths, char *path, size_t bytes);
 void raft_paths_spec(const struct raft_paths *paths, char *path, size_t bytes);
 void raft_paths_node_data(const struct raft_paths *paths, raft_id id, char *path, size_t bytes);
 void raft_paths_node_log(const struct raft_paths *paths, raft_id id, char *path, size_t bytes);
+/* Whether a raftnode's data folder has the file of its log. False: errno has the reason. */
+bool raft_paths_has_log(const char *folder);
 /* data/nID.new: exists until the node is first ready. Meanwhile it may create an empty store. */
 void raft_paths_node_new(const struct raft_paths *paths, raft_id id, char *path, size_t bytes);
 /* data/start.json: the start states of the nodes, if a file described any (start_state.h). */

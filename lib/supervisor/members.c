@@ -71,10 +71,8 @@ static raft_id find_unused_id(const struct raft_supervisor *supervisor)
 {
     for (raft_id id = supervisor->spec.next_id;; id++) {
         char folder[PATH_MAX];
-        char store[PATH_MAX + 16];
         raft_paths_node_data(&supervisor->paths, id, folder, sizeof folder);
-        snprintf(store, sizeof store, "%s/data.mdb", folder);
-        bool is_used = access(store, F_OK) == 0;
+        bool is_used = raft_paths_has_log(folder);
         for (uint32_t i = 0; i < supervisor->children_count && !is_used; i++) {
             struct raft_shm_node record;
             is_used = raft_child_read(supervisor, &supervisor->children[i], &record) &&

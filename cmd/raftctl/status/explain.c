@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "spec/recipe.h"
 #include "status/status_table.h"
@@ -56,8 +55,7 @@ static bool is_store_gone(const struct call *call, raft_id id)
 {
     char path[PATH_MAX];
     raft_paths_node_data(&call->paths, id, path, sizeof path);
-    append(path, sizeof path, "/data.mdb");
-    return access(path, F_OK) != 0 && errno == ENOENT;
+    return !raft_paths_has_log(path) && errno == ENOENT;
 }
 
 /* Prints why a node is down, unless the node `explained` (may be NULL) has the same failure. */
