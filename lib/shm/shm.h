@@ -54,7 +54,7 @@ struct raft_shm_node {
     uint64_t written;           /* when this record was published */
     uint64_t heard;             /* when the leader was last heard; 0 = never */
     uint64_t election_deadline; /* follower, candidate; 0 = none */
-    uint64_t promised_term;     /* published before a vote or acknowledgement is sent: */
+    uint64_t promised_term;     /* published before a vote, acknowledgement or leader's commit: */
     uint64_t promised_index;    /* the state after a restart must be at least this */
     raft_id promised_vote;
     uint32_t exit_reason; /* enum raft_shm_exit, set before the process ends by itself */
