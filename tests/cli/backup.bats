@@ -275,8 +275,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl down
   raftnode --spec "$SPEC" --id 1 --data "$DATA" 2> log 3>&- &
   LOAD=$!
-  until grep -F "n2 is no founder, and founding is majority" log; do kill -0 "$LOAD"; poll_pause; done
-  grep -F "Set founding to all. With all, a restore needs raftnode --recover" log
+  until grep -F "Set founding to all. With all, a restore needs raftnode --recover" log; do kill -0 "$LOAD"; poll_pause; done
+  grep -F "n2 is no founder, and founding is majority" log
 }
 
 @test "backup: root recovers for the owner of the folder above" {

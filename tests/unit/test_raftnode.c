@@ -316,7 +316,7 @@ static void a_copy_has_all_entries_the_commit_index_and_another_folder_id(void *
 static const struct failed_start {
     enum raft_error error; /* RAFT_OK: an assertion fails */
     bool has_supervisor;
-    uint32_t voters; /* that the node knew before; 0 = it has not run */
+    uint32_t voters; /* so many nodes of cluster.json vote; n4 is the first */
     bool has_lost_commit;
     int exit_code;
     const char *end; /* a part of its output */
@@ -324,11 +324,9 @@ static const struct failed_start {
 
 static enum raft_error fail_to_prepare(const struct node_options *given, struct parts *opened)
 {
-    const struct raft_shm_node record = {
-        .id = 4, .config = {2, {{4, VOTER}, {7, failed_start->voters == 2 ? VOTER : LEARNER}}}};
     ((struct node_options *)given)->table = failed_start->has_supervisor ? "table" : NULL;
-    if (failed_start->voters != 0) {
-        raft_shm_node_write(opened->shm, opened->self->slot, &record);
+    for (uint32_t i = failed_start->voters; i < opened->spec.nodes_count; i++) {
+        opened->spec.nodes[i].member = RAFT_SPEC_LEARNER;
     }
     errno = 0;
     ASSERT(failed_start->error != RAFT_OK);
@@ -353,11 +351,12 @@ static int run_child(char *spec, char *data, const char *output)
 static void a_failed_start_gives_only_advice_that_can_work(void **state)
 {
     static const struct failed_start rows[] = {
-        {RAFT_VERSION, false, 0, false, 65, "the version of raftctl that wrote its data\n"},
+        {RAFT_VERSION, false, 2, false, 65, "the version of raftctl that wrote its data\n"},
         {RAFT_VERSION, true, 2, false, 65, "the version of raftctl that wrote its data\n"},
         {RAFT_CORRUPT, false, 2, false, 65, "raftnode: why\n"},
         {RAFT_IO, true, 2, false, 74, "raftnode: why\n"},
-        {RAFT_CORRUPT, true, 0, false, 65, "replace n4 (without a majority, see --recover"},
+        {RAFT_CORRUPT, true, 0, false, 65, "move it away and start n4 empty"},
+        {RAFT_CORRUPT, true, 2, false, 65, "replace n4 (without a majority, see --recover"},
         {RAFT_FOREIGN, true, 2, false, 65, "raftctl member replace n4"},
         {RAFT_CORRUPT, true, 1, false, 65, "back, or see --recover"}, /* It has no log. */
         {RAFT_CORRUPT, true, 2, true, 65, "raftnode: why\n"},
