@@ -187,8 +187,8 @@ static void choose_snapshots(const struct node_options *options, const struct ra
     }
 }
 
-/* Forbids a founding in a folder that waits for its recovered data. Warns of a rule by which half
- * of the voters can found: a restore by an edited file needs it, so it is not changed. */
+/* Prevents founding while --recover is unfinished. Warns if at most half of the voters could found
+ * a cluster. It keeps that setting, because a restore may need it. */
 static void check_founding(const struct node_options *options, const struct raft_spec *spec,
                            struct raft_node_options *node)
 {

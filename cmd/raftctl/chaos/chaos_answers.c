@@ -164,7 +164,7 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
         answers->write_after = 0;
         key->reread_after = operation->done;
     }
-    /* A refused cas shows too little: a node may refuse it without its log. */
+    /* Only a successful cas proves progress: a node can refuse one without writing to its log. */
     if (operation->action == RAFT_HISTORY_CAS && operation->call > answers->cas_after) {
         answers->cas_after = 0;
     }

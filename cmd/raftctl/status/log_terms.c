@@ -75,7 +75,7 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
     }
 }
 
-/* Do no entries mean that none was read in the messages, and not that the log is empty? */
+/* Whether an empty list means "no entry was seen in messages", and not "the log is empty". */
 static bool is_unread(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
