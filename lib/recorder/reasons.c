@@ -315,15 +315,25 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     const struct raft_view *view = present->view;
     const struct raft_view_node *first = NULL;
     bool has_timers = true;
+    bool has_repairing = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         has_timers &= !raft_view_is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
         bool waits = raft_view_is_up(node) && node->has_record && raft_view_is_voter(node) &&
                      (view->frozen || !node->frozen) && node->node.election_deadline != 0 &&
                      node->node.election_deadline < NEVER;
-        if (waits && (!first || node->node.election_deadline < first->node.election_deadline)) {
+        bool repairs = raft_view_is_up(node) && raft_view_is_voter(node) && node->node.lost != 0;
+        has_repairing |= repairs;
+        if (waits && !repairs &&
+            (!first || node->node.election_deadline < first->node.election_deadline)) {
             first = node;
         }
+    }
+    if (first == NULL && has_repairing) {
+        reason->kind = RAFT_REASON_NODES;
+        SAY("No leader is heard, and a repairing node starts no election.");
+        MORE("If no node has the lost entries, see --accept-loss in raftctl-troubleshooting(7).");
+        return true;
     }
     if (first == NULL) {
         reason->kind = RAFT_REASON_STARTING;

@@ -103,6 +103,10 @@ static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
     elections.leader.ending =
         (struct raft_ending){.kind = RAFT_ENDING_STEPPED_DOWN, .reason = RAFT_STEP_DOWN_QUORUM};
     expect(RAFT_REASON_TIMEOUT, "n1 has stopped leading term 2. No majority answers");
+    nodes[3].node.lost = 9;
+    expect(RAFT_REASON_TIMEOUT, "n2 starts");
+    nodes[1].node.lost = nodes[2].node.lost = nodes[4].node.lost = 9;
+    expect(RAFT_REASON_NODES, "starts no election. If no node has the lost entries, see --accept");
 }
 
 static void without_a_timer_no_election_is_announced(void **state)
