@@ -151,10 +151,9 @@ static void add_advice(const struct node_options *options, enum raft_error error
         (void)snprintf(end, room, "; put its newest data back%s%s", copy,
                        is_alone ? " (or begin anew: raftctl down, then up --fresh)" : "");
     } else {
-        (void)snprintf(end, room,
-                       "; put its newest data back%s (or run raftctl start n%u --accept-loss)%s",
-                       copy, options->id,
-                       is_alone ? ". An older copy also starts after raftctl down and up" : "");
+        (void)snprintf(
+            end, room, "; put its newest data back%s (or run raftctl start n%u --accept-loss)%s",
+            copy, options->id, is_alone ? ". An older copy starts after down and up" : "");
     }
 }
 

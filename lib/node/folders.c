@@ -224,8 +224,8 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
 {
     char why[RAFT_NODE_WAIT_TEXT];
     (void)snprintf(why, sizeof why,
-                   "the leader n%u lacks entry %llu, which is committed here: the cluster has lost "
-                   "writes. Keep this data folder, and see raftctl-hosts(7)",
+                   "the leader n%u lacks entry %llu, which is committed here: writes are lost. "
+                   "Keep the data; see raftctl-hosts(7)",
                    leader, (unsigned long long)index);
     if (node->folders.label.folder != 0) {
         NOTIFY(node, failed, RAFT_CORRUPT, why);

@@ -131,8 +131,8 @@ void raft_node_later_check_leader(struct raft_native *node, const struct raft_pe
         return;
     }
     (void)snprintf(why, sizeof why,
-                   "another node leads the same term: n%u, in term %llu. Some node runs on old "
-                   "data. Keep all data folders, and see raftctl-hosts(7)",
+                   "another node leads the same term: n%u, in term %llu. Some data is old. "
+                   "Keep all data; see raftctl-hosts(7)",
                    packet->from, (unsigned long long)node->term);
     NOTIFY(node, failed, RAFT_CORRUPT, why);
 }

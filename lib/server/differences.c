@@ -28,6 +28,7 @@
 #include "raft/config.h"
 #include "server/internal.h"
 #include "shm/event_text.h"
+#include "shm/notes.h"
 
 enum { KEY_DROPS = 3 }; /* so many dropped messages show that the others have another key */
 
@@ -169,12 +170,12 @@ static uint64_t read_folder_id(const struct raft_server *server)
 static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
+    struct raft_node_status status;
     bool is_commit_lost = error == RAFT_CORRUPT;
     if (server->stopping) {
         return;
     }
     if (is_commit_lost && is_edited(server)) {
-        struct raft_node_status status;
         raft_node_status(server->node, &status);
         server->publisher.contradicted =
             (struct raft_last){.index = status.core.commit, .term = status.core.term};
@@ -188,6 +189,11 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         return;
     }
     if (is_commit_lost) {
+        char text[RAFT_ERROR_TEXT];
+        raft_node_status(server->node, &status);
+        raft_text_format(text, sizeof text, "n%u has ended: %s", server->publisher.record.id, why);
+        (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
+                                  status.core.role == RAFT_ROLE_LEADER ? 1 : 0, text);
         write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,

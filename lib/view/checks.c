@@ -230,6 +230,18 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
     }
 }
 
+/* Fails a check if a node has ended because a leader contradicted it. The leader may be gone before
+ * any command has seen it. */
+static void check_contradictions(struct raft_live *live, const struct raft_shm *shm)
+{
+    char text[RAFT_SHM_NOTE_BYTES];
+    for (uint32_t i = 0; i < 2; i++) {
+        if (raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, i, text) > 0) {
+            raft_live_found(live, i == 0 ? RAFT_LIVE_COMPLETENESS : RAFT_LIVE_ELECTION, text);
+        }
+    }
+}
+
 /* Reads the nodes before the events, because the table keeps only their newest marks. */
 void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
@@ -249,6 +261,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         check_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
     check_events(checks, shm, last_seq);
+    check_contradictions(checks->live, shm);
     if (is_remote(shm)) {
         check_leaders_of_one_term(checks->live, shm);
     }

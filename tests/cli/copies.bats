@@ -100,7 +100,7 @@ assert_write_is_kept() {
   for i in {1..20}; do must_put "k$i" "v$i"; done
   raftctl start "$HOLDER" || true # It may end before the command returns.
   wait_for down "$HOLDER"
-  assert_regex "$(raftctl logs "$HOLDER")" "which is committed here: the cluster has lost writes"
+  assert_regex "$(raftctl logs "$HOLDER")" "which is committed here: writes are lost"
   # The refusal holds without any leader, until the log is another one.
   raftctl kill "$COPIED" "$BEHIND"
   run -1 raftctl start "$HOLDER"
@@ -111,6 +111,8 @@ assert_write_is_kept() {
   raftctl start all
   wait_for converged
   assert [ ! -e "$(folder "$HOLDER")/commit_lost" ]
+  run -10 raftctl check
+  assert_output --regexp "leader_completeness +FAILED"
 }
 
 @test "moved folders vote if all nodes run, or with copies: trust" {
@@ -245,7 +247,7 @@ assert_write_is_kept() {
   run -1 raftctl start n1
   assert_output --partial "n1 has forgotten what it promised"
   assert_output --partial "raftctl start n1 --accept-loss"
-  assert_output --partial "also starts after raftctl down and up"
+  assert_output --partial "An older copy starts after down and up"
   run -5 raftctl start n1 --accept-loss
   assert_output --partial "The data of n1 is an older copy"
   raftctl start n1 --accept-loss --yes
@@ -260,13 +262,14 @@ assert_write_is_kept() {
   cp -a "$(folder n1)" "$CLUSTER_HOME/copy"
   raftctl start n1
   must_put colour green
-  wait_for converged
+  wait_for converged # It ignores a learner.
+  until [[ $(raftctl status n2 -o log) == *-"$(raftctl status n1 -o commit)" ]]; do poll_pause; done
   raftctl stop n1
   rm -r "$(folder n1)"
   mv "$CLUSTER_HOME/copy" "$(folder n1)"
   run -1 raftctl start n1
   run -5 raftctl start n1 --accept-loss
-  assert_output --partial "first empty each node that is ahead"
+  assert_output --partial "first empty each learner that is ahead"
   raftctl stop n2
   rm -r "$(folder n2)"
   raftctl start n2

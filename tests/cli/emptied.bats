@@ -123,6 +123,8 @@ await_vote() {
   assert_output --regexp "the leader n[12] lacks entry [0-9]+, which is committed here"
   run raftctl status n3
   assert_output --partial "exit 65"
+  run -10 raftctl check
+  assert_output --regexp "leader_completeness +FAILED"
 }
 
 @test "the last store is named, and the manual's commands recover from it" {

@@ -180,7 +180,7 @@ await_stored() {
   run -65 "$raftnode" --data "$CLUSTER_HOME/data/default/n1" --backup "$CLUSTER_HOME/file"
   assert_output --partial "the journal is missing or damaged"
   run -5 raftctl start n1 --accept-loss
-  assert_output --regexp "any entries after [0-9]+ are lost. The cluster has committed entries up to"
+  assert_output --regexp "any entries after [0-9]+ are lost. The cluster has committed entries at least up to"
   run -0 raftctl start n1 --accept-loss --yes
   wait_for leader=n1
   assert_equal "$(raftctl get first)" kept

@@ -185,21 +185,22 @@ static void accept_loss_names_what_is_lost(void **state)
     expect_part("`raftctl start n3` is enough", true);
     expect_part("raftnode --accept-loss", false);
     ANSWERS("[{'last':5,'lost':0,'term':2}]"); /* older copies */
-    expect(5, "start n3 --accept-loss", "move the folder of n3 away and start it");
+    expect(5, "start n3 --accept-loss", "move the folder of n3 away, then run raftctl start n3");
     ANSWERS("[{'last':5,'lost':0,'term':3}]");
-    expect(5, "start n3 --accept-loss", "move the folder of n3 away and start it");
+    expect(5, "start n3 --accept-loss", "move the folder of n3 away, then run raftctl start n3");
     ANSWERS("[{'last':5,'lost':8,'term':3}]");
     expect(5, "start n3 --accept-loss",
            "6 to 9. n1 had as many entries when it ran last. They were committed up to entry 9.");
     ANSWERS("[{'last':5,'lost':12,'term':3}]");
-    expect(5, "start n3 --accept-loss", "6 to 12. They were committed up to entry 10. Continue");
+    expect(5, "start n3 --accept-loss", "6 to 12. They were committed at least up to entry 10.");
+    expect_part("n1 may have the entries up to 10. To keep them, start it before n3", true);
     ANSWERS("[{'last':10,'lost':11,'term':3}]");
     expect(5, "start n3 --accept-loss", "11 to 11. None of them is known to be committed.");
     ANSWERS("[{'last':9,'lost':9,'term':3}]");
     expect(1, "start n3 --accept-loss", "n3 has lost no entries");
     ANSWERS("[{'last':9,'lost':null,'term':3}]");
     expect(5, "start n3 --accept-loss",
-           "after 9 are lost. The cluster has committed entries up to 10.");
+           "after 9 are lost. The cluster has committed entries at least up to 10.");
     expect(0, "start n3 --accept-loss --yes",
            "raftnode --accept-loss: change the log of n3\nctl {'verb':'start'");
 }

@@ -43,7 +43,13 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     raft_json_free(&lines);
 }
 
-/* Appends to the question which nodes may have the entries, and which entries were committed. */
+static bool is_only_voter(const struct call *call, raft_id id)
+{
+    return call->view->voters == 1 && raft_view_is_voter(raft_view_find(call->view, id));
+}
+
+/* Appends to the question which nodes may have the entries, and which entries were committed. A
+ * node that restarts without its entries shows a lower commit index than before. */
 static void describe_loss(const struct call *call, raft_id id, const struct loss *loss, char *text,
                           size_t bytes)
 {
@@ -59,11 +65,13 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
         }
     }
     if (committed > loss->last && loss->is_unknown) {
-        append(text, bytes, " The cluster has committed entries up to %" PRIu64 ".", committed);
+        append(text, bytes, " The cluster has committed entries at least up to %" PRIu64 ".",
+               committed);
     } else if (committed > loss->last) {
-        append(text, bytes, " They were committed up to entry %" PRIu64 ".",
+        append(text, bytes, " They were committed %sup to entry %" PRIu64 ".",
+               committed < loss->lost_last ? "at least " : "",
                committed < loss->lost_last ? committed : loss->lost_last);
-    } else if (call->view->voters == 1 && raft_view_is_voter(raft_view_find(call->view, id))) {
+    } else if (is_only_voter(call, id)) {
         append(text, bytes, " n%u is the only voter, so what it had stored counts as committed.",
                id);
     } else { /* The table does not know the commits from before `down`. */
@@ -73,23 +81,33 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     }
 }
 
-/* Names a node from which the entries may still be recovered. A copy needs the vote of each member
+/* Names the node that may have the most of the lost entries. A copy needs the vote of each member
  * (node/copies.c), and a learner that is ahead refuses it. */
 static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
 {
+    const struct raft_view_node *holder = NULL;
+    uint64_t last = loss->last;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        if (node->has_record && node->id != id && node->node.last >= loss->lost_last) {
-            bool is_learner = call->view->voters == 1 && !raft_view_is_voter(node);
-            call_warn(call,
-                      "n%u may have these entries. To keep them, see member replace and --recover "
-                      "in raftctl-troubleshooting(7)%s",
-                      node->id,
-                      is_learner ? ". To go on without them, first empty each node that is ahead: "
-                                   "stop it, move its folder away and start it"
-                                 : "");
-            return;
+        if (node->has_record && node->id != id && node->node.last > last) {
+            holder = node;
+            last = node->node.last;
         }
+    }
+    if (holder != NULL && last < loss->lost_last && raft_view_is_voter(holder)) {
+        call_warn(call,
+                  "n%u may have the entries up to %" PRIu64 ". To keep them, start it before n%u, "
+                  "with --accept-loss if it has lost entries too",
+                  holder->id, last, id);
+    } else if (holder != NULL) {
+        call_warn(call,
+                  "n%u may have %sthese entries. To keep them, see member replace and --recover "
+                  "in raftctl-troubleshooting(7)%s",
+                  holder->id, last < loss->lost_last ? "some of " : "",
+                  is_only_voter(call, id)
+                      ? ". To go on without them, first empty each learner that is ahead: "
+                        "stop it, move its folder away and start it"
+                      : "");
     }
 }
 
@@ -142,8 +160,10 @@ void accept_loss(struct call *call)
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
     if (is_needless && loss.is_whole) {
-        call_warn(call, "n%u leads and can send its log: move the folder of n%u away and start it",
-                  leader->id, id);
+        call_warn(call,
+                  "n%u leads and can send its log: move the folder of n%u away, then run "
+                  "raftctl start n%u",
+                  leader->id, id, id);
     } else if (is_needless) {
         call_warn(call,
                   "n%u leads and can send its log, so `raftctl start n%u` is enough. If that "
