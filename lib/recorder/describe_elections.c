@@ -89,6 +89,7 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
 {
     static const char *const ends[] = {
         [RAFT_FACT_NOT_LONGER] = "has the same last term, and no more entries.",
+        [RAFT_FACT_EMPTY] = "is empty, so it is less up-to-date.",
         [RAFT_FACT_LOWER_TERM] = "ends with a lower term, so it is less up-to-date.",
         [RAFT_FACT_LOWER_TERM_LONGER] =
             "is longer, but ends with a lower term: the last term counts before the length.",

@@ -69,6 +69,7 @@ enum raft_fact_cause {
 enum raft_fact_logs {
     RAFT_FACT_LOGS_UNKNOWN,
     RAFT_FACT_NOT_LONGER, /* the same term */
+    RAFT_FACT_EMPTY,      /* and that of the candidate is not */
     RAFT_FACT_LOWER_TERM,
     RAFT_FACT_LOWER_TERM_LONGER,
     RAFT_FACT_LONGER, /* the same term */

@@ -75,6 +75,8 @@ static enum raft_fact_logs compare_logs(const struct raft_fact *fact,
     enum raft_fact_logs logs = is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER;
     if (own > other) {
         logs = RAFT_FACT_HIGHER_TERM;
+    } else if (own < other && voter->log.last == 0) {
+        logs = RAFT_FACT_EMPTY;
     } else if (own < other) {
         logs = is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
     }
