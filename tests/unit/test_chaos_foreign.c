@@ -87,6 +87,7 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
         {{.type = RAFT_SHM_EVENT_FREEZE, .a = 1}, true},
         {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 5}, true},
         {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .data.action = RAFT_BREAK_MARK}, false},
+        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .data.action = RAFT_BREAK_DUPLICATE}, false},
     };
     (void)state;
     world.change = write_event_during_the_test;
@@ -94,6 +95,21 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
         event = rows[i].event;
         expect_excuse(rows[i].counts ? "During it: " : NULL);
     }
+}
+
+static void a_delay_of_a_breakpoint_counts_if_it_is_long_or_unknown(void **state)
+{
+    (void)state;
+    event = (struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 6, .data.action = RAFT_BREAK_DELAY};
+    world.change = write_event_during_the_test;
+    expect_excuse("During it: ");
+    view.breaks.list[1] =
+        (struct raft_break){.id = 6, .action = RAFT_BREAK_DELAY, .delay_us = 125000};
+    view.hits[1] = 1;
+    expect_excuse(NULL);
+    view.breaks.list[2] = (struct raft_break){.id = 7, .action = RAFT_BREAK_DELAY, .delay_us = 1};
+    expect_excuse("the breakpoint b6 acts");
 }
 
 static void only_a_severe_link_counts(void **state)
@@ -149,6 +165,7 @@ int main(void)
         TEST(a_bad_link_counts_also_if_it_is_healed_before_the_verdict),
         TEST(a_node_outside_of_the_run_counts_only_without_a_quorum),
         TEST(a_breakpoint_counts_while_it_holds_messages),
+        TEST(a_delay_of_a_breakpoint_counts_if_it_is_long_or_unknown),
         TEST(only_a_severe_link_counts),
         TEST(a_standstill_names_the_request_that_is_missing),
         TEST(a_fault_counts_that_begins_and_ends_during_the_test),

@@ -275,7 +275,14 @@ static void the_trial_blames_no_recipe_if_the_user_has_stopped_the_quorum(void *
     assert_int_equal(run_part(chaos_trial), EXIT_INCONCLUSIVE);
     expect_output("n5 is down, but not by this run, and there is no quorum");
     expect_part("recipe", false);
-    server = (struct server){.mistake = LOSES_SECOND_PUT}; /* No fault excuses a wrong answer. */
+    server = (struct server){.mistake = LOSES_SECOND_PUT}; /* A stale read may stay old. */
+    recipe.is_linearizable = false;
+    assert_int_equal(run_part(chaos_trial), EXIT_INCONCLUSIVE);
+    expect_part("recipe", false);
+    server = (struct server){.mistake = FINDS_ANY_KEY}; /* No fault excuses a wrong answer. */
+    assert_int_equal(run_part(chaos_trial), EXIT_USAGE);
+    server = (struct server){.mistake = LOSES_SECOND_PUT};
+    recipe.is_linearizable = true;
     assert_int_equal(run_part(chaos_trial), EXIT_USAGE);
 }
 

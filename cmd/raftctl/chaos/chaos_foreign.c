@@ -74,13 +74,30 @@ static bool find_link(const struct chaos *chaos, bool counts_mild, char *text)
     return text[0] != 0;
 }
 
+/* Whether a cluster must work although this breakpoint acts. The delays of several breakpoints may
+ * add up, and that of a removed one is not known. */
+static bool is_mild_breakpoint(const struct raft_view *view, uint64_t id, uint32_t action)
+{
+    raft_time delay = 0;
+    bool is_known = false;
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
+        const struct raft_break *one = &view->breaks.list[i];
+        if (one->id != 0 && one->action == RAFT_BREAK_DELAY) {
+            delay += one->delay_us;
+            is_known |= one->id == id;
+        }
+    }
+    return action == RAFT_BREAK_MARK || action == RAFT_BREAK_DUPLICATE ||
+           (is_known && delay <= view->cluster.election_timeout / 4);
+}
+
 /* Only a held or delayed message outlasts its hit. find_event() finds the hits during the test. */
 static bool find_breakpoint(const struct raft_view *view, char *text)
 {
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && text[0] == 0; i++) {
         const struct raft_break *one = &view->breaks.list[i];
         if (one->id != 0 && (one->action == RAFT_BREAK_HOLD || one->action == RAFT_BREAK_DELAY) &&
-            view->hits[i] > one->skip &&
+            !is_mild_breakpoint(view, one->id, one->action) && view->hits[i] > one->skip &&
             (one->count == 0 || view->hits[i] - one->skip < one->count)) {
             append(text, CHAOS_FOREIGN_BYTES,
                    "the breakpoint b%" PRIu64 " acts (%.*s), so the cluster is not healed "
@@ -127,7 +144,7 @@ static bool find_event(const struct chaos *chaos, char *text)
              !is_mild(chaos->call->view, event.a)) ||
             (event.type == RAFT_SHM_EVENT_FREEZE && event.a == 1) ||
             (event.type == RAFT_SHM_EVENT_BREAK && event.node != 0 &&
-             event.data.action != RAFT_BREAK_MARK)) {
+             !is_mild_breakpoint(chaos->call->view, event.a, event.data.action))) {
             raft_shm_event_text(&event, text, CHAOS_FOREIGN_BYTES);
             return true;
         }

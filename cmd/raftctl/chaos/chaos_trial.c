@@ -64,19 +64,20 @@ static enum trial_outcome try_step(struct raft_client *client, struct raft_histo
     return is_done && seen.facts.result == step.result ? AS_EXPECTED : WRONG;
 }
 
+/* may_be_stale: the last answer may be an old value that the recipe allows. */
 static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome outcome,
-                                        const char *lines)
+                                        bool may_be_stale, const char *lines)
 {
     chaos_guard_end(&chaos->guard);
     const char *why =
         outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
-    int code = outcome == WRONG ? EXIT_USAGE : chaos_foreign_judge(chaos);
-    complain(
-        chaos->call, code, "no fault was made, because %s%s", why,
-        code == EXIT_INCONCLUSIVE
-            ? ""
-            : ": a rule of put, get or cas in the recipe is wrong, or the server fails without "
-              "faults (man raftctl-servers)");
+    int code = outcome == WRONG && !may_be_stale ? EXIT_USAGE : chaos_foreign_judge(chaos);
+    code = outcome == WRONG && code == EXIT_NOT_LIVE ? EXIT_USAGE : code;
+    complain(chaos->call, code, "no fault was made, because %s%s", why,
+             code == EXIT_INCONCLUSIVE
+                 ? ""
+                 : ": a rule of put, get or cas in the recipe is wrong, or the server fails "
+                   "(man raftctl-servers)");
     fputs(lines, stderr);
     end_program(code);
 }
@@ -113,7 +114,10 @@ int chaos_trial(struct chaos *chaos)
         raft_text_escape(ask_span(line), shown, sizeof shown);
         append(lines, sizeof lines, "  %s\n", shown);
         if (outcome == WRONG || (outcome == UNANSWERED && now > began + patience_ms)) {
-            exit_with_answers(chaos, outcome, lines);
+            bool may_be_stale = step.action == RAFT_HISTORY_GET &&
+                                step.status != RAFT_HISTORY_ABSENT &&
+                                !chaos->recipe->is_linearizable;
+            exit_with_answers(chaos, outcome, may_be_stale, lines);
         }
         last_step_ms = now;
         i++;
