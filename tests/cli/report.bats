@@ -72,11 +72,19 @@ tell() {
   run -0 tell 'isolate n3' 'put a 1' 'run for 20ms' 'kill n1' 'wipe n2' heal 'start n2' 'run for 600ms' 'start n1' 'run for 300ms'
   assert_output --partial "n2 has lost its entries at indexes 1 to 2"
   assert_output --partial "Index 2 was committed."
+  assert_output --partial "log is empty, so it is less up-to-date."
   refute_output --partial "never committed"
   refute_output --partial "2 of 3 voters run"
   run -0 tell 'disk n2 hold' 'disk n3 full' 'put a 1' 'run for 100ms' 'kill n2' 'start n2' 'run for 10ms'
   assert_output --regexp "n2 and n3 append the entry at index 2 [^ ]+ [^ ]+The disk of n2 hangs. The disk of n3 is full."
   assert_output --partial "n2 has lost its entry at index 2"
+}
+
+@test "a story's page calls a disk slow until its earlier writes have ended" {
+  run -0 tell 'disk n2 200ms' 'disk n3 200ms' 'put a 1' 'run for 20ms' 'disk n2 1ms' 'disk n3 1ms' 'put a 2' \
+    'run for 220ms' 'put a 3' 'run for 20ms'
+  assert_output --regexp "n2 and n3 append the entry at index 3 [^ ]+ [^ ]+The disk of n2 is slow."
+  assert_output --partial "n2 and n3 store the entry at index 4"
 }
 
 @test "a story's page does not call a network whole that loses or holds messages" {

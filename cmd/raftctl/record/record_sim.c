@@ -56,10 +56,12 @@ static void record_clock(struct record_sim *sim, const struct raft_sim_process *
     }
 }
 
-static const char *name_disk_trouble(const struct raft_sim_disk *disk)
+/* Updates *is_slow. A disk stays slow while a new write would wait long for the earlier ones. */
+static const char *name_disk_trouble(const struct raft_sim_disk *disk, bool *is_slow)
 {
-    bool is_slow = disk->latency_max > disk->sim->options.disk_max;
-    return disk->held ? "hangs" : disk->full ? "is full" : is_slow ? "is slow" : NULL;
+    raft_time usual = disk->sim->options.disk_max;
+    *is_slow = disk->latency_max > usual || (*is_slow && disk->busy_until > disk->sim->now + usual);
+    return disk->held ? "hangs" : disk->full ? "is full" : *is_slow ? "is slow" : NULL;
 }
 
 /* Records whether a link holds messages, and whether a wipe or a poke may have removed entries. */
@@ -85,7 +87,8 @@ void record_sim_world(struct record_sim *sim)
     for (uint32_t i = 0; world != NULL && i < world->options.nodes; i++) {
         const struct raft_sim_process *process = &world->processes[i];
         if (raft_scene_find(scene, process->id) != NULL) {
-            raft_recording_disk(sim->recording, process->id, name_disk_trouble(&process->disk));
+            raft_recording_disk(sim->recording, process->id,
+                                name_disk_trouble(&process->disk, &sim->is_disk_slow[i]));
             record_clock(sim, process, now);
         }
     }

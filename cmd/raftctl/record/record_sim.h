@@ -25,6 +25,7 @@ struct record_sim {
     } clocks[RAFT_NODES_MAX]; /* by id - 1 */
     struct report *report;    /* gets the events too; NULL = none */
     struct raft_player_observer observer;
+    bool is_disk_slow[RAFT_NODES_MAX]; /* by id - 1 */
     bool is_exact;       /* it sees each step, so it knows which messages are lost or held */
     const char *verdict; /* after the end: how the run has failed; NULL = it has not */
 };
