@@ -354,12 +354,11 @@ static void handle_role(struct raft_timeline *timeline, struct raft_timeline_nod
                         const struct raft_shm_event *event, uint64_t time)
 {
     uint64_t role = raft_shm_role_of(event);
-    bool lacks_term = event->d != 0;
     node->lacks_majority = false;
     node->is_unsure = false;
     node->is_undecided = role == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
     add_role(timeline, node, time, state_of_role(role, RAFT_SUBSTATE_VOTING), event->c);
-    if (lacks_term && role == RAFT_ROLE_LEADER && !timeline->is_watched) {
+    if (event->d != 0 && role == RAFT_ROLE_LEADER && !timeline->is_watched) { /* d: no term */
         make_others_stale(timeline, node, time);
     }
 }
@@ -391,10 +390,12 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
-    bool is_from_node = event->type <= RAFT_SHM_EVENT_TRACE; /* ROLE, SUBSTATE, LEADER, TRACE */
-    node->seen = is_from_node ? time : node->seen;
+    node->seen = event->type <= RAFT_SHM_EVENT_TRACE ? time : node->seen; /* written by the node */
     timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
-    timeline->term = timeline->is_watched ? 0 : timeline->term;
+    bool is_all_down = timeline->is_complete && /* Then all may lose their data and terms. */
+                       !has_node_in(timeline, RAFT_TIMELINE_UNKNOWN, RAFT_TIMELINE_PAUSED) &&
+                       !has_node_in(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_LEADER);
+    timeline->term = timeline->is_watched || is_all_down ? 0 : timeline->term;
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
         handle_cluster(timeline, node, event, time);

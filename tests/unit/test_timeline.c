@@ -105,6 +105,20 @@ static void a_former_leader_is_stale(void **state)
     expect_spans(2, "30 leader 2, 60 stale_leader 2");
 }
 
+/* The nodes lose their data while all are down. */
+static void terms_may_begin_anew_after_all_nodes_were_down(void **state)
+{
+    (void)state;
+    turn(1, RAFT_ROLE_LEADER, 2, 10);
+    turn(2, RAFT_ROLE_LEADER, 3, 20);
+    process(2, RAFT_SHM_PROCESS_DOWN, 30);
+    turn(1, RAFT_ROLE_LEADER, 2, 35);
+    process(1, RAFT_SHM_PROCESS_DOWN, 40);
+    process(1, RAFT_SHM_PROCESS_UP, 50);
+    turn(1, RAFT_ROLE_LEADER, 2, 60);
+    expect_spans(1, "10 leader 2, 20 stale_leader 2, 40 down 2, 50 follower 2, 60 leader 2");
+}
+
 /* Without its own events the role of a running node is unknown, unless a sample tells it. */
 static void samples_tell_what_events_do_not(void **state)
 {
@@ -387,6 +401,7 @@ int main(void)
         TEST(an_election_has_its_steps),
         TEST(a_candidate_has_the_term_of_its_election),
         TEST(a_former_leader_is_stale),
+        TEST(terms_may_begin_anew_after_all_nodes_were_down),
         TEST(samples_tell_what_events_do_not),
         TEST(old_spans_are_forgotten),
         TEST(a_new_leader_does_not_get_an_old_term),
