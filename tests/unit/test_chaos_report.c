@@ -4,6 +4,7 @@
  */
 #include "chaos/chaos_report.h"
 #include "chaos/chaos_watch.h"
+#include "shm/cause.h"
 #include "unit/output_fixture.h"
 #include "unit/view_fixture.h"
 
@@ -31,7 +32,7 @@ static int set_up(void **state)
 {
     (void)state;
     fixture_open_healthy(&fixture, 4);
-    call = (struct call){.view = &fixture.view};
+    call = (struct call){.view = &fixture.view, .shm = fixture.shm};
     give_option("--color=never");
     chaos = (struct chaos){.call = &call,
                            .before.nodes = {.count = 3, .ids = {1, 3, 4}},
@@ -121,6 +122,39 @@ static void only_a_death_that_no_command_caused_is_reported(void **state)
     assert_int_equal(look_for_deaths(), 0);
     n3->service.restarts++;
     assert_int_equal(look_for_deaths(), 20);
+}
+
+static void a_kill_by_a_breakpoint_is_named(void **state)
+{
+    struct raft_view_node *n3 = &fixture.view.nodes[2];
+    (void)state;
+    n3->process = RAFT_SHM_PROCESS_DOWN;
+    n3->node.exit_reason = RAFT_SHM_KILLED_BY_BREAK;
+    assert_int_equal(look_for_deaths(), 20);
+    expect_output("n3 was killed by a breakpoint");
+}
+
+static void a_pass_names_the_nodes_that_do_not_keep_up(void **state)
+{
+    (void)state;
+    report(0, false);
+    expect_output("the healed cluster");
+    expect_part("  but n", false);
+    fixture.view.nodes[1].process = RAFT_SHM_PROCESS_PAUSED;
+    fixture.view.nodes[2].node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
+    report(0, false);
+    expect_output("  but n2 is paused\n  but n3 is out_of_sync at the end");
+    expect_part("healed", false);
+}
+
+static void an_edited_cluster_gets_a_verdict_and_advice(void **state)
+{
+    (void)state;
+    fixture.view.edited = true;
+    raft_live_edited(chaos.checks.live, 0);
+    report(11, false);
+    expect_output("\nINCONCLUSIVE: a node was edited by hand");
+    expect_output("down --wipe");
 }
 
 static void each_count_has_its_name(void **state)
@@ -265,6 +299,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_healed_cluster_gets_the_time_that_it_may_need),
         TEST(only_a_death_that_no_command_caused_is_reported),
+        TEST(a_kill_by_a_breakpoint_is_named),
+        TEST(a_pass_names_the_nodes_that_do_not_keep_up),
+        TEST(an_edited_cluster_gets_a_verdict_and_advice),
         TEST(each_count_has_its_name),
         TEST(a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key),
         TEST(a_pass_claims_only_what_was_checked),

@@ -215,6 +215,37 @@ static void warn_of_short_run(const struct chaos *chaos)
     }
 }
 
+static bool is_halted_member(const struct raft_view_node *node)
+{
+    return node->member != 0 &&
+           (node->process == RAFT_SHM_PROCESS_PAUSED || node->process == RAFT_SHM_PROCESS_DOWN);
+}
+
+static bool is_whole(const struct chaos *chaos)
+{
+    bool has_fault = chaos->foreign[0] != 0;
+    for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
+        has_fault |= is_halted_member(&chaos->call->view->nodes[i]);
+    }
+    return !has_fault;
+}
+
+/* A pass needs only a majority, so it names the nodes that do not keep up. */
+static void warn_of_nodes(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (is_halted_member(node)) {
+            printf("  but n%u is %s\n", node->id, raft_shm_process_name(node->process));
+        } else if (raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
+                   node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC) {
+            printf("  but n%u is out_of_sync at the end: it has refused an append of the leader. "
+                   "raftctl status shows whether it catches up\n",
+                   node->id);
+        }
+    }
+}
+
 /* Prints the verdict of a run in which nothing failed, and its limits. The check RAFT_LIVE_SELF is
  * left out of the counts, because it is no rule of Raft. */
 static void print_passed(const struct chaos *chaos)
@@ -244,7 +275,7 @@ static void print_passed(const struct chaos *chaos)
     } else if (judges_reads && !has_few_answers && unchecked > 0) {
         verdict = "PASSED: no wrong answer was found";
     }
-    printf("%s, and the %scluster %s", verdict, chaos->foreign[0] == 0 ? "healed " : "",
+    printf("%s, and the %scluster %s", verdict, is_whole(chaos) ? "healed " : "",
            has_kept_data ? "accepts writes and still has its data"
            : has_clients ? "accepts writes"
                          : "has a leader");
@@ -333,7 +364,13 @@ void chaos_report(struct chaos *chaos, int code)
     check_print_unchecked(&chaos->checks);
     if (code == EXIT_DONE || chaos->is_unjudged) {
         print_passed(chaos);
+        warn_of_nodes(call->view);
         print_advice(chaos);
+    } else if (code == EXIT_INCONCLUSIVE && check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
+        printf("INCONCLUSIVE: %s\n", call->view->edited
+                                         ? "a node was edited by hand, so safety was not judged "
+                                           "(raftctl down --wipe deletes the data; then begin anew)"
+                                         : "a check is unknown; the table says why");
     }
     if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,

@@ -44,6 +44,7 @@ struct chaos {
     bool is_unjudged;       /* the servers work, but no rule and no or few answers were checked */
     bool has_few_answers;   /* nothing has failed, but the clients got too few */
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
+    uint64_t run_seq;                        /* of the last event before the run */
     uint64_t test_seq;                       /* of the last event before the latest test */
     char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (chaos_foreign.h); "" = none */
     bool is_excused;                         /* that fault can explain a standstill */

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "chaos/chaos_choose.h"
 #include "exit_watcher.h"
+#include "shm/cause.h"
 
 enum { POLL_MS = 50, JUDGE_MS = 1000 };
 
@@ -96,12 +97,30 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
     return has_run && node->service.process == RAFT_SHM_PROCESS_DOWN;
 }
 
+/* For a node that has died. If it has been started again, only an event shows the cause. */
+static bool is_killed_by_breakpoint(const struct chaos *chaos, const struct raft_view_node *node)
+{
+    struct raft_shm_cursor cursor = {.next = chaos->run_seq + 1};
+    struct raft_shm_event event;
+    bool is_restarted = node->service.restarts > chaos->services[node->slot].restarts;
+    while (is_restarted && raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
+        if (event.type == RAFT_SHM_EVENT_BREAK && event.node == node->id &&
+            event.data.action == RAFT_BREAK_KILL) {
+            return true;
+        }
+    }
+    return raft_view_is_current(node) && node->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+}
+
 int chaos_look_for_deaths(const struct chaos *chaos)
 {
     for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
         const struct raft_view_node *node = &chaos->call->view->nodes[i];
         raft_id id = node->id;
         if (has_died(chaos, node)) {
+            if (is_killed_by_breakpoint(chaos, node)) {
+                return complain(chaos->call, EXIT_NODE_DIED, "n%u was killed by a breakpoint", id);
+            }
             const char *text = raft_view_is_current(node) ? node->node.exit_text : "";
             return complain(chaos->call, EXIT_NODE_DIED,
                             "n%u died by itself (raftctl logs n%u may say why)%s%.*s", id, id,

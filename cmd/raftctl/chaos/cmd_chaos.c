@@ -272,6 +272,7 @@ static void record_state_before(struct chaos *chaos)
     }
     chaos->plan.count = nodes->count;
     chaos->before.fault = call->view->faults.next_id;
+    chaos->run_seq = call->view->seq;
     if (call->view->frozen) {
         fatal(call, EXIT_REFUSED, "the cluster is frozen (raftctl thaw lets it go on)");
     }
