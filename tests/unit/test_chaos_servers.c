@@ -48,7 +48,7 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
 {
     (void)watched;
     if (count == 0) {
-        pause_ms = ms;
+        pause_ms = ms != 0 ? ms : pause_ms; /* 0 follows a cas that must fail. */
         (void)sem_post(&has_paused);
         (void)sem_wait(&may_send);
     }
