@@ -27,6 +27,7 @@
 #include "log/origin.h"
 #include "raft/config.h"
 #include "server/internal.h"
+#include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/notes.h"
 
@@ -192,8 +193,10 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         char text[RAFT_ERROR_TEXT];
         raft_node_status(server->node, &status);
         raft_text_format(text, sizeof text, "n%u has ended: %s", server->publisher.record.id, why);
-        (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
-                                  status.core.role == RAFT_ROLE_LEADER ? 1 : 0, text);
+        if (!raft_shm_is_edited(server->options.shm)) { /* Another node may just be edited. */
+            (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
+                                      status.core.role == RAFT_ROLE_LEADER ? 1 : 0, text);
+        }
         write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,

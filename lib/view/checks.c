@@ -231,15 +231,19 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
 }
 
 /* Fails a check if a node has ended because a leader contradicted it. The leader may be gone before
- * any command has seen it. */
-static void check_contradictions(struct raft_live *live, const struct raft_shm *shm)
+ * any command has seen it. Returns the mask of these checks; they failed before any edit. */
+static uint32_t check_contradictions(struct raft_live *live, const struct raft_shm *shm)
 {
     char text[RAFT_SHM_NOTE_BYTES];
+    uint32_t failed = 0;
     for (uint32_t i = 0; i < 2; i++) {
+        enum raft_live_check check = i == 0 ? RAFT_LIVE_COMPLETENESS : RAFT_LIVE_ELECTION;
         if (raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, i, text) > 0) {
-            raft_live_found(live, i == 0 ? RAFT_LIVE_COMPLETENESS : RAFT_LIVE_ELECTION, text);
+            raft_live_found(live, check, text);
+            failed |= 1U << check;
         }
     }
+    return failed;
 }
 
 /* Reads the nodes before the events, because the table keeps only their newest marks. */
@@ -261,7 +265,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         check_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
     check_events(checks, shm, last_seq);
-    check_contradictions(checks->live, shm);
+    uint32_t contradicted = check_contradictions(checks->live, shm);
     if (is_remote(shm)) {
         check_leaders_of_one_term(checks->live, shm);
     }
@@ -270,7 +274,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     }
     checks->is_reading = true;
     if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
-        raft_live_edited(checks->live, find_failed_before_edit(shm));
+        raft_live_edited(checks->live, contradicted | find_failed_before_edit(shm));
     }
     exchange_notes(checks, shm);
 }
