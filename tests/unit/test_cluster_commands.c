@@ -193,7 +193,9 @@ static void accept_loss_names_what_is_lost(void **state)
            "6 to 9. n1 had as many entries when it ran last. They were committed up to entry 9.");
     ANSWERS("[{'last':5,'lost':12,'term':3}]");
     expect(5, "start n3 --accept-loss", "6 to 12. They were committed at least up to entry 10.");
-    expect_part("n1 may have the entries up to 10. To keep them, start it before n3", true);
+    expect_part("n1 may have the entries up to 10. To keep them, it must run before n3", true);
+    records[4].last_term = records[1].last_term + 1; /* A higher term counts more than length. */
+    expect(5, "start n3 --accept-loss", "n4 may have the entries up to 8.");
     ANSWERS("[{'last':10,'lost':11,'term':3}]");
     expect(5, "start n3 --accept-loss", "11 to 11. None of them is known to be committed.");
     ANSWERS("[{'last':9,'lost':9,'term':3}]");

@@ -60,7 +60,8 @@ const struct command command_chaos = {
                "all, but without crash while the nodes have written no file, and for a server\n"
                "without duplicate and corrupt.\n"
                "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
-               "judged, 12 the healed cluster does not work, 20 a node died by itself.",
+               "judged, 12 the healed cluster does not work, 20 a node died by itself or\n"
+               "by a breakpoint.",
     .options = chaos_options,
     .args_max = 1, /* for a better error */
     .run = run_chaos,

@@ -81,23 +81,27 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     }
 }
 
-/* Names the node that may have the most of the lost entries. A copy needs the vote of each member
+/* Names the most up-to-date node that may have the entries. A copy needs the vote of each member
  * (node/copies.c), and a learner that is ahead refuses it. */
 static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
 {
     const struct raft_view_node *holder = NULL;
-    uint64_t last = loss->last;
+    uint64_t last = 0;
+    uint64_t term = 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        if (node->has_record && node->id != id && node->node.last > last) {
+        bool is_newer =
+            node->node.last_term > term || (node->node.last_term == term && node->node.last > last);
+        if (node->has_record && node->id != id && node->node.last > loss->last && is_newer) {
             holder = node;
             last = node->node.last;
+            term = node->node.last_term;
         }
     }
     if (holder != NULL && last < loss->lost_last && raft_view_is_voter(holder)) {
         call_warn(call,
-                  "n%u may have the entries up to %" PRIu64 ". To keep them, start it before n%u, "
-                  "with --accept-loss if it has lost entries too",
+                  "n%u may have the entries up to %" PRIu64 ". To keep them, it must run before "
+                  "n%u starts. If it has lost entries too, accept its loss first",
                   holder->id, last, id);
     } else if (holder != NULL) {
         call_warn(call,
