@@ -22,7 +22,7 @@ static const struct raft_scene_node *find_leader(const struct raft_recording *re
 }
 
 /* Names the troubled disks of the nodes that have the leader's entry. Counts the copies only if
- * there are none, because a copy in memory does not count for a commit. */
+ * no disk is troubled, because a copy in memory does not count for a commit. */
 static void explain_copies(const struct raft_recording *recording,
                            const struct raft_scene_node *leader, raft_index index,
                            struct raft_describe *out)

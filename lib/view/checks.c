@@ -85,8 +85,8 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
     return failed;
 }
 
-/* Loads the check's stored verdict. If there is none and `text` is not NULL, stores `text` as the
- * verdict. If there is a verdict then, marks the check as broken. */
+/* Loads the check's stored verdict. If no verdict is stored, stores `text`, unless it is NULL.
+ * Marks the check as broken if it then has a verdict. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)

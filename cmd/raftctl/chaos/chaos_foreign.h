@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds "foreign" faults: those of the user, or of another run of `chaos`. A cluster is not to
- * blame for a standstill if, at any time of the test, it had such a fault that can explain it. Use
- * these functions only while the run has no fault of its own.
+ * blame for a standstill if, at any time of the test, it had such a fault that can explain it. Call
+ * these functions only while no fault of this run is active.
  */
 #ifndef RAFTCTL_CHAOS_FOREIGN_H
 #define RAFTCTL_CHAOS_FOREIGN_H
