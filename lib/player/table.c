@@ -352,8 +352,15 @@ void raft_player_observe(struct raft_player *player, const struct raft_player_ob
     player->observer = observer;
 }
 
+static void note_drop(void *player, const struct raft_hit *hit)
+{
+    add_event(player, raft_shm_event_of_hit(hit));
+}
+
 static void observe(struct raft_player_node *shown, struct raft_sim_process *process)
 {
+    process->sim->dropped = note_drop;
+    process->sim->dropped_context = shown->player;
     shown->observer = (struct raft_node_observer){.context = shown,
                                                   .role = note_role,
                                                   .substate = note_substate,

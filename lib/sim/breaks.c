@@ -120,6 +120,8 @@ static void handle_hit(void *context, const struct raft_hit *hit)
     } else if (hit->action == RAFT_BREAK_KILL) {
         process->killed = true;
         raft_sim_process_die(process);
+    } else if (hit->action == RAFT_BREAK_DROP && sim->dropped != NULL) {
+        sim->dropped(sim->dropped_context, hit);
     }
 }
 

@@ -76,6 +76,8 @@ struct raft_sim {
     bool is_frozen;                                /* all nodes */
     bool has_hit;                                  /* a breakpoint has frozen the cluster */
     struct raft_hit hit;                           /* of that breakpoint */
+    void (*dropped)(void *context, const struct raft_hit *hit); /* gets each drop; may be NULL */
+    void *dropped_context;
     uint64_t *acted; /* owned: ids of the breakpoints that have acted since the last thaw */
     size_t acted_count;
     size_t acted_capacity;

@@ -118,6 +118,11 @@ tell() {
   assert_output --partial "The network is whole again."
 }
 
+@test "a story's page tells what a breakpoint drops" {
+  run -0 tell 'break add before-send type=append node=n1 peer=n2 then=drop' 'put a 1' 'run for 60ms'
+  assert_equal "$(grep -c "Breakpoint b1 drops a message from n1 to n2" <<< "$output")" 1
+}
+
 @test "a story's page tells a clock's jump and a thaw before what follows from them" {
   run -0 tell 'clock n2 +1s' 'run for 50ms' 'clock n1 +1s' 'run for 10ms'
   assert_output --regexp "The clock of n2 jumps forwards by 1000 ms.*n2 times out.*By its own clock"
