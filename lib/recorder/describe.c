@@ -6,12 +6,6 @@
 #include "recorder/describe.h"
 #include "base/text.h"
 
-/* Only raftctl's own nodes report their timers. The others are seen through messages or probes. */
-static bool is_own_node(const struct raft_scene_node *node)
-{
-    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
-}
-
 /* Quotes the failed check. For a program that leads with too few votes, names the missing ones. */
 static void describe_broken(const struct raft_recording *recording, struct raft_describe *out)
 {
@@ -19,7 +13,7 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     uint64_t places = 0;
     *out = recording->verdict;
-    if (leader == NULL || scene->is_joint || is_own_node(leader) ||
+    if (leader == NULL || scene->is_joint || raft_scene_is_own(leader) ||
         (uint32_t)__builtin_popcountll(leader->counted_votes) >= raft_scene_quorum(scene)) {
         return;
     }
@@ -85,7 +79,7 @@ static void describe_source(const struct raft_recording *recording, struct raft_
                         kind == RAFT_FACT_LOSS || kind == RAFT_FACT_STORE ||
                         kind == RAFT_FACT_COMMIT || kind == RAFT_FACT_LEARN ||
                         kind == RAFT_FACT_BUSY;
-    if (is_about_log && !is_own_node(node)) {
+    if (is_about_log && !raft_scene_is_own(node)) {
         const char *source = (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages";
         SAY("According to the %s, ", source);
         WHY("Only %s are seen, not what a node does or when. ", source);

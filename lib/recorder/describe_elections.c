@@ -17,12 +17,6 @@ static bool is_refused_for(const struct raft_fact *fact, enum raft_vote_reason r
     return fact->refusal == 1 + (uint64_t)reason;
 }
 
-/* Only our own Raft reports its timers, and why it acts. */
-static bool reports_reasons(const struct raft_scene_node *node)
-{
-    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
-}
-
 /* Explains a timeout. The rival is the node whose timer would have ended next. It is mentioned only
  * if both nodes were on one side of the network, and this side had no leader. */
 static void explain_timer(const struct raft_recording *recording, struct raft_describe *out)
@@ -198,7 +192,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
     }
     SAY(".");
     WHY("A leader needs %u%s.", raft_scene_quorum(scene),
-        !reports_reasons(&scene->nodes[0])
+        !raft_scene_is_own(&scene->nodes[0])
             ? ""
             : ", so no candidate can win this term. Each node waits for a new random time, so that "
               "one of them is likely to begin the next term alone");
@@ -224,7 +218,7 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    bool knows_why = reports_reasons(raft_scene_find(&recording->past, fact->node));
+    bool knows_why = raft_scene_is_own(raft_scene_find(&recording->past, fact->node));
     SAY("n%u %s leading", fact->node, knows_why ? "stops" : "has stopped");
     SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
     WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : "It was not seen when or why.");

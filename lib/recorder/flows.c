@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "faults/split.h"
 
 enum {
     BATCH = 256,       /* records of one read */
@@ -157,6 +158,17 @@ bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft
             to->service.ended <= wait->sent);
 }
 
+bool raft_flows_may_be_lost(const struct raft_flows_wait *wait, const struct raft_message *message,
+                            const struct raft_view *view)
+{
+    struct raft_link link;
+    bool is_lossy =
+        raft_faults_is_cut(&view->faults, view->now, message->from, message->to) ||
+        (raft_faults_link(&view->faults, view->now, message->from, message->to, &link) &&
+         link.quality[RAFT_LINK_LOSS] + link.quality[RAFT_LINK_CORRUPT] > 0);
+    return wait->may_be_lost || (wait->had_faults && is_lossy && !can_stall(view));
+}
+
 bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_message *message,
                          const struct raft_view *view, uint32_t taken[2 * RAFT_NODES_MAX])
 {
@@ -231,18 +243,48 @@ static bool decide_fate(const struct raft_flows *flows, struct raft_message_flow
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
     bool is_complete = !flow->has_gap && (end != RAFT_FLOWS_PAST || is_vote);
     bool may_be_delayed = !is_overdue && flow->wait.delay != 0;
-    bool is_lost = (!may_be_delayed && raft_flows_is_dropped(&flow->wait, message, view)) ||
-                   (is_overdue && is_complete && is_overtaken(flows, flow));
+    bool was_cut = flow->wait.was_split && !can_stall(view) && (is_overdue || flow->wait.held == 0);
+    bool is_lost =
+        (!may_be_delayed && (was_cut || raft_flows_is_dropped(&flow->wait, message, view))) ||
+        (is_overdue && is_complete && is_overtaken(flows, flow));
     flow->is_unknown = !is_lost && !flow->is_discarded;
     return true;
 }
 
-/* Marks the messages that users have dropped. shm/event.h explains the fields of the event. */
-static void mark_discarded(struct raft_flows *flows, const struct raft_shm *shm)
+/* Marks the messages that were sent between two sides from `begin` until the event `end`. The event
+ * of an expired fault comes late, and on a frozen clock the sender may still have the message. */
+static void mark_split(struct raft_flows *flows, const struct raft_sides *sides, uint64_t begin,
+                       const struct raft_shm_event *end)
+{
+    uint64_t late = end->data.change == RAFT_SHM_CHANGE_EXPIRED ? RAFT_FLOWS_OVERDUE_NS / 10 : 0;
+    for (size_t i = 0; i < flows->count; i++) {
+        struct raft_flows_wait *wait = &flows->list[i].wait;
+        const struct raft_message *one = &flows->list[i].message;
+        uint32_t listed = 0; /* A node that was added later has no side. */
+        for (uint32_t n = 0; n < sides->nodes_count; n++) {
+            listed += sides->ids[n] == one->from || sides->ids[n] == one->to;
+        }
+        wait->was_split |= listed == 2 && wait->sent > begin && wait->sent + late < end->real &&
+                           wait->sent_time < end->time &&
+                           raft_sides_side(sides, one->from) != raft_sides_side(sides, one->to);
+    }
+}
+
+/* Marks the messages that users have dropped, and those that have met a former partition. The hit
+ * of a breakpoint may keep an earlier message until the heal. shm/event.h explains the fields. */
+static void mark_by_events(struct raft_flows *flows, const struct raft_shm *shm)
 {
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
+    struct raft_sides sides = {.count = 0};
+    uint64_t begin = 0;
     while (raft_shm_event_next(shm, &cursor, &event)) {
+        bool is_fault = event.type == RAFT_SHM_EVENT_FAULT;
+        if (is_fault) {
+            mark_split(flows, &sides, begin, &event);
+            sides = event.data.network;
+        }
+        begin = is_fault || event.data.change == RAFT_SHM_CHANGE_HIT ? event.real : begin;
         for (size_t i = flows->count; i > 0 && event.data.change == RAFT_SHM_CHANGE_DROPPED; i--) {
             struct raft_message_flow *flow = &flows->list[i - 1];
             const struct raft_message *one = &flow->message;
@@ -278,7 +320,7 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
         }
     }
     if (end != RAFT_FLOWS_MORE) {
-        mark_discarded(flows, source->shm);
+        mark_by_events(flows, source->shm);
     }
     raft_flows_drop(&flows->reader, count);
     size_t kept = 0;

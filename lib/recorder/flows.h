@@ -33,7 +33,9 @@ struct raft_flows_wait {
     raft_time sent_time; /* on the cluster's clock */
     uint64_t held;       /* the last time at which something may have held it; 0 = never */
     uint64_t delay;      /* the longest delay that its link has had */
-    bool was_split;      /* a recording had its nodes on different sides when it was sent */
+    bool was_split;      /* its nodes were on different sides when it was sent */
+    bool had_faults;     /* there were faults that make no sides, on any link, when it was sent */
+    bool may_be_lost;    /* such a fault has ended since, or a breakpoint has dropped on its link */
 };
 
 /* Notes what may hold or delay a message that has not arrived. Returns whether it is overdue. */
@@ -42,6 +44,10 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
 /* Was its link cut, or its receiver down, when the message was sent? */
 bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft_message *message,
                            const struct raft_view *view);
+/* May a fault or a breakpoint have dropped the message? A node only counts what it holds, so it is
+ * not known whether such a message waits. */
+bool raft_flows_may_be_lost(const struct raft_flows_wait *wait, const struct raft_message *message,
+                            const struct raft_view *view);
 /* May the message still wait in a frozen cluster? Ask for the newest message first. `taken` starts
  * with zeros, and counts the messages that are assumed to wait, by slot: first at each
  * receiver, then at each sender. */

@@ -115,6 +115,10 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
     }
+    for (size_t i = 0; i < recording->flights_count && !has_begun && makes_no_sides; i++) {
+        struct raft_recording_flight *flight = &recording->flights[i]; /* Events name no links. */
+        flight->wait.may_be_lost |= flight->wait.had_faults && !flight->is_held;
+    }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         raft_recording_sideless(recording, event->a, has_begun && makes_no_sides && !is_elsewhere);
     }
@@ -212,6 +216,11 @@ static void record_drop_hit(struct raft_recording *recording, const struct raft_
                                    .dropped_by = (uint32_t)event->a};
     if (info == NULL) {
         return;
+    }
+    for (size_t i = 0; i < recording->flights_count; i++) { /* The event names no message. */
+        struct raft_recording_flight *flight = &recording->flights[i];
+        flight->wait.may_be_lost |= flight->message.from == fact.peer &&
+                                    flight->message.to == fact.node && !flight->is_held;
     }
     uint64_t *until = &raft_recording_peer(info, peer)->drops_until[is_sender];
     bool is_first = recording->now >= *until;

@@ -139,11 +139,6 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
 
 /* -- roles --------------------------------------------------------------------------------------*/
 
-static bool is_running(const struct raft_scene_node *node)
-{
-    return node->role >= RAFT_SCENE_FOLLOWER; /* Down and paused come before the roles. */
-}
-
 /* Brings a change of has_role or lacks_role from the node's info into the scene. */
 static void show_whether_role_is_known(struct raft_recording *recording,
                                        const struct raft_scene_node *node)
@@ -227,7 +222,7 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     bool changes_term =
         term != node->term && term != 0 && (reports_role || role == RAFT_SCENE_FOLLOWER);
     bool needs_step = role != node->role || gains_or_loses_role || changes_term;
-    if (!is_running(node) || (!reports_role && info->lacks_role)) {
+    if (!raft_scene_runs(node) || (!reports_role && info->lacks_role)) {
         return;
     }
     if (needs_step) {
@@ -268,7 +263,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
         return;
     }
     raft_recording_set_term(recording, event->node, term);
-    if (leader != 0 && is_running(node) && node->role != RAFT_SCENE_LEADER) {
+    if (leader != 0 && raft_scene_runs(node) && node->role != RAFT_SCENE_LEADER) {
         /* A user's program may go back to a lower term (program/rules.h). */
         if (term != 0 && term < node->term && !raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
             raft_facts_end_step_of(recording, node->id);

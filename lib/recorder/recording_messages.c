@@ -31,7 +31,9 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
         raft_array_reserve(recording->flights, &recording->flights_room,
                            recording->flights_count + 1, sizeof *recording->flights);
     recording->flights[recording->flights_count++] = (struct raft_recording_flight){
-        .message = *message, .wait.sent = recording->now, .number = ++recording->flights_last};
+        .message = *message,
+        .number = ++recording->flights_last,
+        .wait = {.sent = recording->now, .had_faults = recording->past.has_bad_links}};
     struct raft_recording_change change = {.kind = RAFT_RECORDING_SEND,
                                            .node = message->from,
                                            .a = recording->flights_last,

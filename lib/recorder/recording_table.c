@@ -316,9 +316,9 @@ static void record_failures(struct raft_recording_table *table, const struct raf
     }
 }
 
-/* Ends the overdue flights. In a frozen cluster none is overdue: those that may wait are held, and
- * the first and the last read (is_edge) end the others. Between them a receiver may not have
- * counted a new message yet. The time 0 means that of the last record, not that of this read. */
+/* Ends the overdue flights. In a frozen cluster none is overdue: those that may wait and met no
+ * loss are held, and the first and the last read (is_edge) end the others. Between them a receiver
+ * may not have counted a new message yet. The time 0 means that of the last record. */
 static void update_flights(struct raft_recording *recording, const struct raft_view *view,
                            uint64_t now, bool is_edge)
 {
@@ -328,7 +328,8 @@ static void update_flights(struct raft_recording *recording, const struct raft_v
         bool is_overdue = raft_flows_is_overdue(&flight->wait, &flight->message, view, now);
         const struct raft_scene_node *to = raft_scene_find(&recording->present, flight->message.to);
         bool is_down = to != NULL && to->role == RAFT_SCENE_DOWN;
-        if (view->frozen && raft_flows_may_wait(&flight->wait, &flight->message, view, taken)) {
+        if (view->frozen && raft_flows_may_wait(&flight->wait, &flight->message, view, taken) &&
+            !raft_flows_may_be_lost(&flight->wait, &flight->message, view)) {
             raft_recording_set_fate(recording, i, RAFT_RECORDING_HELD, 0);
         } else if (is_overdue || (view->frozen && (is_edge || is_down))) {
             bool is_lost = raft_flows_is_dropped(&flight->wait, &flight->message, view);

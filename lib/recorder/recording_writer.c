@@ -55,12 +55,6 @@ static struct raft_json *add_node_event(const struct raft_recording_writer *writ
 
 /* -- changes ------------------------------------------------------------------------------------*/
 
-/* Only raftctl's own nodes report their timers. The others are seen through messages or probes. */
-static bool is_own_node(const struct raft_scene_node *node)
-{
-    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
-}
-
 /* Writes role, term and vote. Term 0 counts as unknown, except for raftctl's own nodes. */
 static void write_node(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
@@ -70,7 +64,7 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
     bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
     bool has_term =
-        raft_scene_knows(node, RAFT_KNOWN_TERM) && (node->term != 0 || is_own_node(node));
+        raft_scene_knows(node, RAFT_KNOWN_TERM) && (node->term != 0 || raft_scene_is_own(node));
     raft_json_add_known(event, NULL, has_term, (int64_t)node->term);
     add_node(writer, event, node->vote);
     if (node->is_pre) {
@@ -110,9 +104,9 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
     struct raft_json *event = add_node_event(writer, time, "commit", node->id);
     bool is_known =
         node->commit > 0 ||
-        (is_own_node(node) && raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG));
+        (raft_scene_is_own(node) && raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG));
     raft_json_add_known(event, NULL, is_known, (int64_t)node->commit);
-    if (!is_own_node(node)) { /* Adds where the index was read. */
+    if (!raft_scene_is_own(node)) { /* Adds where the index was read. */
         raft_json_add_string(event, NULL,
                              (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
     }

@@ -91,6 +91,17 @@ uint32_t raft_scene_place(const struct raft_scene *scene, const struct raft_scen
  * present record of the node lacks it. */
 bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields);
 
+/* Only raftctl's own nodes report their timers. The others are seen through messages or probes. */
+static inline bool raft_scene_is_own(const struct raft_scene_node *node)
+{
+    return raft_scene_knows(node, RAFT_KNOWN_TIMER);
+}
+
+static inline bool raft_scene_runs(const struct raft_scene_node *node)
+{
+    return node->role != RAFT_SCENE_DOWN && node->role != RAFT_SCENE_PAUSED;
+}
+
 /* Does the node itself report its log and its timer? A user's program does not: only its messages
  * are seen, its log may have changed since, and it may break any rule. */
 bool raft_scene_reports_log(const struct raft_scene_node *node);

@@ -14,12 +14,6 @@ typedef bool explain_function(const struct raft_scene *scene, const struct raft_
                               struct raft_scene_sentence *sentence);
 static explain_function explain_old_term, explain_waiting, explain_behind;
 
-/* Whether the node is neither down nor paused. */
-static bool is_running(const struct raft_scene_node *node)
-{
-    return node->role != RAFT_SCENE_DOWN && node->role != RAFT_SCENE_PAUSED;
-}
-
 void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_sentence *sentence)
 {
     static explain_function *const explain[] = {explain_old_term, raft_scene_explain_conflict,
@@ -92,7 +86,7 @@ static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
     uint64_t frozen = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        bool runs = node->votes && is_running(node) && node->side == side;
+        bool runs = node->votes && raft_scene_runs(node) && node->side == side;
         running |= runs ? UINT64_C(1) << i : 0;
         frozen |= node->is_frozen ? UINT64_C(1) << i : 0;
     }
@@ -138,7 +132,7 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
 
 static bool reaches(const struct raft_scene_node *one, const struct raft_scene_node *other)
 {
-    return one->side == other->side && is_running(other);
+    return one->side == other->side && raft_scene_runs(other);
 }
 
 /* Raft paper 5.4.2: only entries of the leader's own term are committed by counting. */
@@ -270,7 +264,7 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
         uint64_t *group = !reaches(leader, node)            ? &cut_off
                           : node->log.last < leader->commit ? &lacking
                                                             : &behind;
-        bool gets_log = is_running(node) && (node->votes || node->learns);
+        bool gets_log = raft_scene_runs(node) && (node->votes || node->learns);
         *group |= gets_log && node->commit < leader->commit ? UINT64_C(1) << i : 0;
     }
     uint64_t places = cut_off != 0 ? cut_off : lacking != 0 ? lacking : behind;

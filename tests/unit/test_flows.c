@@ -208,6 +208,37 @@ static void test_a_message_waits_only_where_one_is_held(void **state)
     }
 }
 
+static void test_a_healed_partition_has_lost_its_messages(void **state)
+{
+    enum { APART, EARLIER, SAME_SIDE, ADDED_LATER, HIT, FROZEN, STALLED };
+    (void)state;
+    for (int why = APART; why <= STALLED; why++) {
+        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FAULT, .b = 1};
+        struct raft_shm_cursor cursor = {.next = 1};
+        begin_case(false);
+        event.data.network = (struct raft_sides){.count = 2,
+                                                 .nodes_count = 3,
+                                                 .ids = {1, why == ADDED_LATER ? 4 : 2, 5},
+                                                 .sides = {1, why == SAME_SIDE, 0}};
+        (void)raft_shm_event_write(fixture.shm, RAFT_SHM_RING_SUPERVISOR, &event);
+        uint64_t made = 0;
+        while (raft_shm_event_next(fixture.shm, &cursor, &event)) {
+            made = event.real;
+        }
+        traced.list[0].wait.sent = why == EARLIER ? made - 1 : made + 1;
+        traced.list[0].wait.sent_time = why == FROZEN ? UINT64_MAX : 0;
+        while (raft_shm_wall(fixture.shm) <= made + 1 || raft_shm_now(fixture.shm) == 0) {
+        }
+        event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_BREAK};
+        event.data.change = why == HIT ? RAFT_SHM_CHANGE_HIT : RAFT_SHM_CHANGE_ADDED;
+        (void)raft_shm_event_write(fixture.shm, RAFT_SHM_RING_SUPERVISOR, &event);
+        event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT};
+        (void)raft_shm_event_write(fixture.shm, RAFT_SHM_RING_SUPERVISOR, &event);
+        fixture.view.cluster.lacks = why == STALLED ? RAFT_CAN_USE_TRANSPORT : 0;
+        assert_string_equal(read_fates(RAFT_FLOWS_PAST), why == APART ? "l" : "?");
+    }
+}
+
 static struct raft_timeline timeline;
 
 static struct raft_timeline_election become(raft_id id, enum raft_role role, raft_term term,
@@ -375,6 +406,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_message_that_can_still_arrive_is_not_lost, end_cases),
         cmocka_unit_test_teardown(test_a_freeze_hides_no_lost_message, end_cases),
         cmocka_unit_test_teardown(test_a_message_waits_only_where_one_is_held, end_cases),
+        cmocka_unit_test_teardown(test_a_healed_partition_has_lost_its_messages, end_cases),
         cmocka_unit_test(test_the_last_election),
         cmocka_unit_test(test_a_node_that_left_makes_room),
         cmocka_unit_test_teardown(test_only_the_same_message_is_paired, end_cases),
