@@ -228,7 +228,7 @@ bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t byt
     size_t kind_bytes = strnlen(fault->kind, END_BYTE);
     size_t first = (strcmp(fault->kind, "link") == 0 ? 0 : strlen("partition ")) + kind_bytes + 1;
     size_t end = (uint8_t)fault->kind[END_BYTE];
-    if (end == 0) { /* A former release has made the fault, and has stored only the rule. */
+    if (end == 0) { /* A former release has stored only the rule, whose form is frozen. */
         const char *options = strstr(fault->rule, " --");
         end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
     }

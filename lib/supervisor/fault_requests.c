@@ -40,16 +40,14 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
-/* Looks for a fault without a deadline that equals `wanted`, whose rule (its command line) may be
- * truncated. *unmatched has a bit for each entry of the list to search; the bit of the found one is
- * cleared. */
-static bool match_former_fault(const struct raft_faults *faults, const struct raft_fault *wanted,
-                               uint64_t *unmatched)
+/* Looks for a fault without a deadline that has the links and qualities of this one of the cluster
+ * file. *unmatched has a bit for each entry to search; the bit of the found one is cleared. */
+static bool match_former_fault(const struct raft_faults *faults,
+                               const struct raft_spec_fault *wanted, uint64_t *unmatched)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        bool has_links = fault->rule[0] != '\0' ? strcmp(fault->rule, wanted->rule) == 0
-                                                : strcmp(fault->target, wanted->target) == 0;
+        bool has_links = strcmp(fault->target, wanted->links) == 0; /* as the file spells them */
         if ((*unmatched >> i & 1) != 0 && fault->until == 0 && has_links &&
             memcmp(&fault->link, &wanted->link, sizeof fault->link) == 0) {
             *unmatched &= ~(UINT64_C(1) << i);
@@ -75,16 +73,14 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_fault fault = {.kind = "link", .link = spec->faults[i].link};
         char missing[RAFT_SPEC_LINKS_BYTES];
-        if (!raft_spec_fault_links(spec, &spec->faults[i], &fault, missing)) {
-            continue; /* All its nodes have left. */
+        if (!raft_spec_fault_links(spec, &spec->faults[i], &fault, missing) ||
+            match_former_fault(&supervisor->faults, &spec->faults[i], &unmatched)) {
+            continue; /* All its nodes have left, or it is active. */
         }
         snprintf(fault.target, sizeof fault.target, "%s", spec->faults[i].links);
         char link[RAFT_LINK_TEXT];
         raft_link_text(&fault.link, link, sizeof link);
         snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link);
-        if (match_former_fault(&supervisor->faults, &fault, &unmatched)) {
-            continue;
-        }
         forget_truncated_rule(&fault);
         raft_fault_set_arguments_end(&fault, strlen(fault.rule));
         fault.made = raft_shm_now(supervisor->shm);
