@@ -85,6 +85,7 @@ static struct raft_json *render_message(const struct raft_gate_message *message)
     raft_json_add_bool(row, "kept", message->is_kept);
     raft_json_add_string(row, "text", message->text);
     raft_json_add_count(row, "content_at", message->content_at);
+    raft_json_add_count(row, "message_id", (uint32_t)message->raft.id); /* its low bits */
     add_fields(row, &message->raft);
     return row;
 }

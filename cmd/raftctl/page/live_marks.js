@@ -4,12 +4,13 @@
    themselves list what waits, so the picture agrees with `raftctl held`. */
 /* global abs, bar, colour, drawLoad, escaped, frame, look, max, middle, min, path, pill, soft, words */
 
-// The same words as in a recording. A node of an older version tells only the type.
+// The same words and kinds as in a recording. A node of an older version tells only the type.
 function loadOf({ type, pre, ok, index, entries }) {
   if (entries > 0) return { from: index + 1, terms: Array(entries) };
   if (ok !== undefined) return { text: !ok ? "no" : type === "append_reply" ? (index > 0 ? `has ${index}` : "ok") : pre ? "would" : "yes",
     kind: ok && !pre && type === "vote_reply" ? "grant" : "reply" };
-  return { text: { vote: pre ? "would you?" : "vote?", timeout_now: "lead!" }[type] ?? type.replaceAll("_", " "), isBeat: type === "heartbeat" };
+  return { text: { vote: pre ? "would you?" : "vote?", timeout_now: "lead!" }[type] ?? type.replaceAll("_", " "),
+    kind: { heartbeat: "heartbeat", vote_reply: "reply", append_reply: "reply" }[type] ?? "other" };
 }
 
 // What waits at a node. Only the messages between nodes have a name, with which they can be passed.
@@ -25,7 +26,7 @@ function listWaiting({ id, waits }) {
 
 const loadText = ({ text, from, terms }) => text ?? `index ${from}${terms.length > 1 ? `–${from + terms.length - 1}` : ""}`;
 const pillSize = (m) => (m.isNarrow ? 12.5 : 17) * m.u;
-const shortLoad = (m, load) => m.isNarrow && load.isBeat ? { text: "♥" } : load;
+const shortLoad = (m, load) => m.isNarrow && load.kind === "heartbeat" ? { text: "♥" } : load;
 
 function itemWidth(m, { load, note }) {
   const { text } = shortLoad(m, load);
@@ -56,7 +57,7 @@ function drawWaiting(film, m, i, items, chosen) {
 // Heartbeats are too many to draw each one. A dotted line shows that they arrive.
 function drawBeat(film, m, from, to, term) {
   const [a, b] = [m.y(from), m.y(to)];
-  const { text } = shortLoad(m, { text: "heartbeat", isBeat: true });
+  const { text } = shortLoad(m, { text: "heartbeat", kind: "heartbeat" });
   const half = itemWidth(m, { load: { text }, note: "" }) / 2;
   const edge = m.left + 2 * half;
   const far = edge + min((m.logs - edge) * 0.9, 110 * m.u) * (0.4 + 0.6 * abs(a - b) / (m.row * max(film.nodes.length - 1, 1)));
@@ -82,10 +83,11 @@ function marks(film, at, width, height, present, choice) {
 // The recording knows no end of a message that was dropped. ends has the step in which its node no longer listed it.
 function endFlights(film, present, ends) {
   const last = film.steps.length - 1;
-  const waiting = new Set(present.nodes.flatMap(listWaiting).map(({ from, to, load }) => [from, to, loadText(load)].join()));
+  const waiting = present.nodes.flatMap(listWaiting);
   for (const flight of film.flights.filter((one) => (one.end ?? Infinity) >= last || ends.has(one.id) && one.isLost)) {
-    const key = [film.nodes[flight.from - 1], film.nodes[flight.to - 1], flight.load.kind === "heartbeat" ? "heartbeat" : loadText(flight.load)].join();
-    if (flight.isHeld && !waiting.has(key) && !ends.has(flight.id)) ends.set(flight.id, last);
+    const isSame = ({ from, to, term = flight.term, load }) => from === film.nodes[flight.from - 1] && to === film.nodes[flight.to - 1] &&
+      term === flight.term && load.kind === flight.load.kind && load.from === flight.load.from && load.terms?.length === flight.load.terms?.length;
+    if (flight.isHeld && !waiting.some(isSame) && !ends.has(flight.id)) ends.set(flight.id, last);
     // The marks replace the messages of the newest step.
     Object.assign(flight, { end: min((ends.get(flight.id) ?? last) + 0.4, flight.end ?? Infinity, last - 0.004), isLost: true });
   }

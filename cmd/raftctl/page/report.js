@@ -211,7 +211,7 @@ function addShowButton(parent, { from, to }, step) {
   if (!step) return;
   add(parent, "button", "Play it").onclick = () => {
     const own = whole.steps[step.i];
-    const same = played.steps.findIndex((one) => one.ms === own.ms && one.say === own.say);
+    const same = played.steps.findIndex((one) => one.ms === own.ms && ["kind", "node", "term"].every((key) => one.fact[key] === own.fact[key]));
     const i = played === whole ? step.i : same >= 0 ? same : played.steps.findLastIndex((one) => one.ms <= own.ms);
     show(played, i);
     play(true);

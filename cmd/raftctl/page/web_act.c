@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "gate/gate.h"
 #include "page/web.h"
 #include "scripts/script_child.h"
@@ -39,28 +40,30 @@ static const struct {
     {"write_to", "put --at", NODE | VALUE},
 };
 
-/* Finds the name of a held message, "n2.7", by its number in the recording. It asks the receiver
- * for its held inputs, and compares their descriptions. */
+/* Finds the name of a held message, "n2.7", by its number in the recording. Takes the oldest with
+ * the same sender, type, term and id. A node of a former release tells only the first two. */
 static bool find_message(struct web *web, uint64_t number, char *name, size_t bytes)
 {
     const struct raft_recording *recording = web->stream.table.recording;
     const struct raft_message *message =
         recording != NULL ? raft_recording_find(recording, number) : NULL;
     struct raft_json *answer = NULL;
-    char text[RAFT_GATE_TEXT];
     bool is_found = false;
     if (message == NULL || send_to_node(web->call, message->to, request_new(web->call, "held"),
                                         PARKED_TIMEOUT_MS, &answer) != EXIT_DONE) {
         return false;
     }
-    const struct raft_packet packet = {
-        .kind = RAFT_PACKET_MESSAGE, .from = message->from, .to = message->to, .message = *message};
-    raft_gate_describe(&packet, false, text, sizeof text);
+    const struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .message = *message};
+    const char *type = raft_break_type_name(raft_gate_type(&packet));
     const struct raft_json *held = raft_json_get(answer, "held");
     for (size_t i = 0; i < raft_json_count(held) && !is_found; i++) {
         const struct raft_json *row = raft_json_at(held, i);
-        is_found = !raft_json_bool(row, "out", false) &&
-                   strcmp(raft_json_string(row, "text", ""), text) == 0;
+        is_found =
+            !raft_json_bool(row, "out", false) &&
+            raft_text_node(raft_json_string(row, "peer", "")) == message->from &&
+            strcmp(raft_json_string(row, "type", ""), type) == 0 &&
+            raft_json_integer(row, "term", (int64_t)message->term) == (int64_t)message->term &&
+            raft_json_integer(row, "message_id", (uint32_t)message->id) == (uint32_t)message->id;
         (void)snprintf(name, bytes, "n%u.%" PRId64, message->to, raft_json_integer(row, "id", 0));
     }
     raft_json_free(&answer);
