@@ -250,6 +250,35 @@ static const char *describe_faults(struct raft_sim *sim)
     return "without faults";
 }
 
+/* Names the key if it has a confirmed value, or if such a request has succeeded for another key. */
+static void fail_demand(struct raft_story *story, bool is_read, unsigned key, raft_time waited)
+{
+    const struct raft_story_asked *asked = raft_story_asked(story);
+    const struct raft_story_errors *errors = &asked->errors[is_read];
+    bool has_value = is_read && asked->written[key] != 0;
+    bool names_key = has_value;
+    for (unsigned other = 1; other <= RAFT_STORY_KEYS; other++) {
+        names_key |= other != key && (is_read ? asked->answered : asked->written)[other] != 0;
+    }
+    char of_key[24] = "";
+    char seen[sizeof errors->last + 200] = "";
+    raft_text_append(of_key, sizeof of_key, " of key %u", key);
+    describe_leader(story->sim, seen, sizeof seen);
+    if (has_value) {
+        raft_text_append(seen, sizeof seen, "; a write%s was confirmed", of_key);
+    }
+    if (errors->count > 0) {
+        raft_text_append(seen, sizeof seen, "; errors: %u, the last one%s: %s", errors->count,
+                         raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
+                         errors->last);
+    }
+    const char *answered = errors->count > 0 ? "answered with read_ok or error 20" : "answered";
+    raft_sim_fail(story->sim, "liveness", "no %s%s was %s in %.1f s %s, %s",
+                  is_read ? "read" : "write", names_key ? of_key : "",
+                  is_read ? answered : "confirmed with write_ok", (double)waited / 1e6,
+                  describe_faults(story->sim), seen);
+}
+
 /* Reads or writes a key until that succeeds, and fails the run if `time` is not enough. Every
  * second try goes to the leader, the others to each node in turn.
  *
@@ -279,19 +308,7 @@ static bool demand_success(struct raft_story *story, bool is_read, unsigned key,
         }
     }
     if (*last_success <= before && story->why[0] == '\0') {
-        char seen[sizeof errors->last + 160] = "";
-        describe_leader(story->sim, seen, sizeof seen);
-        if (errors->count > 0) {
-            raft_text_append(seen, sizeof seen, "; errors: %u, the last one%s: %s", errors->count,
-                             raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
-                             errors->last);
-        }
-        const char *no_read =
-            errors->count > 0 ? "read was answered with read_ok or error 20" : "read was answered";
-        raft_sim_fail(story->sim, "liveness", "no %s in %.1f s %s, %s",
-                      is_read ? no_read : "write was confirmed with write_ok",
-                      (double)(raft_sim_now(story->sim) + time - until) / 1e6,
-                      describe_faults(story->sim), seen);
+        fail_demand(story, is_read, key, raft_sim_now(story->sim) + time - until);
     }
     return *last_success > before;
 }

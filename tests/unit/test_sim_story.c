@@ -43,6 +43,8 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nask all read count=2000", "2: ask sends at most 4096 requests"},
     {"nodes 3\nstart all\nhold *>*\nverify",
      "4: [ 3952.072] liveness: no read was answered in 4.0 s with hold, drop or delay"},
+    {"nodes 3\nstart all\nelect n1\nask n1 write\nrun for 50ms\nhold *>*\nverify",
+     "7: [ 4023.672] liveness: no read of key 1 was answered in 4.0 s"},
     {"nodes 3\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\nrun for 9ms\nverify",
      "8: [   20.000] linearizability: no order of the requests"},
     {"nodes 3\nsing", "2: no such command: sing"},
