@@ -39,7 +39,27 @@ static void print_leader(const struct raft_view *view, FILE *file)
     fprintf(file, ")");
 }
 
-static void print_converged(const struct raft_view *view, FILE *file)
+/* Says that `converged` is not known, and names the first voter that lacks an index for it. */
+static void print_unknown_voter(const struct raft_view *view, const struct raft_view_node *leader,
+                                FILE *file)
+{
+    bool is_polled = raft_view_is_polled(leader);
+    bool needs_commit = !is_polled || raft_view_knows(leader, RAFT_KNOWN_COMMIT);
+    fputs("; it is not known whether the nodes have converged", file);
+    for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
+         node++) {
+        bool lacks_commit = needs_commit && !raft_view_knows(node, RAFT_KNOWN_COMMIT);
+        bool lacks_log = !is_polled && !raft_view_knows(node, RAFT_KNOWN_LOG);
+        if (raft_view_is_voter(node) && raft_view_is_up(node) && (lacks_commit || lacks_log)) {
+            fprintf(file, ", because n%u has not shown its %s", node->id,
+                    lacks_commit ? "commit index" : "last entry");
+            return;
+        }
+    }
+}
+
+static void print_converged(const struct raft_condition_term *term, const struct raft_view *view,
+                            FILE *file)
 {
     print_leader(view, file);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -54,15 +74,20 @@ static void print_converged(const struct raft_view *view, FILE *file)
         }
     }
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (leader != NULL && term->is_unknown) {
+        print_unknown_voter(view, leader, file);
+    }
     bool knows_indexes = leader != NULL && !raft_view_is_polled(leader) &&
                          raft_view_knows(leader, RAFT_KNOWN_LOG) &&
                          raft_view_knows(leader, RAFT_KNOWN_COMMIT);
     if (knows_indexes && leader->node.last > leader->node.commit) {
-        fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed",
-                leader->node.last);
+        /* A former leader may have committed an entry of its term, and no node may know that. */
+        fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed%s",
+                leader->node.last,
+                leader->node.last_term == leader->node.term ? "" : " as far as the leader knows");
         if (leader->node.last_term != 0 && leader->node.last_term < leader->node.term) {
-            fputs(". That is correct: it is of an older term, so it is committed only with an "
-                  "entry of the leader's term (section 5.4.2). A write, such as put, adds one",
+            fputs(". That is correct: it is of an older term, so the leader commits it only with "
+                  "an entry of its own term (section 5.4.2). A write, such as put, adds one",
                   file);
         }
     }
@@ -214,7 +239,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
         }
         break;
     case RAFT_CONDITION_CONVERGED:
-        print_converged(view, file);
+        print_converged(term, view, file);
         break;
     case RAFT_CONDITION_HEALED:
         print_faults(view, file);

@@ -217,12 +217,18 @@ static void converged_compares_each_field(void **state)
     begin(3)[0].node.last = 11;
     assert_int_equal(judge()->leader, 1);
     assert_int_equal(ask("converged"), 'n');
-    expect_explanation("converged", "; the last entry of the leader, 11, is not committed\n");
+    expect_explanation("converged",
+                       "of the leader, 11, is not committed as far as the leader knows\n");
     view.nodes[0].node.last_term = view.nodes[0].node.term;
     expect_explanation("converged", "11, is not committed\n");
     view.nodes[0].node.term++;
     expect_explanation("converged",
-                       "11, is not committed. That is correct: it is of an older term");
+                       "as far as the leader knows. That is correct: it is of an older term");
+    begin(3)[2].node.unknown = RAFT_KNOWN_COMMIT;
+    assert_int_equal(judge()->leader, 1);
+    expect_explanation("converged", "have converged, because n3 has not shown its commit index\n");
+    view.nodes[2].node.unknown = RAFT_KNOWN_LOG;
+    expect_explanation("converged", "have converged, because n3 has not shown its last entry\n");
     begin(3)[2].node.commit = 4; /* A learner does not count. */
     view.nodes[0].node.config = (struct raft_config){
         3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_LEARNER}}};
