@@ -109,6 +109,8 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
     (void)state;
     begin_search("");
     append(search.unchecked[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", "never");
+    (void)conclude(NULL);
+    expect_output("Not checked: all rules and answers (no run of the search has ended).\n");
     for (size_t i = 0; i < 4; i++) {
         struct sim_run run = {.seed = i};
         append(run.unread[RAFT_LIVE_VOTES], RAFT_LIVE_WHY_BYTES, "%s", reasons[i]);

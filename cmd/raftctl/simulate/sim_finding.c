@@ -284,6 +284,10 @@ static void print_finding(const struct finding *finding)
 static struct raft_json *list_unchecked(const struct sim_search *search)
 {
     struct raft_json *list = raft_json_array();
+    if (search->counts.runs == 0) {
+        raft_json_add_string(list, NULL, "all rules and answers (no run of the search has ended)");
+        return list;
+    }
     uint64_t left_out = (RAFT_HUNT_FAULTS | search->named_faults) & ~search->plan.faults;
     char text[200 + RAFT_LIVE_WHY_BYTES] = "the faults ";
     if (left_out != 0) {
@@ -346,12 +350,10 @@ static void print_counts(const struct sim_search *search)
            counts->elections, counts->elections == 1 ? "" : "s", counts->crashes,
            counts->crashes == 1 ? "" : "es");
     if (failed == 0 && search->guest != NULL && !search->has_file) {
-        printf("  but the nodes stored nothing in their data folders: a restart would lose all "
-               "data\n");
+        puts("  but the nodes stored nothing in their data folders: a restart would lose all data");
     }
     if (failed == 0 && search->guest != NULL && counts->runs < FEW_RUNS) {
-        printf(
-            "  but little was tried: many bugs need hundreds of runs. Search longer with --for\n");
+        puts("  but little was tried: many bugs need hundreds of runs. Search longer with --for");
     }
     struct raft_json *unchecked = failed == 0 ? list_unchecked(search) : NULL;
     for (size_t i = 0; i < raft_json_count(unchecked); i++) {
