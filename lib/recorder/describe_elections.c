@@ -221,7 +221,10 @@ void raft_describe_leave(const struct raft_recording *recording, struct raft_des
     bool knows_why = raft_scene_is_own(raft_scene_find(&recording->past, fact->node));
     SAY("n%u %s leading", fact->node, knows_why ? "stops" : "has stopped");
     SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
-    WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : "It was not seen when or why.");
+    const char *unseen = fact->step_down == 1 + RAFT_STEP_DOWN_TERM
+                             ? "It is in a higher term. It was not seen whether it stopped earlier."
+                             : "It was not seen when or why.";
+    WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : unseen);
 }
 
 void raft_describe_role(const struct raft_recording *recording, struct raft_describe *out)

@@ -173,10 +173,12 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     bool wins_unelected = leads && info->unelected != 0;
     bool steps_down = !leads && node->role == RAFT_SCENE_LEADER;
     if (wins_unelected || steps_down) {
+        bool shows_term = term > node->term && !raft_scene_is_own(node); /* It gives no reason. */
         const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                         .node = node->id,
                                         .term = node->term,
-                                        .step_down = info->leave};
+                                        .step_down =
+                                            shows_term ? 1 + RAFT_STEP_DOWN_TERM : info->leave};
         const struct raft_fact win = {
             .kind = RAFT_FACT_WON, .node = node->id, .peer = info->unelected, .term = term};
         raft_facts_add(recording, leads ? &win : &leave);

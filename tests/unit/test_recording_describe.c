@@ -389,6 +389,9 @@ static void a_leader_without_an_election_has_the_term_of_its_message(void **stat
     turn(2, RAFT_ROLE_LEADER, 4);
     expect("n2 acts as the leader of term 4.", "It was not seen to ask for votes in this term.");
     assert_int_equal(recording->past.nodes[1].vote, 0);
+    turn(2, RAFT_ROLE_FOLLOWER, 5);
+    expect("n2 has stopped leading term 4.",
+           "It is in a higher term. It was not seen whether it stopped earlier.");
 }
 
 static void the_commit_of_a_program_is_told_as_its_message(void **state)
@@ -411,7 +414,8 @@ static void the_commit_of_a_program_is_told_as_its_message(void **state)
     expect(INFERRED "the log of n1 grows to index 30 (term 1).", UNSEEN
            " This step shows the result of one or more entries. Their messages are not shown.");
     trace(1, RAFT_TRACE_TERM_SEEN, 0, 2, 0);
-    expect("n1 has stopped leading term 1.", "It was not seen when or why.");
+    expect("n1 has stopped leading term 1.",
+           "It is in a higher term. It was not seen whether it stopped earlier.");
 }
 
 static void queued_pre_votes_are_told_once_for_each_candidate(void **state)
