@@ -349,11 +349,15 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
         return NULL;
     }
     /* Many servers leave the leader out while they have none. That is assumed only of a server that
-     * has named a leader before, or of a raftnode. */
+     * has named a leader before, or of a raftnode, and not if its role or term is gone too. */
+    uint32_t gone = 0;
+    for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
+        gone |= reading->sources[i].had & ~reading->sources[i].has & (BIT(ROLE) | BIT(TERM));
+    }
     bool is_raftnode_answer = reading->recipe->has_rest && source->has != 0;
     bool can_name_leader = (source->had & BIT(LEADER)) != 0 || is_raftnode_answer;
     bool is_left_out = rule == RAFT_RECIPE_LEADER && can_name_leader && !source->is_error &&
-                       reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
+                       gone == 0 && reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
     if ((source->has >> rule & 1) != 0) {
         return source->values[rule];
     }

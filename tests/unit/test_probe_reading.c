@@ -191,6 +191,9 @@ static void test_an_answer_replaces_all_values(void **state)
     reading.sources[0].has_failed = true;
     expect_state("- 6 - 9 8");
     shows(0, "role=follower term=6 leader=n2 commit=9 applied=8", "follower 6 2 9 8");
+    shows(0, "busy", "- - - - -"); /* An answer without a role does not say "no leader". */
+    shows(0, "term=6", "- 6 - - -");
+    shows(0, "role=follower term=6 commit=9 applied=8", "follower 6 0 9 8");
 
     reading.sources[0].is_error = true; /* Its numbers count unless they go back. */
     shows(0, "role=follower term=5 commit=8 applied=7", "follower - - - -");
