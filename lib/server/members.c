@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "control/control.h"
+#include "raft/known.h"
 #include "server/discovery.h"
 #include "server/internal.h"
 
@@ -293,11 +294,17 @@ static void add_endpoint(struct raft_json *member, const char *key,
 }
 
 struct raft_json *raft_server_render_config(const struct raft_server *server,
-                                            const struct raft_status *status)
+                                            const struct raft_node_status *node)
 {
+    const struct raft_status *status = &node->core;
     struct raft_json *json = raft_json_object();
-    raft_json_add_integer(json, "index", (int64_t)status->config_index);
-    raft_json_add_bool(json, "committed", status->config_committed);
+    if ((node->unknown & RAFT_KNOWN_INVARIANTS) == 0) {
+        raft_json_add_integer(json, "index", (int64_t)status->config_index);
+        raft_json_add_bool(json, "committed", status->config_committed);
+    } else { /* A program or a server does not show which entry has its members. */
+        raft_json_add_null(json, "index");
+        raft_json_add_null(json, "committed");
+    }
     raft_json_add_bool(json, "joint", raft_config_is_joint(&status->config));
     struct raft_json *members = raft_json_add_array(json, "members");
     for (uint32_t i = 0; i < status->config.count; i++) {

@@ -103,10 +103,12 @@ struct raft_json *status_json_config(const struct raft_view *view)
 {
     struct raft_json *json = raft_json_object();
     const struct raft_config *config = &view->config;
-    if (raft_view_can(view, RAFT_CAN_REPORT) || view->config_index != 0 || view->config_committed) {
+    bool is_read = view->config_index != 0 || view->config_committed; /* from watched raftnodes */
+    if (raft_view_can(view, RAFT_CAN_REPORT) ||
+        (!raft_view_can(view, RAFT_CAN_CONTROL) && is_read)) {
         raft_json_add_count(json, "index", view->config_index);
         raft_json_add_bool(json, "committed", view->config_committed);
-    } else { /* Probes show at most the voters. */
+    } else { /* Probes and messages show at most the voters. */
         raft_json_add_null(json, "index");
         raft_json_add_null(json, "committed");
     }
