@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "command.h"
 #include "program/process.h"
+#include "spec/recipe.h"
 #include "spec/running.h"
 #include "supervisor/spawn.h"
 #include "view/checks.h"
@@ -193,6 +194,15 @@ int call_stopped(const struct call *call)
                     call->paths.name);
 }
 
+static int refuse_foreign(const struct call *call, int code, bool has_ports)
+{
+    return complain(call, code,
+                    "cluster %s runs a %s, and this needs raftctl's own nodes "
+                    "(man raftctl-%s lists what works)",
+                    call->paths.name, has_ports ? "server" : "program of yours",
+                    has_ports ? "servers" : "own-nodes");
+}
+
 /* A cluster without visible processes is stopped, or it runs where this command cannot see it. */
 static int check_stopped(const struct call *call, bool stopped_is_fine)
 {
@@ -201,6 +211,17 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
                         "cluster %s runs, but not where this command can see its processes: use "
                         "the container or machine that started it with %s (or mount /proc)",
                         call->paths.name, call->paths.data);
+    }
+    bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
+    struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    if (needs_own && raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK) {
+        bool is_server = (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
+        if (is_server || (spec.program[0] != 0 && !stopped_is_fine)) { /* `up` would not help. */
+            return refuse_foreign(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING, is_server);
+        }
     }
     return stopped_is_fine ? EXIT_DONE : call_stopped(call);
 }
@@ -267,12 +288,7 @@ int call_own_nodes(const struct call *call)
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
     }
-    bool has_ports = !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT);
-    return complain(call, EXIT_USAGE,
-                    "cluster %s runs a %s, and this needs raftctl's own nodes "
-                    "(man raftctl-%s lists what works)",
-                    call->paths.name, has_ports ? "server" : "program of yours",
-                    has_ports ? "servers" : "own-nodes");
+    return refuse_foreign(call, EXIT_USAGE, !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT));
 }
 
 /* Can the clocks of all programs be stopped? A node may have had other permissions at its start

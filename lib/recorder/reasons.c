@@ -113,7 +113,9 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
                       : lacks_voters              ? "the voters are not known"
                                                   : "no probe shows it";
     SAY("It is not known who leads: %s.", why);
-    MORE("raftctl config shows what the probes read.");
+    MORE("%s", raft_view_can(view, RAFT_CAN_SHOW_ROLE)
+                   ? "raftctl config shows what the probes read."
+                   : "To add a probe, see YOUR OWN SERVER in raftctl-servers(7).");
     return true;
 }
 

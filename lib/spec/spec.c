@@ -217,10 +217,14 @@ static const char *find_settings_problem(const struct raft_spec *spec)
      * run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
     if (strcmp(spec->app, "kv") != 0 &&
         (spec->program[0] != 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) != 0)) {
-        return "app: a program of your own has the app kv: read, write and cas";
+        return spec->recipe[0] != 0
+                   ? "app: a server has the app kv"
+                   : "app: a program of your own has the app kv: read, write and cas";
     }
     if (raft_spec_is_foreign(spec) && spec->lease_reads) {
-        return "lease_reads: a program of your own decides itself how it reads";
+        return spec->recipe[0] != 0
+                   ? "lease_reads: a server decides itself how it reads"
+                   : "lease_reads: a program of your own decides itself how it reads";
     }
     if (spec->recipe[0] != 0 && spec->program[0] != 0 &&
         (!spec->pre_vote || !spec->check_quorum || spec->snapshot_every != 0 ||

@@ -127,10 +127,20 @@ begin_start() {
   await_exit "$program"
 }
 
-@test "inspect shows the timing that the program got with init" {
+@test "inspect shows no timing and no entry of the members of a program" {
   start_program
-  init=$(raftctl get init)
   run -0 raftctl inspect n1
-  [[ $init =~ \"heartbeat_ms\":\ ?([0-9]+) ]]
-  assert_line --regexp "^self.timers.heartbeat_interval_ms +${BASH_REMATCH[1]}.0$"
+  for field in timers.heartbeat_interval_ms timers.election_timeout_ms config.index config.committed; do
+    assert_line --regexp "^self.$field +-$"
+  done
+  run -0 raftctl status --json
+  assert_output --partial '"config":{"index":null,"committed":null,'
+}
+
+@test "own nodes: a stopped cluster does not advise up for what is refused afterwards" {
+  start_program
+  raftctl down
+  raftctl member ls
+  run -3 raftctl member add
+  assert_output --partial "needs raftctl's own nodes"
 }

@@ -188,10 +188,10 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
     }
     if (up->runs) {
         fatal(call, EXIT_REFUSED,
-              "cluster %s runs and serves HTTP to %s: end it first (raftctl -c %s down), "
+              "cluster %s runs and %sserves HTTP to %s: end it first (raftctl -c %s down), "
               "then repeat this command",
-              call->paths.name, spec->http_open ? "every user" : "you and root only",
-              call->paths.name);
+              call->paths.name, spec->recipe[0] != 0 ? "raftctl's process beside each server " : "",
+              spec->http_open ? "every user" : "you and root only", call->paths.name);
     }
     spec->http_open = is_open;
     must_succeed(call, raft_spec_check(spec, message, sizeof message), message);

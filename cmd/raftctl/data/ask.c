@@ -127,9 +127,15 @@ static void check_app(const struct call *call)
     if (needed == NULL || strcmp(app, needed) == 0) { /* NULL: any app */
         return;
     }
+    if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) { /* Its recipe may lack any verb. */
+        fatal(call, EXIT_USAGE, "cluster %s runs the app %s, this is for %s", call->paths.name, app,
+              needed);
+    }
+    unsigned refused = raft_view_can(call->view, RAFT_CAN_MANAGE) ? 0 : COMMAND_OWN_NODES;
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
-        if (command->app != NULL && strcmp(command->app, app) == 0) {
+        if (command->app != NULL && strcmp(command->app, app) == 0 &&
+            (command->flags & refused) == 0) {
             bool has_verbs = command->completes != NULL;
             append(names, sizeof names, "%s%s%s%s", names[0] == 0 ? "" : ", ", command->name,
                    has_verbs ? " " : "", has_verbs ? command->usage : "");

@@ -115,7 +115,8 @@ static void explain_empty(const struct call *call, raft_id id)
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
     char holds[64] = "";
     if (node != NULL && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
-        say(call, "no entry of that range was read in the messages of n%u", id);
+        (call->json ? call_warn
+                    : say)(call, "no entry of that range was read in the messages of n%u", id);
         return;
     }
     if (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG) &&
@@ -134,9 +135,9 @@ static int show(struct call *call, raft_id id, const struct log_range *range)
     }
     if (!call->json) {
         print_table(call, entries);
-        if (raft_json_count(entries) == 0) {
-            explain_empty(call, id);
-        }
+    }
+    if (raft_json_count(entries) == 0) {
+        explain_empty(call, id);
     }
     raft_json_free(&entries);
     return EXIT_DONE;
