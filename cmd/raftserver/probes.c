@@ -104,12 +104,13 @@ static void tell_observers(void)
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
     const struct raft_status *core = &now.core;
-    bool has_old_term = reading->is_term_old && core->role == RAFT_ROLE_FOLLOWER;
-    bool is_term_sure = (now.unknown & RAFT_SHM_LOOSE_TERM) == 0 && !has_old_term;
-    raft_term term = is_term_sure ? core->term : 0;
+    bool follows = core->role == RAFT_ROLE_FOLLOWER;
+    bool is_loose = (now.unknown & RAFT_SHM_LOOSE_TERM) != 0;
+    raft_term term = is_loose || (follows && reading->is_term_old) ? 0 : core->term;
     bool is_new_term = term != told.core.term && term != 0;
-    bool is_new_role = /* The event of the role also carries a new term. */
-        (now.unknown & RAFT_KNOWN_ROLE) == 0 && (core->role != told.core.role || is_new_term);
+    bool term_flips = told.core.term != 0 && ((now.unknown ^ told.unknown) & RAFT_KNOWN_TERM) != 0;
+    bool is_new_role = (now.unknown & RAFT_KNOWN_ROLE) == 0 && /* Its event also has the term. */
+                       (core->role != told.core.role || is_new_term || (follows && term_flips));
     bool is_new_leader = (now.unknown & RAFT_KNOWN_LEADER) == 0 && core->leader != told.core.leader;
     bool is_same_probe = !has_loose_terms() && raft_probe_find(reading, RAFT_RECIPE_LEADER) ==
                                                    raft_probe_find(reading, RAFT_RECIPE_TERM);
@@ -125,8 +126,7 @@ static void tell_observers(void)
         }
         if (o->leader != NULL && is_new_leader) {
             /* A follower's term from another probe may not be the term of this leader. */
-            bool has_term = is_same_probe || core->role != RAFT_ROLE_FOLLOWER;
-            o->leader(o->context, core->leader, has_term ? term : 0);
+            o->leader(o->context, core->leader, is_same_probe || !follows ? term : 0);
         }
         if (o->commit != NULL) { /* It makes the server publish the whole status. */
             o->commit(o->context, core->commit, now.applied);

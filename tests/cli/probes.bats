@@ -314,6 +314,18 @@ END
   grep -F "several nodes of the healed cluster say that they lead" two.out
 }
 
+@test "probes: the timeline shows no term while a follower shows none" {
+  printf '%s\n' "run: sh -c 'exec sleep 600' {port}" \
+    "probe: {command: cat $PWD/state, role: '^(\w+)', term: ' (\d+)'}" > recipe.yaml
+  shows() { [[ $(raftctl timeline --json | json '["nodes"][0]["spans"][-1]["term"]') == "$1" ]]; }
+  echo follower 3 > state
+  raftctl up 1 -d -f recipe.yaml -t 0.1 || true # No node leads.
+  for term in 3 None 3; do
+    echo "follower $term" > new && mv new state
+    until_true shows "$term"
+  done
+}
+
 @test "probes: the event of a new follower has no term from before" {
   cat > recipe.yaml << END
 run: sh -c 'echo leader 2; exec cat $PWD/lines' {port}
