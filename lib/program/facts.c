@@ -157,6 +157,7 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
     /* facts->votes is kept: a program may store the votes that it has received, or its role. */
     facts->assumed_last = facts->promised.last;
     facts->known = 0;
+    facts->vote_term = 0;
     facts->term_seq = UINT64_MAX;
     facts->unanswered_at = 0;
     facts->may_campaign = false;
@@ -192,6 +193,7 @@ static void on_vote_request(struct raft_facts *facts, const struct raft_program_
         raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_CANDIDATE);
         raft_facts_set_role(facts, RAFT_ROLE_CANDIDATE);
         facts->vote = facts->options.self;
+        facts->vote_term = facts->term;
         facts->votes |= raft_facts_bit(facts, facts->options.self);
     }
 }
@@ -279,6 +281,7 @@ static void on_vote_reply(struct raft_facts *facts, const struct raft_program_me
         }
         raft_facts_raise_term(facts, term, RAFT_ROLE_FOLLOWER);
         facts->vote = term == facts->term ? meaning->to : facts->vote;
+        facts->vote_term = MAX(facts->vote_term, term);
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_GRANTED, meaning->to, term, 0);
         if (request->unread_hash == 0) { /* Else it may be a pre-vote. */
             note_promise(facts, term, meaning->to, 0);

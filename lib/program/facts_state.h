@@ -65,6 +65,7 @@ struct raft_facts {
     raft_time late_until; /* until then a success in a lower term may be late; 0 = none came */
     char went_back[200];  /* see raft_facts_went_back(); "" = it has not */
     raft_id vote;
+    raft_term vote_term; /* in which the present process has last shown its vote; 0 = never */
     raft_id leader;
     uint64_t votes; /* bit i = member i has granted its vote in this term */
     raft_index commit;

@@ -24,6 +24,9 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
     if (request == NULL && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
         return false;
     }
+    if (facts->term_seq == UINT64_MAX && meaning->term != 0 && meaning->term < facts->term) {
+        return false; /* facts->term is that of an earlier process. */
+    }
     /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
     bool hides_term =
         meaning->term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
@@ -143,9 +146,8 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     }
     unknown |= knows_log ? 0 : RAFT_KNOWN_LOG;
     unknown |= facts->is_commit_doubted || facts->commit > last ? RAFT_KNOWN_COMMIT : 0;
-    /* An earlier process may have given a vote that does not bind this one. */
-    bool may_have_voted =
-        facts->vote == 0 && facts->term != 0 && facts->term == rules->restart_term;
+    /* An earlier process may have given a vote, and this one may have kept or lost it. */
+    bool may_have_voted = facts->term != facts->vote_term && facts->term == rules->restart_term;
     unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
     /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
     if (rules->has_unread_replication && !has_appends) {
@@ -183,7 +185,7 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
     core->role = facts->role;
     core->substate = find_substate(facts);
     core->term = facts->term;
-    core->vote = facts->vote;
+    core->vote = facts->rules.has_unread_votes ? 0 : facts->vote; /* see view/checks.h */
     core->leader = facts->leader;
     core->commit = facts->commit;
     core->first = log->base + 1;

@@ -356,7 +356,7 @@ static void check_node(struct raft_live *live, const struct raft_shm *shm, uint3
         .promised_index = node.promised_index,
         .vote = node.vote,
         .boots = node.boots,
-        .unknown = node.unknown & RAFT_KNOWN_ALL,
+        .unknown = raft_view_checks_unknown(&node),
         .is_read_from_messages = (node.unknown & RAFT_SHM_POLLED) == 0,
         /* disk_full hides the substate. */
         .is_repairing = node.substate == RAFT_SUBSTATE_REPAIRING || node.disk_full != 0};

@@ -52,4 +52,13 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
 struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_kind kind,
                                  uint32_t number);
 
+/* Returns the fields that a check does not know. It remembers the vote of a program's former
+ * process, which the record has but marks as unknown. */
+static inline uint32_t raft_view_checks_unknown(const struct raft_shm_node *node)
+{
+    bool is_kept = node->vote != 0 && node->vote == node->promised_vote &&
+                   (node->unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
+    return node->unknown & RAFT_KNOWN_ALL & ~(is_kept ? (uint32_t)RAFT_KNOWN_VOTE : 0);
+}
+
 #endif

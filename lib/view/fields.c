@@ -141,7 +141,9 @@ static bool is_known(const struct raft_field *field, const struct raft_view *vie
     bool is_promise = field->offset == offsetof(struct raft_view_node, node.promised_term) ||
                       field->offset == offsetof(struct raft_view_node, node.promised_index);
     bool is_restarts = field->offset == offsetof(struct raft_view_node, service.restarts);
+    bool is_former = node->process == RAFT_SHM_PROCESS_STARTING && !raft_view_is_current(node);
     bool is_missing =
+        (is_former && field->needs != 0 && !raft_view_can(view, RAFT_CAN_REPORT)) ||
         (is_lag && node->lag < 0) ||
         (is_digest && (raft_view_is_polled(node) || node->node.digest == 0)) ||
         (is_promise && !raft_view_can(view, RAFT_CAN_REPORT) && node->node.promised_term == 0) ||

@@ -16,6 +16,7 @@
 #include "program/facts_state.h"
 #include "raft/known.h"
 #include "rules_fixture.h"
+#include "view/checks.h"
 
 #define KNOWN(field) RAFT_KNOWN_##field
 #define RULE(name)   RAFT_PROGRAM_RULE_##name
@@ -232,6 +233,24 @@ static void a_restart_makes_all_unknown(void **state)
     exchange(-2, (struct append){2, 4, 8, 3, 1, 9}, true);
     assert_int_equal(known(), SHOWN & ~KNOWN(FIRST));
     end_with(NONE);
+}
+
+static void vote_and_term_of_a_former_process_are_not_shown(void **state)
+{
+    (void)state;
+    program_start(&p, 1, 3, &(struct raft_program_promise){.term = 3, .vote = 2});
+    exchange(-2, (struct append){1, 3, 0, 0, 0, 0}, true);
+    assert_int_equal(known() & STATE, STATE & ~KNOWN(VOTE));
+    const struct raft_shm_node record = {
+        .vote = core->vote, .promised_vote = 2, .unknown = status.unknown};
+    assert_int_equal(raft_view_checks_unknown(&record) & KNOWN(VOTE), 0);
+    ask(-2, 3, 0, 0);
+    vote(2, 3, true);
+    assert_true((known() & STATE) == STATE && core->vote == 2);
+    restart();
+    ask(2, 1, 0, 0); /* It has lost its term. */
+    assert_int_equal(known(), 0);
+    raft_facts_destroy(&p.facts);
 }
 
 static void what_a_message_makes_unknown(void **state)
@@ -451,6 +470,7 @@ int main(void)
         cmocka_unit_test(progress_of_followers),
         cmocka_unit_test(a_follower_step_by_step),
         cmocka_unit_test(a_restart_makes_all_unknown),
+        cmocka_unit_test(vote_and_term_of_a_former_process_are_not_shown),
         cmocka_unit_test(what_a_message_makes_unknown),
         cmocka_unit_test(a_refusal_may_hide_a_commit),
         cmocka_unit_test(the_timeout_fits_the_heartbeats),

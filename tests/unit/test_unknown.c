@@ -63,6 +63,18 @@ static bool is_null(const struct raft_view *view, const char *key)
     return result;
 }
 
+static void a_program_that_starts_shows_no_field_of_its_former_process(void **state)
+{
+    static struct raft_view view;
+    (void)state;
+    view = *set_unknown(0);
+    view.nodes[1].process = RAFT_SHM_PROCESS_STARTING;
+    view.nodes[1].service.incarnation++;
+    assert_false(is_null(&view, "term"));
+    view.cluster.lacks = RAFT_PROGRAM_LACKS;
+    assert_true(is_null(&view, "term") && is_null(&view, "voted_for"));
+}
+
 static void each_field_depends_on_its_own_bit(void **state)
 {
     (void)state;
@@ -367,6 +379,8 @@ static void a_leader_with_an_unknown_timer_has_its_own_timing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_program_that_starts_shows_no_field_of_its_former_process,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_field_depends_on_its_own_bit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unknown_is_a_dash, set_up, tear_down),
         cmocka_unit_test_setup_teardown(leader_is_not_stale_while_its_followers_are_unknown, set_up,

@@ -9,6 +9,7 @@
 #include "command.h"
 #include "record/elections_json.h"
 #include "recorder/reasons.h"
+#include "view/checks.h"
 
 enum { NS_PER_MS = 1000000, TEXT_BYTES = 320 };
 
@@ -202,7 +203,7 @@ struct raft_json *elections_json(const struct raft_elections *elections,
     uint64_t begin = timeline->begin;
     bool has_unread = elections->has_unread;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        has_unread |= (view->nodes[i].node.unknown & RAFT_KNOWN_VOTE) != 0;
+        has_unread |= (raft_view_checks_unknown(&view->nodes[i].node) & RAFT_KNOWN_VOTE) != 0;
     }
     raft_term term = 0;
     while ((term = raft_elections_next_term(elections, term, begin, UINT64_MAX)) != 0) {
