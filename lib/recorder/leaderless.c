@@ -63,7 +63,7 @@ static struct interval *list_leads(const struct raft_timeline *timeline, size_t 
         const struct raft_timeline_node *node = &timeline->nodes[i];
         for (uint32_t s = 0; s < node->count; s++) {
             if (node->spans[s].state == RAFT_TIMELINE_LEADER ||
-                node->spans[s].state == RAFT_TIMELINE_UNKNOWN) {
+                (node->spans[s].state == RAFT_TIMELINE_UNKNOWN && !node->spans[s].is_silent)) {
                 leads = raft_array_reserve(leads, &room, *count + 1, sizeof *leads);
                 leads[(*count)++] = (struct interval){.begin = node->spans[s].begin,
                                                       .end = end_of(timeline, node, s)};

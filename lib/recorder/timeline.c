@@ -124,6 +124,8 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
                      raft_term term)
 {
     bool has_led = last_state(node) == RAFT_TIMELINE_LEADER && state == RAFT_TIMELINE_DOWN;
+    node->is_silent &= state == RAFT_TIMELINE_UNKNOWN || state == RAFT_TIMELINE_PAUSED;
+    node->has_term |= term != 0;
     if (node->count > 0 && node->spans[node->count - 1].begin == time && !has_led) {
         node->count--;
     }
@@ -137,8 +139,8 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
     }
     node->spans =
         raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
-    node->spans[node->count++] =
-        (struct raft_timeline_span){.begin = time, .state = state, .term = term};
+    node->spans[node->count++] = (struct raft_timeline_span){
+        .begin = time, .state = state, .is_silent = node->is_silent, .term = term};
 }
 
 /* For an event SUBSTATE. A candidate that asks for votes stays one, until a new pre-vote. */
@@ -214,7 +216,7 @@ static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
     }
 }
 
-/* A node that starts is a follower, unless events may be missing. */
+/* A node that starts is a follower, unless events may be missing or a program restarts. */
 static void handle_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
                            const struct raft_shm_event *event, uint64_t time)
 {
@@ -227,6 +229,9 @@ static void handle_process(struct raft_timeline *timeline, struct raft_timeline_
         add_span(node, time, RAFT_TIMELINE_PAUSED, term);
     } else if (process == RAFT_SHM_PROCESS_UP && last == RAFT_TIMELINE_PAUSED) {
         add_role(timeline, node, time, node->role, term);
+    } else if (runs && last == RAFT_TIMELINE_DOWN && timeline->is_inferred) {
+        node->is_silent = timeline->is_complete && !node->lacks_role;
+        add_span(node, time, RAFT_TIMELINE_UNKNOWN, 0); /* It may have lost its data. */
     } else if (runs && (last == RAFT_TIMELINE_DOWN || node->count == 0)) {
         add_span(node, time,
                  timeline->is_complete && !node->lacks_role ? RAFT_TIMELINE_FOLLOWER
@@ -244,6 +249,9 @@ static void handle_process(struct raft_timeline *timeline, struct raft_timeline_
 /* A node that starts is assumed to be a follower. Changes this assumed role to unknown. */
 static void forget_assumed_role(struct raft_timeline_node *node)
 {
+    if (node->is_silent) {
+        node->is_silent = node->spans[node->count - 1].is_silent = false;
+    }
     if (last_state(node) == RAFT_TIMELINE_FOLLOWER &&
         (node->count == 1 || node->spans[node->count - 2].state == RAFT_TIMELINE_DOWN)) {
         node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN;
@@ -277,7 +285,7 @@ static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_n
     if (reports_role && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
         state = loses_role ? RAFT_TIMELINE_UNKNOWN
                            : state_of_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
-    } else if (state == RAFT_TIMELINE_UNKNOWN && event->a != 0) {
+    } else if (state == RAFT_TIMELINE_UNKNOWN && (event->a != 0 || (node->is_silent && event->c))) {
         state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
     if (node->count > 0) {
@@ -465,15 +473,6 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
     timeline->end = time;
 }
 
-static bool has_shown_term(const struct raft_timeline_node *node)
-{
-    uint32_t s = 0;
-    while (s < node->count && node->spans[s].term == 0) {
-        s++;
-    }
-    return s < node->count;
-}
-
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time)
 {
     timeline->end = time;
@@ -490,9 +489,10 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
         }
         /* A program that has never shown a term or a role is not known to be a follower. */
         bool has_shown_nothing = node != NULL && !raft_view_is_polled(seen) &&
-                                 !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !has_shown_term(node);
+                                 !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !node->has_term;
         for (uint32_t s = 0; has_shown_nothing && s < node->count; s++) {
-            if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER && node->spans[s].term == 0) {
+            node->spans[s].is_silent = false;
+            if (node->spans[s].state == RAFT_TIMELINE_FOLLOWER) {
                 node->spans[s].state = RAFT_TIMELINE_UNKNOWN;
             }
         }

@@ -45,6 +45,7 @@ struct raft_timeline_span {
     uint64_t begin;
     enum raft_timeline_state state;
     raft_term term; /* 0 = unknown */
+    bool is_silent; /* UNKNOWN, but no leader: a restarted process has not shown its role yet */
 };
 
 enum { RAFT_TIMELINE_SPANS = 16384 }; /* of a node; then the older half is forgotten */
@@ -58,6 +59,8 @@ struct raft_timeline_node {
     bool is_unsure;      /* an event has said that this is not known */
     raft_id leader;      /* the one that it has named last; 0 = none */
     bool is_new;         /* it was seen to join or start, and no event was lost since */
+    bool is_silent;      /* as in a span */
+    bool has_term;       /* a span has had a term */
     bool has_forgotten;  /* older spans were dropped */
     uint64_t seen;       /* time of the last event that it wrote itself */
     uint32_t count;
@@ -74,6 +77,7 @@ struct raft_timeline_election {
 
 struct raft_timeline {
     bool is_complete;   /* no event is missing, so a node that starts is a follower */
+    bool is_inferred;   /* the nodes are programs or servers; set it before the first event */
     bool is_watched;    /* the nodes run elsewhere */
     bool has_voters;    /* a server has shown other voters than all nodes */
     bool has_others;    /* one of these voters was no node of the cluster */

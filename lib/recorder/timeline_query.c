@@ -114,6 +114,9 @@ void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *s
 {
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
+    struct raft_shm_cluster cluster;
+    timeline->is_inferred =
+        raft_shm_cluster_read(shm, &cluster) && (cluster.lacks & RAFT_CAN_REPORT) != 0;
     while (raft_shm_event_next(shm, &cursor, &event)) {
         raft_timeline_note_lost(timeline, cursor.lost);
         raft_timeline_event(timeline, &event, event.real);

@@ -57,10 +57,10 @@ static int count(const char *part)
 static void a_line_shows_each_role_in_its_time(void **state)
 {
     struct raft_timeline_span spans[] = {
-        {1 * MS, RAFT_TIMELINE_FOLLOWER, 1},   {2 * MS, RAFT_TIMELINE_LEADER, 2},
-        {10 * MS, RAFT_TIMELINE_PAUSED, 2},    {20 * MS, RAFT_TIMELINE_STALE, 2},
-        {30 * MS, RAFT_TIMELINE_UNKNOWN, 2},   {40 * MS, RAFT_TIMELINE_CANDIDATE, 3},
-        {50 * MS, RAFT_TIMELINE_CANDIDATE, 4}, {60 * MS, RAFT_TIMELINE_LEADER, 4}};
+        {1 * MS, RAFT_TIMELINE_FOLLOWER, 1, false},   {2 * MS, RAFT_TIMELINE_LEADER, 2, false},
+        {10 * MS, RAFT_TIMELINE_PAUSED, 2, false},    {20 * MS, RAFT_TIMELINE_STALE, 2, false},
+        {30 * MS, RAFT_TIMELINE_UNKNOWN, 2, false},   {40 * MS, RAFT_TIMELINE_CANDIDATE, 3, false},
+        {50 * MS, RAFT_TIMELINE_CANDIDATE, 4, false}, {60 * MS, RAFT_TIMELINE_LEADER, 4, false}};
     const struct raft_timeline timeline = {
         .is_complete = true, .nodes_count = 1, .nodes = {{.id = 1, .count = 8, .spans = spans}}};
     (void)state;
@@ -177,12 +177,12 @@ static void only_equal_lost_messages_are_one_arrow(void **state)
 
 static void roles_are_drawn_from_the_first_message_to_the_last(void **state)
 {
-    struct raft_timeline_span spans[] = {{1 * MS, RAFT_TIMELINE_LEADER, 1},
-                                         {3 * MS, RAFT_TIMELINE_FOLLOWER, 2},
-                                         {4 * MS, RAFT_TIMELINE_FOLLOWER, 3},
-                                         {5 * MS, RAFT_TIMELINE_PRE_VOTE, 3},
-                                         {5 * MS + 1, RAFT_TIMELINE_CANDIDATE, 4}};
-    struct raft_timeline_span unknown = {1 * MS, RAFT_TIMELINE_UNKNOWN, 0};
+    struct raft_timeline_span spans[] = {{1 * MS, RAFT_TIMELINE_LEADER, 1, false},
+                                         {3 * MS, RAFT_TIMELINE_FOLLOWER, 2, false},
+                                         {4 * MS, RAFT_TIMELINE_FOLLOWER, 3, false},
+                                         {5 * MS, RAFT_TIMELINE_PRE_VOTE, 3, false},
+                                         {5 * MS + 1, RAFT_TIMELINE_CANDIDATE, 4, false}};
+    struct raft_timeline_span unknown = {1 * MS, RAFT_TIMELINE_UNKNOWN, 0, false};
     const struct raft_timeline timeline = {
         .nodes_count = 2,
         .nodes = {{.id = 1, .count = 5, .spans = spans}, {.id = 2, .count = 1, .spans = &unknown}}};

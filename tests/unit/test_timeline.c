@@ -369,6 +369,32 @@ static void a_program_that_has_shown_nothing_is_no_follower(void **state)
     expect_spans(3, "10 follower 0");
 }
 
+static void a_restarted_program_has_no_role_or_term_until_it_shows_them(void **state)
+{
+    const struct raft_shm_event no_term = {.type = RAFT_SHM_EVENT_LEADER, .node = 1, .d = 1};
+    (void)state;
+    timeline.is_inferred = true;
+    for (raft_id id = 1; id <= 2; id++) {
+        turn(id, RAFT_ROLE_FOLLOWER, 16, 10);
+    }
+    process(1, RAFT_SHM_PROCESS_DOWN, 20);
+    process(1, RAFT_SHM_PROCESS_STARTING, 30);
+    raft_timeline_event(&timeline, &no_term, 35);
+    process(1, RAFT_SHM_PROCESS_UP, 40);
+    process(1, RAFT_SHM_PROCESS_PAUSED, 50);
+    process(1, RAFT_SHM_PROCESS_UP, 60);
+    add(1, RAFT_SHM_EVENT_LEADER, 0, 0, 17, 70);
+    expect_spans(1, "10 follower 16, 20 down 16, 30 unknown 0, 50 paused 0, 60 unknown 0, "
+                    "70 follower 17");
+    assert_true(timeline.nodes[0].spans[2].is_silent && timeline.nodes[0].spans[4].is_silent);
+    /* A probed server may lead before it answers. */
+    process(2, RAFT_SHM_PROCESS_DOWN, 80);
+    process(2, RAFT_SHM_PROCESS_STARTING, 90);
+    add(2, RAFT_SHM_EVENT_LEADER, 0, RAFT_SHM_ROLE_UNKNOWN, 0, 95);
+    expect_spans(2, "10 follower 16, 80 down 16, 90 unknown 0");
+    assert_false(timeline.nodes[1].spans[2].is_silent);
+}
+
 static void the_state_of_a_sample_follows_the_process_first(void **state)
 {
     static const struct {
@@ -415,6 +441,7 @@ int main(void)
         TEST(a_watched_leader_stays_until_an_event_says_otherwise),
         TEST(a_probe_changes_only_the_role_of_a_node_that_runs),
         TEST(a_program_that_has_shown_nothing_is_no_follower),
+        TEST(a_restarted_program_has_no_role_or_term_until_it_shows_them),
         TEST(the_state_of_a_sample_follows_the_process_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

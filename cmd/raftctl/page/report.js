@@ -40,8 +40,8 @@ function showMost(parent, list, most, showOne) {
 /* -- summary */
 
 // All spans of all nodes, by their beginning.
-const listSpans = () => data.nodes.flatMap((node) => node.spans.map(([from, role, term, state], i) =>
-  ({ id: node.id, role: i === 0 && role === "down" && !term && !whole?.begins ? "not yet started" : role, term, state, from, to: spanEnd(node, i), next: node.spans[i + 1]?.[1] }))).sort((a, b) => a.from - b.from);
+const listSpans = () => data.nodes.flatMap((node) => node.spans.map(([from, role, term, state, isSilent], i) =>
+  ({ id: node.id, role: i === 0 && role === "down" && !term && !whole?.begins ? "not yet started" : role, term, state, isSilent, from, to: spanEnd(node, i), next: node.spans[i + 1]?.[1] }))).sort((a, b) => a.from - b.from);
 
 // The times that none of these spans covers.
 function findGaps(spans) {
@@ -56,8 +56,8 @@ function findGaps(spans) {
 
 // A server's role is unknown from a moment after its start. That moment is no outage.
 const isStart = (gap, spans) => gap.to - gap.from < 5 && spans.some((span) => span.state === "unknown" && span.from === gap.to);
-// A node whose role is not known may lead. So may one between two probes.
-const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown"))
+// A node whose role is not known may lead, unless it is silent since a restart. So may one between two probes.
+const listLeaderless = (spans) => findGaps(spans.filter((span) => span.state === "leader" || span.state === "unknown" && !span.isSilent))
   .filter((gap) => gap.to - gap.from >= data.shortest_gap_ms && !isStart(gap, spans));
 // The times after the first leader in which none was seen, but a watched node that did not answer may have led.
 const listUnseen = (spans) => findGaps([...spans.filter((span) => span.state === "leader"), ...listLeaderless(spans)].sort((a, b) => a.from - b.from))

@@ -97,6 +97,7 @@ static int run_report(struct call *call)
         require_writable(call, call->argv[0]);
     }
     report_begin(&report, false);
+    report.timeline.is_inferred = !raft_view_can(call->view, RAFT_CAN_REPORT);
     raft_recording_table_begin(&recording, call->shm, call->view);
     raft_view_checks_init(&checks);
     recording.checks = &checks;

@@ -226,6 +226,9 @@ static struct raft_json *list_nodes(const struct report *report)
             raft_json_add_string(span, NULL, raft_timeline_role_name(node->spans[s].state));
             raft_json_add_count(span, NULL, node->spans[s].term);
             raft_json_add_string(span, NULL, raft_timeline_state_name(node->spans[s].state));
+            if (node->spans[s].is_silent) {
+                raft_json_add_bool(span, NULL, true);
+            }
         }
     }
     return nodes;
