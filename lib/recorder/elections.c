@@ -200,6 +200,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     candidacy->end = 0;
     candidacy->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
     candidacy->is_after_change = elections->has_changed;
+    candidacy->changes = elections->changes;
     return candidacy;
 }
 
@@ -432,7 +433,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        elections->has_changed |= raft_shm_index_of(event) > 0;
+        elections->changes += raft_shm_index_of(event) > 0;
         break;
     case RAFT_TRACE_SPACE_GONE:
     case RAFT_TRACE_SPACE_BACK:
@@ -460,8 +461,8 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
-    elections->has_changed |= event->data.change == RAFT_SHM_CHANGE_MEMBER ||
-                              event->data.change == RAFT_SHM_CHANGE_VOTERS;
+    elections->changes += event->data.change == RAFT_SHM_CHANGE_MEMBER ||
+                          event->data.change == RAFT_SHM_CHANGE_VOTERS;
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */
     }
@@ -482,4 +483,5 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     } else if (event->type == RAFT_SHM_EVENT_LEADER) {
         take_role_known(elections, event, time);
     }
+    elections->has_changed |= elections->changes > 0;
 }

@@ -86,6 +86,7 @@ struct raft_candidacy {
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
     bool is_after_change;       /* the members had changed, so its voters are not known */
+    uint32_t changes;           /* that of raft_elections, when it last asked */
     struct raft_elected former; /* the last leader before it began */
     struct raft_trigger trigger;
     struct raft_ending ending;
@@ -103,6 +104,7 @@ struct raft_elections {
     uint64_t seq;     /* of the last event */
     bool has_timeout; /* the next timeout is not known to be the first without a leader */
     bool has_changed; /* a change of the members was seen */
+    uint32_t changes; /* events that showed a change of the members */
     bool has_unread;  /* a program was elected by votes that could not be read */
     uint32_t voters;  /* before the first change of the members; 0 = unknown */
     size_t nodes_count;

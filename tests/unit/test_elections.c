@@ -102,6 +102,29 @@ static void a_removed_node_is_no_silent_voter(void **state)
     raft_json_free(&json);
 }
 
+/* n3 asks for pre-votes. Then n4 replaces it, and votes for n1 in the same term. */
+static void each_candidacy_has_its_own_voters(void **state)
+{
+    const struct raft_shm_event change = {
+        .type = RAFT_SHM_EVENT_CLUSTER, .node = 4, .data.change = RAFT_SHM_CHANGE_MEMBER};
+    (void)state;
+    trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 5);
+    process(4, RAFT_SHM_PROCESS_STARTING, 6);
+    report_event(&report, &change, 7);
+    view.nodes[2].id = 4;
+    trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 10);
+    raft_timeline_end(&report.timeline, &view, 100);
+    struct raft_json *json = elections_json(&report.elections, &view, &report.timeline);
+    const struct raft_json *candidates = raft_json_get(raft_json_at(json, 0), "candidates");
+    for (size_t i = 0; i < 2; i++) {
+        const struct raft_json *votes = raft_json_get(raft_json_at(candidates, i), "pre_votes");
+        assert_int_equal(raft_json_count(votes), 3);
+        assert_string_equal(raft_json_string(raft_json_at(votes, 2), "voter", ""),
+                            i == 0 ? "n3" : "n4");
+    }
+    raft_json_free(&json);
+}
+
 static void a_win_does_not_count_for_a_candidacy_of_an_earlier_term(void **state)
 {
     struct raft_round round;
@@ -403,6 +426,7 @@ static void a_gap_explains_its_first_lost_term_and_counts_the_others(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(each_candidacy_has_its_own_voters, begin, finish),
         cmocka_unit_test(a_long_run_keeps_its_newest_elections),
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
         cmocka_unit_test_setup_teardown(a_removed_node_is_no_silent_voter, begin, finish),

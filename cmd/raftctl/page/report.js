@@ -274,10 +274,13 @@ function answerText(vote, candidate) {
 function showVotes(parent, candidates, key) {
   const asked = candidates.filter((candidate) => candidate[key]);
   if (asked.length === 0) return;
-  const head = [["th", key === "votes" ? "Votes for" : "Would vote for (last pre-vote)"], ...asked[0][key].map((vote) => ["th", vote.voter])];
+  // The members may change within a term, so each candidate has its own voters.
+  const voters = [...new Set(asked.flatMap((candidate) => candidate[key].map((vote) => vote.voter)))].sort((a, b) => a.slice(1) - b.slice(1));
+  const head = [["th", key === "votes" ? "Votes for" : "Would vote for (last pre-vote)"], ...voters.map((voter) => ["th", voter])];
   const colours = { yes: "good", no: "bad" };
   fillTable(parent, [head, ...asked.map((candidate) => [["th", candidate.node],
-    ...candidate[key].map((vote) => ["td", answerText(vote, candidate), colours[vote.answer] || "dim"])])]);
+    ...voters.map((voter) => candidate[key].find((vote) => vote.voter === voter))
+      .map((vote) => ["td", vote ? answerText(vote, candidate) : "", colours[vote?.answer] || "dim"])])]);
 }
 
 function showCandidate(parent, candidate) {

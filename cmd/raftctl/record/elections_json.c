@@ -164,23 +164,25 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
 }
 
 /* Did this node answer any candidacy, or make one? If the members have changed before this
- * candidacy, only its term is searched, because the node may have been removed. */
+ * candidacy, the node may have been removed, so only its term and its members are searched. */
 static bool has_taken_part(const struct raft_elections *elections,
                            const struct raft_candidacy *candidacy, raft_id id)
 {
     for (size_t i = 0; i < elections->count; i++) {
-        if (candidacy->is_after_change && elections->list[i].term != candidacy->term) {
+        const struct raft_candidacy *other = &elections->list[i];
+        if (candidacy->is_after_change &&
+            (other->term != candidacy->term || other->changes != candidacy->changes)) {
             continue;
         }
-        if (raft_elections_answer(&elections->list[i], id, true) != NULL ||
-            raft_elections_answer(&elections->list[i], id, false) != NULL) {
+        if (raft_elections_answer(other, id, true) != NULL ||
+            raft_elections_answer(other, id, false) != NULL) {
             return true;
         }
     }
     return false;
 }
 
-/* Finds the nodes that existed when a candidacy began, and that are voters or have voted. */
+/* Finds the nodes that existed when a candidate last asked, and that are voters or have voted. */
 static void find_voters(const struct raft_elections *elections, const struct raft_view *view,
                         const struct raft_timeline *timeline,
                         const struct raft_candidacy *candidacy, struct raft_target *voters)
@@ -190,7 +192,7 @@ static void find_voters(const struct raft_elections *elections, const struct raf
         const struct raft_view_node *seen = raft_view_find(view, node->id);
         bool votes = (seen != NULL && raft_view_is_voter(seen)) ||
                      has_taken_part(elections, candidacy, node->id);
-        if (votes && node->count > 0 && node->spans[0].begin <= candidacy->begin) {
+        if (votes && node->count > 0 && node->spans[0].begin <= candidacy->asked) {
             voters->ids[voters->count++] = node->id;
         }
     }
@@ -208,15 +210,13 @@ struct raft_json *elections_json(const struct raft_elections *elections,
     raft_term term = 0;
     while ((term = raft_elections_next_term(elections, term, begin, UINT64_MAX)) != 0) {
         struct raft_json *candidates = raft_json_array();
-        struct raft_target voters = {.count = 0};
         struct raft_round round;
         raft_elections_round(elections, term, view->voters, &round);
         for (uint32_t i = 0; i < round.count; i++) {
             const struct raft_candidacy *candidacy = round.list[i];
-            if (voters.count == 0) {
-                find_voters(elections, view, timeline, candidacy, &voters);
-            }
+            struct raft_target voters = {.count = 0};
             if (candidacy->begin >= begin) {
+                find_voters(elections, view, timeline, candidacy, &voters);
                 raft_json_add(candidates, NULL,
                               describe_candidacy(elections, candidacy, &voters, begin));
             }
