@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "faults/faults.h"
+#include "faults/split.h"
 
-static bool copy_side(char side[RAFT_LINK_SIDE_BYTES], const char *text, size_t length)
+static bool copy_side(char side[RAFT_LINK_LIST_BYTES], const char *text, size_t length)
 {
-    if (length == 0 || length >= RAFT_LINK_SIDE_BYTES) {
+    if (length == 0 || length >= RAFT_LINK_LIST_BYTES) {
         return false;
     }
     memcpy(side, text, length);
@@ -19,7 +19,7 @@ static bool copy_side(char side[RAFT_LINK_SIDE_BYTES], const char *text, size_t 
 }
 
 /* "n1:n2", "n1>n2" and "n1->n2" mean one direction, "n1-n2" both. "n2" alone means "n2-*". */
-bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
+bool raft_link_lists_read(struct raft_link_lists *sides, const char *text)
 {
     const char *separator = strpbrk(text, ":>");
     sides->both = separator == NULL;
@@ -33,6 +33,16 @@ bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
     bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != NULL;
     return !has_second_separator && copy_side(sides->from, text, from_length) &&
            copy_side(sides->to, separator + 1, strlen(separator + 1));
+}
+
+bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
+{
+    struct raft_link_lists lists;
+    bool is_link = raft_link_lists_read(&lists, text);
+    sides->both = lists.both;
+    return is_link &&
+           snprintf(sides->from, sizeof sides->from, "%s", lists.from) < RAFT_LINK_SIDE_BYTES &&
+           snprintf(sides->to, sizeof sides->to, "%s", lists.to) < RAFT_LINK_SIDE_BYTES;
 }
 
 /* Returns the nodes that are not in `side`. If `side` contains all nodes, returns all nodes. */

@@ -98,6 +98,15 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
     (void)find_sides(cut, ids, sides);
 }
 
+bool raft_sides_has(const struct raft_sides *sides, raft_id id)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < sides->nodes_count; i++) {
+        is_found |= sides->ids[i] == id;
+    }
+    return is_found;
+}
+
 uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id)
 {
     for (uint32_t i = 0; i < sides->nodes_count; i++) {

@@ -20,6 +20,8 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
 /* Finds the sides between which all links are cut. More links may be cut within a side. */
 void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct raft_sides *sides);
 
+/* Is the node listed? One that was added later is not. */
+bool raft_sides_has(const struct raft_sides *sides, raft_id id);
 /* Returns the side of a node; 0 if it is not listed. */
 uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id);
 /* Counts the nodes of one side. */
@@ -41,6 +43,15 @@ void raft_fault_set_arguments_end(struct raft_fault *fault, size_t end);
 /* Writes the arguments of the fault's rule, without its kind and options: "n1-all" for "partition
  * cut n1-all --add". False: it has none or is of the kind groups; `text` is unchanged. */
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes);
+
+/* As struct raft_link_sides, whose size is published, but with room for the names of all nodes. */
+enum { RAFT_LINK_LIST_BYTES = 4096 };
+struct raft_link_lists {
+    char from[RAFT_LINK_LIST_BYTES];
+    char to[RAFT_LINK_LIST_BYTES];
+    bool both;
+};
+bool raft_link_lists_read(struct raft_link_lists *sides, const char *text);
 
 /* Lists the slots that have a node, by ascending id. Returns their number. */
 uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT_NODES_MAX]);

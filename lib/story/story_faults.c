@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "faults/split.h"
 #include "story/story.h"
 
 static raft_story_set all_nodes(const struct raft_story *story)
@@ -45,8 +46,8 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
 /* Adds the links of a word such as "n1>n2". A node alone, "n3", means all its links. */
 static bool add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
 {
-    char links[2 * RAFT_LINK_SIDE_BYTES];
-    (void)snprintf(links, sizeof links, "%.100s%s", word, strpbrk(word, ":>-") != NULL ? "" : "-*");
+    char links[2 * RAFT_LINK_LIST_BYTES];
+    (void)snprintf(links, sizeof links, "%s%s", word, strpbrk(word, ":>-") != NULL ? "" : "-*");
     return raft_story_add_links(story, links, fault);
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "faults/link.h"
+#include "faults/split.h"
 #include "story/story.h"
 
 /* A year: the sum of two times never overflows. */
@@ -147,8 +147,8 @@ bool raft_story_sets(struct raft_story *story, unsigned first, raft_story_set *s
 bool raft_story_link(struct raft_story *story, const char *word, raft_story_set *from,
                      raft_story_set *to, bool *both)
 {
-    struct raft_link_sides sides;
-    if (strpbrk(word, ":>-") == NULL || !raft_link_sides_read(&sides, word)) {
+    struct raft_link_lists sides;
+    if (strpbrk(word, ":>-") == NULL || !raft_link_lists_read(&sides, word)) {
         return raft_story_fail(story, "not a link (n1:n2 one way, n1-n2 both ways): %s", word);
     }
     *both = sides.both;

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "faults/faults.h"
+#include "faults/split.h"
 
 static void test_values_are_read(void **state)
 {
@@ -237,9 +237,22 @@ static void test_the_text_of_a_fault_contains_its_effect(void **state)
     assert_string_equal(text, "n1>n2");
 }
 
+static void a_link_may_name_all_nodes(void **state)
+{
+    (void)state;
+    char text[RAFT_LINK_LIST_BYTES] = "n1:n2";
+    struct raft_link_lists lists;
+    for (unsigned id = 3; id <= RAFT_NODES_MAX; id++) {
+        (void)snprintf(text + strlen(text), sizeof text - strlen(text), ",n%u", 900000000 + id);
+    }
+    assert_true(raft_link_lists_read(&lists, text));
+    assert_string_equal(lists.to, text + strlen("n1:"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_link_may_name_all_nodes),
         cmocka_unit_test(test_values_are_read),
         cmocka_unit_test(test_invalid_values_change_nothing),
         cmocka_unit_test(test_printed_text_can_be_read),

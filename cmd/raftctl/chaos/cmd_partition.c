@@ -10,6 +10,7 @@
 #include "base/quote.h"
 #include "chaos/fault_make.h"
 #include "command.h"
+#include "faults/split.h"
 
 static int run_partition(struct call *call);
 
@@ -86,8 +87,8 @@ static _Noreturn void refuse_kind(const struct call *call)
     char kinds[256] = "";
     /* Names of nodes do not count here: "majority-rings" is a mistyped kind, and no link. */
     static const struct raft_view no_names;
-    struct raft_link_sides sides;
-    if (strpbrk(text, "-:>") != NULL && raft_link_sides_read(&sides, text) &&
+    struct raft_link_lists sides;
+    if (strpbrk(text, "-:>") != NULL && raft_link_lists_read(&sides, text) &&
         raft_target_is_well_formed(sides.from, &no_names) &&
         raft_target_is_well_formed(sides.to, &no_names)) {
         fatal(call, EXIT_USAGE, "\"%s\" is a link: raftctl partition %s %s", text,
@@ -184,8 +185,8 @@ static void cut_given_links(const struct call *call, struct shape *shape)
               example, links > 0 ? ", not both" : "");
     }
     for (int i = 1; i < call->argc; i++) {
-        struct raft_link_sides sides;
-        if (!raft_link_sides_read(&sides, call->argv[i])) {
+        struct raft_link_lists sides;
+        if (!raft_link_lists_read(&sides, call->argv[i])) {
             fatal(call, EXIT_USAGE, "%s: \"%s\" is no link: %s (targets both)", call->argv[0],
                   call->argv[i], example);
         }

@@ -175,11 +175,11 @@ static void add_target(const struct raft_link_ends *ends, const char *from, cons
 
 void fault_add_links(const struct call *call, const char *text, struct raft_fault *fault)
 {
-    struct raft_link_sides sides;
+    struct raft_link_lists sides;
     struct fault_nodes all;
     struct fault_nodes from;
     struct fault_nodes to;
-    if (!raft_link_sides_read(&sides, text)) {
+    if (!raft_link_lists_read(&sides, text)) {
         fatal(call, EXIT_USAGE,
               "\"%s\" is no link: n1:n2 (one way), n1-n2 (both), n2 (all of its "
               "links), leader:all, or all (all there are)",
