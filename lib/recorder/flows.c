@@ -260,11 +260,8 @@ static void mark_split(struct raft_flows *flows, const struct raft_sides *sides,
     for (size_t i = 0; i < flows->count; i++) {
         struct raft_flows_wait *wait = &flows->list[i].wait;
         const struct raft_message *one = &flows->list[i].message;
-        uint32_t listed = 0; /* A node that was added later has no side. */
-        for (uint32_t n = 0; n < sides->nodes_count; n++) {
-            listed += sides->ids[n] == one->from || sides->ids[n] == one->to;
-        }
-        wait->was_split |= listed == 2 && wait->sent > begin && wait->sent + late < end->real &&
+        bool are_listed = raft_sides_has(sides, one->from) && raft_sides_has(sides, one->to);
+        wait->was_split |= are_listed && wait->sent > begin && wait->sent + late < end->real &&
                            wait->sent_time < end->time &&
                            raft_sides_side(sides, one->from) != raft_sides_side(sides, one->to);
     }

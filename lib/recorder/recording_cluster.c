@@ -56,7 +56,9 @@ void raft_recording_update_sides(struct raft_recording *recording)
  * Any other step whose sentence depends on the flag ends first. */
 static void update_bad_links(struct raft_recording *recording)
 {
-    bool has_bad_links = recording->has_holds;
+    /* A simulated cut may be hidden only by a spare node. */
+    bool has_bad_links =
+        recording->has_holds || (recording->has_hidden_cuts && !recording->is_simulated);
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         has_bad_links |= recording->sideless[i] != 0;
     }
@@ -121,6 +123,21 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         raft_recording_sideless(recording, event->a, has_begun && makes_no_sides && !is_elsewhere);
+    }
+    update_bad_links(recording);
+}
+
+/* A new node gets an event EXTENDED, which lists it on a side, only if a fault holds for it. So a
+ * node that starts on no side has all its links, and connects the sides. */
+static void connect_sides(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    uint64_t process = raft_shm_process_of(event);
+    bool runs = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
+    if (runs && recording->sides.count > 0 && !raft_sides_has(&recording->sides, event->node)) {
+        recording->sides = (struct raft_sides){.count = 0};
+        recording->has_hidden_cuts = true;
+        raft_recording_update_sides(recording);
+        update_bad_links(recording);
     }
 }
 
@@ -435,6 +452,8 @@ void raft_recording_cluster_event(struct raft_recording *recording,
     uint32_t change = event->data.change;
     if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
         record_fault(recording, event);
+    } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
+        connect_sides(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
         record_freeze(recording, event);
     } else if (change == RAFT_SHM_CHANGE_HIT) {
