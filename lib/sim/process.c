@@ -474,7 +474,7 @@ static void trace_answer(void *context, enum raft_reply_status status, raft_inde
     if (process->dead) {
         return;
     }
-    if (status == RAFT_REPLY_OK) {
+    if (status == RAFT_REPLY_OK && index != 0) { /* A program's answer has no index. */
         raft_sim_trace(process->sim, RAFT_SIM_ANSWERS, process->id, "answers: ok, entry %llu",
                        (unsigned long long)index);
     } else {

@@ -27,7 +27,8 @@ static void describe_result(raft_index index, struct raft_span result, char *tex
         (void)snprintf(text, bytes, "%sthe value is %s",
                        status == RAFT_KV_MISMATCH ? "not written, " : "", value);
     } else {
-        (void)snprintf(text, bytes, "ok, entry %llu", (unsigned long long)index);
+        (void)snprintf(text, bytes, index != 0 ? "ok, entry %llu" : "ok",
+                       (unsigned long long)index);
     }
 }
 
