@@ -40,6 +40,7 @@ static void forget_requests(struct raft_facts *facts)
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_program_requests_finish(&facts->peers[i].received);
         raft_program_requests_finish(&facts->peers[i].sent);
+        facts->peers[i].is_waiting = false;
     }
     facts->open_bytes = 0;
 }
@@ -145,6 +146,11 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
         facts->promised = *promised;
     }
     raft_rules_restart(facts);
+    if (facts->role == RAFT_ROLE_LEADER) { /* It may have sent entries that it had not stored. */
+        facts->claimed_last = MAX(facts->claimed_last, raft_program_log_last(&facts->log));
+    }
+    facts->commit = 0;
+    facts->is_commit_doubted = false;
     raft_facts_raise_term(facts, promised->term, RAFT_ROLE_FOLLOWER);
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = 0;
@@ -240,7 +246,7 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     raft_id vote = has_own_vote ? facts->options.self : 0;
     /* If no request for votes showed the end of its log, uncommitted entries may have changed. */
     if (is_new_leader && facts->shown_last != meaning->term) {
-        struct raft_last certain = {MAX(facts->commit, facts->log.base), 0};
+        struct raft_last certain = {MAX(facts->committed, facts->log.base), 0};
         (void)raft_program_log_term(&facts->log, certain.index, &certain.term);
         raft_facts_take_last(facts, certain);
     }
@@ -255,9 +261,8 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     note_promise(facts, meaning->term, vote, 0);
     peer->refused = append->prev_index < peer->refused ? 0 : peer->refused; /* sent again */
     raft_rules_judge_append(facts, message, is_new_leader);
-    /* A new leader shows a lower commit index than we have concluded, and has not restarted. */
-    bool is_first_process = facts->rules.process == 1;
-    facts->is_commit_doubted |= is_new_leader && is_first_process && append->commit < facts->commit;
+    /* A new leader shows a lower commit index than we have concluded. */
+    facts->is_commit_doubted |= is_new_leader && append->commit < facts->commit;
     raft_facts_note_known(facts, whole, NULL); /* for the observers of the commit */
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);

@@ -4,7 +4,8 @@
  * copy is built from messages, which show only parts of the log. So it has only the entries after
  * log->base, and base_term is 0 if it is unknown. Three fields say what is uncertain:
  * - claimed_last: a request for votes has "claimed" this end of the log, beyond the entries that we
- *   have seen. It may be an index or a length. 0 = there is no such claim.
+ *   have seen. It may be an index or a length. 0 = there is no such claim. The end that a leader
+ *   had sent before a restart is such a claim too: it may not have stored those entries.
  * - assumed_last: the end that a restarted program had promised; 0 once it has shown its real end.
  * - is_commit_doubted: messages contradict facts->commit, so it is shown as unknown.
  */
@@ -40,10 +41,10 @@ static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
  * that are not committed may have been replaced. */
 static void skip_to(struct raft_facts *facts, struct raft_last last)
 {
-    bool has_uncommitted = raft_program_log_last(&facts->log) > facts->commit;
+    bool has_uncommitted = raft_program_log_last(&facts->log) > facts->committed;
     raft_program_log_reset(&facts->log, last);
     if (has_uncommitted) {
-        NOTIFY(facts, truncated, facts->commit + 1);
+        NOTIFY(facts, truncated, facts->committed + 1);
     }
 }
 
@@ -111,7 +112,8 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
     facts->claimed_last = is_unconfirmed ? last.index : 0;
     const struct raft_entry *newest = raft_program_log_at(&facts->log, seen_last);
     /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
-    bool may_be_replaced = newest != NULL && seen_last > facts->commit && newest->term != last.term;
+    bool may_be_replaced =
+        newest != NULL && seen_last > facts->committed && newest->term != last.term;
     if (last.index <= seen_last) {
         raft_facts_take_last(facts, last);
     } else if (last.index - 1 > seen_last || may_be_replaced) {
@@ -207,10 +209,13 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
         return;
     }
     NOTIFY(facts, trace, RAFT_TRACE_COMMITTED, 0, commit, 0);
-    NOTIFY(facts, committed, former, commit);
+    raft_index done = facts->committed > facts->log.base ? facts->committed : facts->log.base;
+    if (commit > facts->committed) {
+        NOTIFY(facts, committed, facts->committed, commit);
+        facts->committed = commit;
+    }
     facts->commit = commit;
-    for (raft_index i = (former > facts->log.base ? former : facts->log.base) + 1; i <= commit;
-         i++) {
+    for (raft_index i = done + 1; i <= commit; i++) {
         apply(facts, raft_program_log_at(&facts->log, i));
     }
     NOTIFY(facts, commit, commit, commit);

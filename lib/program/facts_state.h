@@ -67,8 +67,9 @@ struct raft_facts {
     raft_id vote;
     raft_term vote_term; /* in which the present process has last shown its vote; 0 = never */
     raft_id leader;
-    uint64_t votes; /* bit i = member i has granted its vote in this term */
-    raft_index commit;
+    uint64_t votes;          /* bit i = member i has granted its vote in this term */
+    raft_index commit;       /* of the present process */
+    raft_index committed;    /* the highest one of all processes: the rules judge by it */
     bool is_commit_doubted;  /* later messages put it in doubt, and none has confirmed it since */
     bool accepts_heartbeats; /* it has answered one with success */
     bool refuses_heartbeats; /* a process of the program has refused one that fitted its log */

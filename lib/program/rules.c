@@ -423,7 +423,7 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
     const struct raft_program_message *message = facts->present; /* the one that it is sending */
     raft_term committed_term;
     raft_term next_term;
-    if (index > facts->commit || message == NULL || facts->rules.ignores_replies ||
+    if (index > facts->committed || message == NULL || facts->rules.ignores_replies ||
         !raft_program_log_term(&facts->log, index, &committed_term) || committed_term == term ||
         committed_term == 0) {
         return;

@@ -182,6 +182,16 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   done
 }
 
+@test "sim PROGRAM: a restarted one has only the commit index that it shows" {
+  sed 's/self.append(None).*/self.send_entries()/' "$root/clusters/own/raft.py" > my.py
+  printf '%s\n' 'nodes 3' 'start all' 'run until leader' 'put 1 1' 'run until all commit=1' \
+    'restart all' 'run until all commit=0' 'expect not converged' 'put 1 2' \
+    'run until converged' 'expect all commit=2' > s.story
+  run -0 raftctl sim --story s.story -- "$python" my.py
+  assert_line --regexp 'answers: ok$'
+  refute_output --partial "ok, entry"
+}
+
 @test "sim --story: lines that do less than they seem to give a warning" {
   printf '%s\n' 'seed 1 nodes=3 time=10000ms' 'expect not n1 seen=joined' > s.story
   run -0 raftctl sim --story s.story
