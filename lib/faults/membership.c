@@ -73,14 +73,12 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
-/* Rewrites the target text, which named the former nodes. That of some kinds lists the sides. */
-static void renew_target(struct raft_fault *fault, bool has_new, const raft_id *ids)
+/* Rewrites the target text, which named the former nodes. */
+static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
 {
-    enum raft_partition kind = RAFT_PARTITION_COUNT; /* stays so for a bad link */
-    if (depends_on_order(fault, &kind) || kind == RAFT_PARTITION_HALVES ||
-        kind == RAFT_PARTITION_RANDOM || kind == RAFT_PARTITION_GROUPS) {
+    if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
-    } else if (has_new && !raft_link_is_shaped(&fault->link)) {
+    } else if (!raft_link_is_shaped(&fault->link)) {
         /* Without arguments the text stays. */
         (void)raft_fault_arguments(fault, fault->target, sizeof fault->target);
     }
@@ -91,7 +89,11 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
                        const raft_id ids[RAFT_NODES_MAX])
 {
     enum raft_partition kind;
+    char sides[RAFT_FAULT_TEXT];
     bool has_new = false;
+    /* A caller may have set the target with raft_fault_sides(), whatever the fault's kind. */
+    raft_fault_sides(fault, seen, sides, sizeof sides);
+    bool target_lists_sides = strcmp(fault->target, sides) == 0;
     if (has_hub_left(fault, seen, ids)) {
         memset(fault->row, 0, sizeof fault->row);
     }
@@ -104,8 +106,9 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     if (depends_on_order(fault, &kind)) {
         rebuild_ordered(fault, kind, ids);
     }
-    if (!raft_fault_is_over(fault)) { /* Else it keeps its text for its last event. */
-        renew_target(fault, has_new, ids);
+    /* A fault that is over keeps its text for its last event. */
+    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
+        renew_target(fault, target_lists_sides, ids);
     }
 }
 

@@ -39,12 +39,12 @@ static void add_bool_or_null(struct raft_json *to, const char *key, bool is_know
     }
 }
 
-/* Returns false for a server such as etcd, and for a user's program, which may have its own. */
+/* Returns false for a third-party server such as etcd, which ignores the cluster's timeouts. */
 static bool has_cluster_timing(const struct raft_server *server)
 {
     struct raft_shm_cluster cluster;
     return !raft_shm_cluster_read(server->options.shm, &cluster) ||
-           (cluster.lacks & (RAFT_CAN_USE_TIMING | RAFT_CAN_REPORT)) == 0;
+           (cluster.lacks & RAFT_CAN_USE_TIMING) == 0;
 }
 
 static void add_timers(struct raft_json *self, const struct raft_server *server,
@@ -86,7 +86,7 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
     add_bool_or_null(reads, "lease", is_native, status->core.lease);
     bool is_probed_server = (status->unknown & RAFT_SHM_POLLED) != 0;
     if (!is_probed_server) {
-        raft_json_add(self, "config", raft_server_render_config(server, status));
+        raft_json_add(self, "config", raft_server_render_config(server, &status->core));
     } else {
         raft_json_add_null(self, "config");
     }
@@ -125,7 +125,7 @@ struct raft_json *raft_server_answer_inspect(struct raft_server *server,
     raft_json_add_count(answer, "applied", status.applied);
     (void)snprintf(digest, sizeof digest, "%016" PRIx64, status.digest);
     raft_json_add_string(answer, "digest", digest);
-    raft_json_add(answer, "config", raft_server_render_config(server, &status));
+    raft_json_add(answer, "config", raft_server_render_config(server, &status.core));
     struct raft_json *log = raft_json_add_object(answer, "log");
     raft_json_add_count(log, "first", status.first);
     raft_json_add_count(log, "last", status.core.last);

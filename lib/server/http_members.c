@@ -30,7 +30,7 @@ static void list_members(struct raft_http_call *call)
     const struct raft_server *server = call->http->server;
     struct raft_node_status status;
     raft_node_status(server->node, &status);
-    raft_http_answer_json(call, 200, raft_server_render_config(server, &status));
+    raft_http_answer_json(call, 200, raft_server_render_config(server, &status.core));
 }
 
 /* A supervisor writes a record into the status table for each of its nodes. It must start and stop

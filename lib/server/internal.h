@@ -206,7 +206,7 @@ const char *raft_server_member_kind(uint32_t flags);
 /* Returns the configuration in force as {"index", "committed", "joint", "members": [{"id", "as",
  * "endpoint" and "http" if they are known}]}. */
 struct raft_json *raft_server_render_config(const struct raft_server *server,
-                                            const struct raft_node_status *node);
+                                            const struct raft_status *status);
 
 /* -- parking.c: a node is "parked" when it has stopped for a freeze -----------------------------*/
 

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "control/control.h"
-#include "raft/known.h"
 #include "server/discovery.h"
 #include "server/internal.h"
+#include "shm/abilities.h"
 
 /* The names of a member's kinds in requests and answers, and their flags. */
 static const struct {
@@ -294,14 +294,15 @@ static void add_endpoint(struct raft_json *member, const char *key,
 }
 
 struct raft_json *raft_server_render_config(const struct raft_server *server,
-                                            const struct raft_node_status *node)
+                                            const struct raft_status *status)
 {
-    const struct raft_status *status = &node->core;
     struct raft_json *json = raft_json_object();
-    if ((node->unknown & RAFT_KNOWN_INVARIANTS) == 0) {
+    struct raft_shm_cluster cluster;
+    if (!raft_shm_cluster_read(server->options.shm, &cluster) ||
+        (cluster.lacks & RAFT_CAN_USE_TRANSPORT) == 0) {
         raft_json_add_integer(json, "index", (int64_t)status->config_index);
         raft_json_add_bool(json, "committed", status->config_committed);
-    } else { /* A program or a server does not show which entry has its members. */
+    } else { /* A server such as etcd does not show which entry has its members. */
         raft_json_add_null(json, "index");
         raft_json_add_null(json, "committed");
     }

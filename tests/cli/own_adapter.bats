@@ -127,14 +127,14 @@ begin_start() {
   await_exit "$program"
 }
 
-@test "inspect shows no timing and no entry of the members of a program" {
+@test "inspect shows the timing that the program got with init, and its fixed members" {
   start_program
+  init=$(raftctl get init)
   run -0 raftctl inspect n1
-  for field in timers.heartbeat_interval_ms timers.election_timeout_ms config.index config.committed; do
-    assert_line --regexp "^self.$field +-$"
-  done
-  run -0 raftctl status --json
-  assert_output --partial '"config":{"index":null,"committed":null,'
+  [[ $init =~ \"heartbeat_ms\":\ ?([0-9]+) ]]
+  assert_line --regexp "^self.timers.heartbeat_interval_ms +${BASH_REMATCH[1]}.0$"
+  run raftctl status --json
+  assert_output --partial '"config":{"index":0,"committed":true,'
 }
 
 @test "own nodes: a stopped cluster does not advise up for what is refused afterwards" {

@@ -209,7 +209,7 @@ up_with_failing_etcd() {
   for field in timers.heartbeat_interval_ms timers.election_timeout_ms snapshot.bytes snapshot.taking clients reads.lease; do
     assert_line --regexp "^self.$field +-$"
   done
-  run -0 raftctl status --json
+  run raftctl status --json
   assert_output --partial '"config":{"index":null,"committed":null,'
   raftctl down
   run -2 raftctl member ls

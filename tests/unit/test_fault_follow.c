@@ -125,21 +125,6 @@ static void test_a_later_node_joins_the_largest_group(void **state)
     check_heard(3, "n2");
 }
 
-static void test_the_kind_says_whether_the_target_lists_sides(void **state)
-{
-    (void)state;
-    start(4);
-    cut_with(RAFT_PARTITION_HALVES, 0, 0);
-    (void)snprintf(faults.list[0].target, RAFT_FAULT_TEXT, "n1, n2 against n3, n4");
-    seat(3, 0);
-    check_target("n1 n2 | n3");
-    start(4);
-    cut_with(RAFT_PARTITION_ISOLATE, BIT(0), 0);
-    (void)snprintf(faults.list[0].target, RAFT_FAULT_TEXT, "n1");
-    seat(3, 0);
-    check_target("n1");
-}
-
 static void test_halves_keep_their_nodes(void **state)
 {
     (void)state;
@@ -297,7 +282,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_isolated_node_stays_alone),
         cmocka_unit_test(test_a_later_node_joins_the_largest_group),
-        cmocka_unit_test(test_the_kind_says_whether_the_target_lists_sides),
         cmocka_unit_test(test_halves_keep_their_nodes),
         cmocka_unit_test(test_links_with_all_hold_for_later_nodes),
         cmocka_unit_test(test_a_later_node_is_no_second_bridge_or_hub),

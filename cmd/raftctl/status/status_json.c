@@ -103,12 +103,13 @@ struct raft_json *status_json_config(const struct raft_view *view)
 {
     struct raft_json *json = raft_json_object();
     const struct raft_config *config = &view->config;
-    bool is_read = view->config_index != 0 || view->config_committed; /* from watched raftnodes */
-    if (raft_view_can(view, RAFT_CAN_REPORT) ||
-        (!raft_view_can(view, RAFT_CAN_CONTROL) && is_read)) {
+    bool runs_servers =
+        raft_view_can(view, RAFT_CAN_CONTROL) && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    bool is_read = !runs_servers && (view->config_index != 0 || view->config_committed);
+    if (raft_view_can(view, RAFT_CAN_REPORT) || is_read) {
         raft_json_add_count(json, "index", view->config_index);
         raft_json_add_bool(json, "committed", view->config_committed);
-    } else { /* Probes and messages show at most the voters. */
+    } else { /* Probes and the messages of servers show at most the voters. */
         raft_json_add_null(json, "index");
         raft_json_add_null(json, "committed");
     }
