@@ -46,7 +46,7 @@ struct raft_live {
     uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: what it has not shown */
     uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
     bool awaits_promises[RAFT_NODES_MAX]; /* restarted, and its promises are not known yet */
-    bool is_inferred;                     /* the nodes are programs: adapters infer their state */
+    bool is_inferred;                     /* programs or servers: adapters infer their state */
     bool has_node;                        /* at least one node has reported its state */
     char unchecked_reasons[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES];
     uint64_t chaos_judged[RAFT_LIVE_COUNT]; /* comparisons in the last `raftctl chaos` */
@@ -112,12 +112,12 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
     raft_live_vote(live, id, live->is_inferred ? 0 : id, term); /* A program may not have voted. */
 }
 
-void raft_live_remote(struct raft_live *live)
+void raft_live_set_remote(struct raft_live *live)
 {
     live->is_remote = true;
 }
 
-void raft_live_anew(struct raft_live *live)
+void raft_live_forget_terms(struct raft_live *live)
 {
     memset(live->terms, 0, sizeof live->terms);
 }
@@ -131,7 +131,7 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     }
     raft_id *vote = &known->votes[node - live->nodes];
     live->results[RAFT_LIVE_VOTES].judged++;
-    /* program/rules.c judges a program's votes, but forgets one when another node leads. */
+    /* program/rules.c reports a program's second vote, except if a third node leads the term. */
     bool is_judged_by_adapter = live->is_inferred && (known->leader == 0 || known->leader == id ||
                                                       known->leader == candidate);
     if (*vote != 0 && *vote != candidate && !is_judged_by_adapter) {
@@ -212,10 +212,10 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         /* A field that was known before a restart does not make a check "not checked" after it. */
         live->fields_before_restart[place] = ~live->missing_fields[place];
         live->awaits_promises[place] = (node->unknown & needed_fields[RAFT_LIVE_PROMISES]) != 0;
-    } else if (live->awaits_promises[place]) { /* The adapter judges them: only count it. */
+    } else if (live->awaits_promises[place]) { /* Only counts: the adapter checks. */
         live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
     }
-    if (is_first_report || node->unknown != RAFT_KNOWN_ALL) { /* It shows a field. */
+    if (is_first_report || node->unknown != RAFT_KNOWN_ALL) { /* Not all fields are unknown. */
         live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
     }
     if (!is_first_report && !live->is_remote) {
@@ -326,7 +326,7 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
     fail(live, check, "%s", text);
 }
 
-void raft_live_unread(struct raft_live *live, enum raft_live_check check, const char *why)
+void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why)
 {
     (void)snprintf(live->unchecked_reasons[check], sizeof live->unchecked_reasons[check], "%s",
                    why != NULL ? why : "");
@@ -339,7 +339,7 @@ void raft_live_program(struct raft_live *live, bool has_applied)
     live->is_inferred = true;
 }
 
-void raft_live_held(struct raft_live *live, enum raft_live_check check, uint64_t judged)
+void raft_live_chaos_passed(struct raft_live *live, enum raft_live_check check, uint64_t judged)
 {
     live->chaos_judged[check] = judged;
 }

@@ -6,8 +6,8 @@
  * changes of roles, votes, the state of each node, and marks. A mark describes one entry of a log
  * (index, term, hash), or the digest of an app's state after one entry. These checks need no order
  * between nodes and no complete history, so events that were overwritten before they were read make
- * a result weaker, never wrong: its state is then "unknown". A check compares only fields that are
- * known, and is "not checked" while a node lacks a field that the check needs.
+ * a result weaker, never wrong: election_safety is then "unknown". A check compares only fields
+ * that are known, and is "not checked" while a node lacks a field that the check needs.
  *
  * Memory is fixed: the newest terms and marks are remembered.
  */
@@ -87,9 +87,9 @@ void raft_live_destroy(struct raft_live **live); /* *live becomes NULL; NULL is 
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
 /* Says that the nodes may be restarted or restored without notice. Then their states are not
  * compared, and a second leader of a term makes that check "not checked" instead of broken. */
-void raft_live_remote(struct raft_live *live);
+void raft_live_set_remote(struct raft_live *live);
 /* The cluster may be another one from now on: forgets who led and voted in each term. */
-void raft_live_anew(struct raft_live *live);
+void raft_live_forget_terms(struct raft_live *live);
 /* A node has told a candidate of its vote. */
 void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_term term);
 void raft_live_node(struct raft_live *live, const struct raft_live_node *node);
@@ -110,13 +110,13 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
 /* Marks a check as broken, for a finding of another process. Replaces an earlier failure's text. */
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text);
 /* An adapter cannot make its part of this check, for this reason; NULL = it can. */
-void raft_live_unread(struct raft_live *live, enum raft_live_check check, const char *why);
+void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why);
 /* Says that a node is a user's program. Then a check that has compared nothing is "not checked".
  * has_applied: its adapter has compared the commands that it applies with another node's. */
 void raft_live_program(struct raft_live *live, bool has_applied);
 /* Notes that the last `raftctl chaos` has made `judged` comparisons without a failure. A check that
  * cannot be made now mentions this in its text, but stays "not checked". */
-void raft_live_held(struct raft_live *live, enum raft_live_check check, uint64_t judged);
+void raft_live_chaos_passed(struct raft_live *live, enum raft_live_check check, uint64_t judged);
 /* A node found a violated invariant in itself and ended. */
 void raft_live_stopped(struct raft_live *live, raft_id id);
 /* Events were overwritten before they were read. */

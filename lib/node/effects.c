@@ -251,7 +251,7 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
     raft_node_compare_reset(node);
     if (effect->role.from == RAFT_ROLE_LEADER) {
         memset(node->batches, 0, sizeof node->batches); /* Drops unsent batches and their reads. */
-        /* Answers the pending commands. With forwarding, those of this process wait a while. */
+        /* Answers the pending commands. With forwarding, those with a callback wait a while. */
         raft_node_answer_unknown(node, raft_node_forward_keep_pending(node));
     }
 }

@@ -239,7 +239,7 @@ void raft_node_durable_app_replay(struct raft_native *node,
 void raft_node_serve(struct raft_native *node, const struct raft_packet *packet);
 
 /* requests.c */
-/* Returns whether the command was accepted, or its outcome is known. */
+/* Returns false only if a command that another node has forwarded was refused. */
 bool raft_node_request(struct raft_native *node, const struct raft_packet *packet,
                        const struct raft_address *from);
 /* The core's answer to the present proposal. */
@@ -251,7 +251,7 @@ void raft_node_refuse_gathered(struct raft_native *node);
 /* Answers the client of an applied entry, if there is one. */
 void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
                       enum raft_reply_status status, const struct raft_session_answer *answer);
-/* Answers pending commands with "unknown". Commands of this process with an index below `first`
+/* Answers pending commands with "unknown". Commands with a callback and an index below `first`
  * stay pending. */
 void raft_node_answer_unknown(struct raft_native *node, raft_index first);
 void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,

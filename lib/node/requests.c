@@ -5,7 +5,7 @@
  *
  * - A client's command has a name: the client's id and a sequence number, `seq`, from 1 on. It is
  *   proposed at once. Any node answers a duplicate of one that already ran, without a log entry.
- * - An "own" command comes from this process, without a name; its seq is 0. It may first be
+ * - An "own" command has seq 0, and its client id only identifies this process. It may first be
  *   "gathered" with the others of this turn into one batch, or be forwarded to the leader
  *   (forward.h).
  *
@@ -232,7 +232,7 @@ static bool is_pending_or_decided(struct raft_native *node, const struct raft_se
            raft_sessions_judge(node->sessions, name, &ignored) != RAFT_SESSION_RUN;
 }
 
-/* Whether another node may take a command of this process. */
+/* Whether another node may take an own command. */
 static bool can_forward(const struct raft_native *node, const struct raft_pending *pending,
                         enum raft_refusal refusal)
 {
@@ -265,15 +265,16 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
-    /* Commands keep their order. So a full batch is proposed first. If it gets "busy", an own
-     * command gets that too. After another refusal it is not gathered. */
+    /* Commands keep their order. So if this one does not fit, the gathered ones are proposed first.
+     * If they get "busy", an own command gets "busy" too. After another refusal of them, it is
+     * forwarded or proposed alone. */
     bool is_own = is_own_command(pending);
-    enum raft_refusal refusal = RAFT_REFUSAL_NONE;
+    enum raft_refusal batch_refusal = RAFT_REFUSAL_NONE;
     if (node->gathered.count > 0 && !raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_node_propose(node);
-        refusal = node->last_refusal;
+        batch_refusal = node->last_refusal;
     }
-    if (refusal == RAFT_REFUSAL_BUSY && is_own) {
+    if (batch_refusal == RAFT_REFUSAL_BUSY && is_own) {
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         return;
     }
@@ -283,7 +284,7 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         }
         return;
     }
-    if (node->gathers && is_own && refusal == RAFT_REFUSAL_NONE &&
+    if (node->gathers && is_own && batch_refusal == RAFT_REFUSAL_NONE &&
         raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_proposals_add(&node->gathered, pending, command);
         return;
@@ -307,7 +308,7 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
     };
     if (status == RAFT_REPLY_OK) {
         raft_node_reply(node, caller, &reply);
-    } else if (caller->done != NULL) {
+    } else if (caller->done != NULL) { /* A callback gets the index of the command's entry. */
         caller->done(caller->context, status, pending->index, answer->result);
     } else {
         reply_status(node, caller, status, 0);

@@ -134,7 +134,7 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX && why == NULL; slot++) {
             why = raft_json_string(notes[slot], raft_live_name(check), NULL);
         }
-        raft_live_unread(checks->live, check, why);
+        raft_live_set_unchecked(checks->live, check, why);
         raft_live_result(checks->live, check, &result);
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
         bool runs_program = notes[0] != NULL;
@@ -166,7 +166,8 @@ static void load_passed_counts(struct raft_live *live, const struct raft_shm *sh
 {
     struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, PASSED_COUNTS_NOTE);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        raft_live_held(live, check, (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));
+        raft_live_chaos_passed(live, check,
+                               (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));
     }
     raft_json_free(&passed);
 }
@@ -223,7 +224,7 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
     while (checks->cursor.next <= last_seq && raft_shm_event_next(shm, &checks->cursor, &event)) {
         bool may_lack_anew = checks->cursor.lost > lost && is_remote(shm);
         if (event.data.change == RAFT_SHM_CHANGE_ANEW || may_lack_anew) {
-            raft_live_anew(checks->live);
+            raft_live_forget_terms(checks->live);
         }
         check_event(checks->live, &event);
         lost = checks->cursor.lost;
@@ -255,7 +256,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     /* A leader's log is compared with what nodes have applied, also those in later slots. */
     uint32_t passes = is_first_read ? 2 : 1;
     if (is_remote(shm)) {
-        raft_live_remote(checks->live);
+        raft_live_set_remote(checks->live);
     }
     if (is_first_read) {
         exchange_notes(checks, shm); /* They tell whether the nodes are programs. */

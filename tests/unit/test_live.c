@@ -406,7 +406,7 @@ static void test_a_gap_hides_no_failure(void **state)
                                  .id = id, .incarnation = 1, .role = RAFT_ROLE_LEADER, .term = 5});
     }
     raft_live_gap(live, 1);
-    raft_live_unread(live, RAFT_LIVE_ELECTION, "why");
+    raft_live_set_unchecked(live, RAFT_LIVE_ELECTION, "why");
     assert_int_equal(find_state(live, RAFT_LIVE_ELECTION), RAFT_LIVE_BROKEN);
 }
 
