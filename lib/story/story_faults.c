@@ -78,13 +78,13 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
 /* "cut n1-n2 n3-n4", "one-way n1:n2", or the two sides of one: "cut 1,2 3,4" */
 static bool read_cut_links(struct raft_story *story, bool is_one_way, struct raft_fault *fault)
 {
-    char link[RAFT_STORY_LINE_MAX];
+    char link[2 * RAFT_STORY_LINE_MAX];
     unsigned end = raft_story_first_option(story);
     const char *separators = is_one_way ? ":>" : ":>-";
     bool has_two_words = end == 4; /* after "partition cut" */
     if (has_two_words && strpbrk(story->words[2], separators) == NULL &&
         strpbrk(story->words[3], separators) == NULL) {
-        (void)snprintf(link, sizeof link, "%.200s%c%.200s", story->words[2], is_one_way ? ':' : '-',
+        (void)snprintf(link, sizeof link, "%s%c%s", story->words[2], is_one_way ? ':' : '-',
                        story->words[3]);
         return raft_story_add_links(story, link, fault);
     }

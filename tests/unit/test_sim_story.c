@@ -309,6 +309,10 @@ static void the_words_of_raftctl_do_the_same_as_others(void **state)
         {"partition n1,n2", "partition n1,n2 | n3,n4,n5"},
         {"partition n1 n2 n3,n4,n5", "partition n1 | n2 | n3,n4,n5"},
         {"partition one-way 1 2,3", "cut n1>n2,n3"},
+        {"partition one-way 1 2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,"
+         "2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,"
+         "2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,3",
+         "cut n1>n2,n3"},
         {"partition n1 --for 300ms\nrun for 299999us", "isolate n1\nrun for 299999us\nheal"},
         {"cut n1\npartition n3", "isolate n3"},
         {"cut n1\ncut n3\nheal --newest", "cut n1"},
