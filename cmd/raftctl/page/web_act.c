@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "gate/gate.h"
@@ -40,8 +41,23 @@ static const struct {
     {"write_to", "put --at", NODE | VALUE},
 };
 
+/* Does the row show the entries or the result of the message, as far as it has them? The index of a
+ * reply is not compared: for a program it is inferred, and the row does not have that value. */
+static bool has_same_content(const struct raft_json *row, const struct raft_message *message)
+{
+    if (message->type == RAFT_MESSAGE_APPEND) {
+        int64_t index = (int64_t)MIN(message->append.prev_index, (uint64_t)INT64_MAX);
+        return raft_json_integer(row, "index", index) == index &&
+               raft_json_integer(row, "entries", message->append.count) == message->append.count;
+    }
+    bool ok = message->type == RAFT_MESSAGE_VOTE_REPLY
+                  ? message->vote_reply.granted
+                  : message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
+    return raft_json_bool(row, "ok", ok) == ok;
+}
+
 /* Finds the name of a held message, "n2.7", by its number in the recording. Takes the oldest with
- * the same sender, type, term and id. A node of a former release tells only the first two. */
+ * the same sender, type, term, id and content. A field that a row lacks is not compared. */
 static bool find_message(struct web *web, uint64_t number, char *name, size_t bytes)
 {
     const struct raft_recording *recording = web->stream.table.recording;
@@ -63,7 +79,8 @@ static bool find_message(struct web *web, uint64_t number, char *name, size_t by
             raft_text_node(raft_json_string(row, "peer", "")) == message->from &&
             strcmp(raft_json_string(row, "type", ""), type) == 0 &&
             raft_json_integer(row, "term", (int64_t)message->term) == (int64_t)message->term &&
-            raft_json_integer(row, "message_id", (uint32_t)message->id) == (uint32_t)message->id;
+            raft_json_integer(row, "message_id", (uint32_t)message->id) == (uint32_t)message->id &&
+            has_same_content(row, message);
         (void)snprintf(name, bytes, "n%u.%" PRId64, message->to, raft_json_integer(row, "id", 0));
     }
     raft_json_free(&answer);
