@@ -86,7 +86,7 @@ struct raft_facts {
     struct raft_program_promise promised;
     raft_term shown_last;    /* the newest term whose request for votes showed its last entry */
     raft_index assumed_last; /* after a restart, until the program shows its last entry */
-    raft_index claimed_last; /* an end of the log that only a request for votes has shown */
+    raft_index claimed_last; /* an end of the log that is not confirmed; see facts_log.c */
     struct {                 /* the entries in all its messages */
         raft_index last;     /* the highest one; UINT64_MAX = not known */
         raft_index gapless;  /* it cannot have a longer log than this */

@@ -133,7 +133,7 @@ static uint32_t find_unknown(const struct raft_facts *facts)
 {
     const struct raft_program_rules *rules = &facts->rules;
     raft_index last = raft_program_log_last(&facts->log);
-    /* A request for votes, or a promise from before a restart, names entries that were not seen. */
+    /* A claim or a promise names an end of the log that is not confirmed; see facts_log.c. */
     bool has_unseen_end = facts->claimed_last != 0 || facts->assumed_last > last;
     bool knows_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
@@ -147,7 +147,8 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     unknown |= knows_log ? 0 : RAFT_KNOWN_LOG;
     unknown |= facts->is_commit_doubted || facts->commit > last ? RAFT_KNOWN_COMMIT : 0;
     /* An earlier process may have given a vote, and this one may have kept or lost it. */
-    bool may_have_voted = facts->term != facts->vote_term && facts->term == rules->restart_term;
+    bool is_earlier_term = facts->term == rules->restart_term || facts->term_seq == UINT64_MAX;
+    bool may_have_voted = facts->term != facts->vote_term && is_earlier_term;
     unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
     /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
     if (rules->has_unread_replication && !has_appends) {
