@@ -190,6 +190,10 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   run -0 raftctl sim --story s.story -- "$python" my.py
   assert_line --regexp 'answers: ok$'
   refute_output --partial "ok, entry"
+  printf '%s\n' 'nodes 3' 'start all' 'run until leader' 'kill n2' 'run for 100ms' 'start n2' \
+    'run for 1s' > s.story
+  run -0 raftctl sim --story s.story --svg - -- "$python" my.py
+  assert_line --partial '<path class="unknown"'
 }
 
 @test "sim --story: lines that do less than they seem to give a warning" {

@@ -64,8 +64,8 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
 static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_part *part,
                                     const char *title);
 
-int sim_draw(const struct call *call, struct raft_player *player, const char *title,
-             const char *path)
+int sim_draw(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
+             const char *title, const char *path)
 {
     struct drawing drawing = {.player = player, .now = raft_player_time(player)};
     uint64_t number = options_number(&call->options, "part", 0);
@@ -76,6 +76,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const char *ti
     const struct raft_player_observer observer = {
         .context = &drawing, .event = add_event, .message = add_message, .commit = add_commit};
     drawing.wanted = options_number(&call->options, "count", SIZE_MAX);
+    drawing.timeline.is_inferred = guest != NULL;
     raft_player_observe(player, &observer);
     run_player(&drawing);
     raft_player_observe(player, NULL);

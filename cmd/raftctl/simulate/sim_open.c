@@ -112,7 +112,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
         code = complain(call, EXIT_USAGE, "--at: too far, the last position is %" PRIu64,
                         raft_player_position(player));
     } else if (svg != NULL) {
-        code = sim_draw(call, player, title, svg);
+        code = sim_draw(call, player, guest, title, svg);
     } else {
         if (!has_position) {
             raft_player_begin(player);

@@ -35,7 +35,7 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
 /* sim_draw.c: runs it from its present position to the end of its story, or until there are enough
  * messages, and draws them. If a checker fails on the way, the last messages are drawn. Heartbeats
  * that change nothing are left out. */
-int sim_draw(const struct call *call, struct raft_player *player, const char *title,
-             const char *path);
+int sim_draw(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
+             const char *title, const char *path);
 
 #endif
