@@ -129,6 +129,14 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
     return field->bytes != 0 && *(const bool *)at;
 }
 
+bool raft_field_knows(const struct raft_view *view, const struct raft_view_node *node,
+                      uint32_t known)
+{
+    bool is_former = node->process == RAFT_SHM_PROCESS_STARTING && !raft_view_is_current(node) &&
+                     !raft_view_can(view, RAFT_CAN_REPORT);
+    return raft_view_knows(node, known) && !(is_former && known != 0);
+}
+
 /* The members of raft_view_node from `node` on come from the record that the node writes; they are
  * unknown without it. A digest is unknown if it is 0, or if the node is a polled server. A server
  * or program may show no promise. The restarts of a node that runs elsewhere are not seen. */
@@ -141,14 +149,12 @@ static bool is_known(const struct raft_field *field, const struct raft_view *vie
     bool is_promise = field->offset == offsetof(struct raft_view_node, node.promised_term) ||
                       field->offset == offsetof(struct raft_view_node, node.promised_index);
     bool is_restarts = field->offset == offsetof(struct raft_view_node, service.restarts);
-    bool is_former = node->process == RAFT_SHM_PROCESS_STARTING && !raft_view_is_current(node);
     bool is_missing =
-        (is_former && field->needs != 0 && !raft_view_can(view, RAFT_CAN_REPORT)) ||
         (is_lag && node->lag < 0) ||
         (is_digest && (raft_view_is_polled(node) || node->node.digest == 0)) ||
         (is_promise && !raft_view_can(view, RAFT_CAN_REPORT) && node->node.promised_term == 0) ||
         (is_restarts && !raft_view_can(view, RAFT_CAN_CONTROL));
-    return !is_missing && (!is_in_record || raft_view_knows(node, field->needs));
+    return !is_missing && (!is_in_record || raft_field_knows(view, node, field->needs));
 }
 
 /* -- text ---------------------------------------------------------------------------------------*/
@@ -287,13 +293,14 @@ static void print_log(const struct raft_field_cell *cell)
     const struct raft_shm_node *record = &cell->node->node;
     /* Only raftctl's own nodes show their inner state. */
     bool is_program = !raft_view_knows(cell->node, RAFT_KNOWN_INVARIANTS);
-    if (is_program && raft_view_knows(cell->node, RAFT_KNOWN_LOG) && record->last == 0) {
+    if (!raft_field_knows(cell->view, cell->node, RAFT_KNOWN_LOG)) {
+        write_text(cell, "-");
+    } else if (is_program && record->last == 0) {
         write_text(cell, "empty");
-    } else if (raft_view_knows(cell->node, RAFT_KNOWN_LOG | RAFT_KNOWN_FIRST)) {
+    } else if (raft_view_knows(cell->node, RAFT_KNOWN_FIRST)) {
         write_text(cell, "%" PRIu64 "-%" PRIu64, record->first, record->last);
     } else {
-        write_text(cell, raft_view_knows(cell->node, RAFT_KNOWN_LOG) ? "..%" PRIu64 : "-",
-                   record->last);
+        write_text(cell, "..%" PRIu64, record->last);
     }
 }
 

@@ -84,6 +84,10 @@ const char *raft_field_headline_term(const struct raft_view *view,
 /* Is it a number, which tables align to the right? */
 bool raft_field_is_number(const struct raft_field *field);
 
+/* Like raft_view_knows(), but false for the old record of a program or server that starts. */
+bool raft_field_knows(const struct raft_view *view, const struct raft_view_node *node,
+                      uint32_t known);
+
 /* Does the fault cut or shape a link of this node? */
 bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot);
 

@@ -34,9 +34,9 @@ void raft_field_add_substate(const struct raft_field_cell *cell)
 void raft_field_add_log(const struct raft_field_cell *cell)
 {
     struct raft_json *log = raft_json_add_object(cell->json, cell->key);
-    raft_json_add_known(log, "first", raft_view_knows(cell->node, RAFT_KNOWN_FIRST),
+    raft_json_add_known(log, "first", raft_field_knows(cell->view, cell->node, RAFT_KNOWN_FIRST),
                         (int64_t)cell->node->node.first);
-    raft_json_add_known(log, "last", raft_view_knows(cell->node, RAFT_KNOWN_LOG),
+    raft_json_add_known(log, "last", raft_field_knows(cell->view, cell->node, RAFT_KNOWN_LOG),
                         (int64_t)cell->node->node.last);
 }
 

@@ -73,6 +73,9 @@ static void a_program_that_starts_shows_no_field_of_its_former_process(void **st
     assert_false(is_null(&view, "term"));
     view.cluster.lacks = RAFT_PROGRAM_LACKS;
     assert_true(is_null(&view, "term") && is_null(&view, "voted_for"));
+    assert_true(is_null(&view, "first") && is_null(&view, "last"));
+    char text[RAFT_FIELD_TEXT_BYTES];
+    assert_string_equal(raft_fields_format("{log}", &view, &view.nodes[1], text), "-");
 }
 
 static void each_field_depends_on_its_own_bit(void **state)

@@ -8,6 +8,7 @@
 
 #include "print.h"
 #include "status/log_fetch.h"
+#include "view/fields.h"
 
 enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 }; /* 20 digits and a blank for each */
 
@@ -141,7 +142,7 @@ static void print_table(const struct call *call, const struct logs *logs)
         }
         const char *name = node != NULL ? node->service.name : "";
         table_add(&table, PLAIN, "n%u%s%s", logs->ids[i], name[0] != 0 ? " " : "", name);
-        bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_COMMIT);
+        bool is_known = node != NULL && raft_field_knows(call->view, node, RAFT_KNOWN_COMMIT);
         table_add(&table, PLAIN, is_known ? "%" PRIu64 : "-", is_known ? node->node.commit : 0);
         table_add(&table, PLAIN, "%s", text);
     }

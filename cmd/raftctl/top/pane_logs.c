@@ -8,6 +8,7 @@
 
 #include "top/panes.h"
 #include "top/why.h"
+#include "view/fields.h"
 
 enum { LABEL_WIDTH = 6, UP_ARROW = 0x2191 }; /* The label is a node's name, or "index". */
 
@@ -93,7 +94,7 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
         int left = pen.x + LABEL_WIDTH;
         top_pane_name(model, node->id, &pen);
         pen.x = left;
-        if (!raft_view_knows(node, RAFT_KNOWN_LOG)) {
+        if (!raft_field_knows(&model->view, node, RAFT_KNOWN_LOG)) {
             top_pen_text(&pen, TOP_DIM, "-");
         } else if (node->node.last == 0) {
             top_pen_text(&pen, TOP_DIM, "empty");

@@ -23,8 +23,7 @@ typedef void write_function(const struct raft_view *view, const struct raft_view
 
 static void write_last(const struct raft_view *view, const struct raft_view_node *node, char *text)
 {
-    (void)view;
-    if (raft_view_knows(node, RAFT_KNOWN_LOG)) {
+    if (raft_field_knows(view, node, RAFT_KNOWN_LOG)) {
         snprintf(text, RAFT_FIELD_TEXT_BYTES, "%" PRIu64, node->node.last);
     }
 }
