@@ -398,7 +398,7 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         [RAFT_LIVE_APPEND_ONLY] = "no message shows that a leader removed entries",
         [RAFT_LIVE_LOG_MATCHING] = "entries in messages match",
         [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
-        [RAFT_LIVE_PROMISES] = "no message shows a lost vote or a lost entry"};
+        [RAFT_LIVE_PROMISES] = "this check found no lost vote or lost entry"};
     if (live->is_inferred && texts[check] != NULL) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
