@@ -39,7 +39,7 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     }
 }
 
-/* Counts the running voters, unless one of them may have no vote. */
+/* Counts the running voters, unless one may have no vote, or the nodes use different voters. */
 static void explain_majority(const struct raft_recording *recording, struct raft_describe *out)
 {
     for (uint32_t i = 0; i < recording->present.count; i++) {
@@ -49,7 +49,9 @@ static void explain_majority(const struct raft_recording *recording, struct raft
             return;
         }
     }
-    raft_scene_explain_majority(&recording->past, &out->why);
+    if (!raft_recording_voters_differ(recording, &recording->past)) {
+        raft_scene_explain_majority(&recording->past, &out->why);
+    }
 }
 
 void raft_describe_process(const struct raft_recording *recording, struct raft_describe *out)

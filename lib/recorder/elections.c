@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "raft/config.h"
 #include "raft/vote_refusal.h"
 #include "recorder/fact.h"
 #include "shm/event_fields.h"
@@ -463,6 +464,10 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     elections->has_timeout |= event->seq > elections->seq + 1;
     elections->changes += event->data.change == RAFT_SHM_CHANGE_MEMBER ||
                           event->data.change == RAFT_SHM_CHANGE_VOTERS;
+    if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
+        node->was_voter |= (event->data.member_was & RAFT_MEMBER_VOTER) != 0;
+        node->voter_since = node->was_voter ? node->voter_since : elections->changes;
+    }
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */
     }

@@ -112,10 +112,12 @@ struct raft_elections {
     struct raft_elections_node {
         raft_id id;
         struct raft_trigger trigger; /* of its next candidacy */
-        uint64_t commanded;          /* when `campaign` was last sent to it; 0 = never */
-        bool is_full;                /* its disk is known to be full */
-        raft_term term;              /* the last one that it showed; 0 = none */
-    } * nodes;                       /* owned */
+        bool was_voter;              /* an event has shown it as a former voter */
+        uint32_t voter_since; /* `changes` when it first became a voter; 0 = from the beginning */
+        uint64_t commanded;   /* when `campaign` was last sent to it; 0 = never */
+        bool is_full;         /* its disk is known to be full */
+        raft_term term;       /* the last one that it showed; 0 = none */
+    } * nodes;                /* owned */
 };
 
 enum raft_result {

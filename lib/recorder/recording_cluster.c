@@ -358,6 +358,22 @@ static void show_config(struct raft_recording *recording, raft_index index,
     raft_recording_hide_majorities(recording, raft_config_is_joint(config));
 }
 
+bool raft_recording_voters_differ(const struct raft_recording *recording,
+                                  const struct raft_scene *scene)
+{
+    bool differs = false;
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_config *config = &recording->infos[i].config;
+        const struct raft_scene_node *node = raft_scene_find(scene, recording->infos[i].id);
+        bool counts = node != NULL && node->role != RAFT_SCENE_DOWN && config->count > 0;
+        for (uint32_t v = 0; v < scene->count && counts; v++) {
+            bool votes = raft_recording_member(config, scene->nodes[v].id) == RAFT_RECORDING_VOTER;
+            differs |= votes != scene->nodes[v].votes || raft_config_is_joint(config);
+        }
+    }
+    return differs;
+}
+
 void raft_recording_use_config_of(struct raft_recording *recording, raft_id id)
 {
     const struct raft_recording_info *info = raft_recording_info(recording, id);
@@ -397,13 +413,14 @@ void raft_recording_config_event(struct raft_recording *recording,
         (void)raft_config_set(&config, members->ids[i], members->sides[i]);
     }
     infer_configs(recording);
-    raft_recording_info(recording, event->node)->config = config;
     /* A newer configuration whose members are not listed leaves the voters unknown. */
     if (config.count == 0 && raft_shm_index_of(event) > recording->config_index) {
         raft_recording_hide_majorities(recording, true);
     }
     raft_recording_config(recording, event->node, raft_shm_index_of(event), &config,
                           recording->now);
+    /* This comes last: the call above may end an earlier step, which needs the former members. */
+    raft_recording_info(recording, event->node)->config = config;
 }
 
 /* Node `id` uses the configuration of entry `index`. The scene shows it in three cases: it is the

@@ -233,6 +233,9 @@ void raft_recording_cluster_event(struct raft_recording *recording,
 /* Records the trace event of a real node that has changed its members. */
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event);
+/* Does a node that is not down use other voters than this scene shows? */
+bool raft_recording_voters_differ(const struct raft_recording *recording,
+                                  const struct raft_scene *scene);
 /* Shows the members of a node that has won. It may lack the last change of the former leader. */
 void raft_recording_use_config_of(struct raft_recording *recording, raft_id id);
 

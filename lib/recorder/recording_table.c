@@ -42,28 +42,6 @@ void raft_recording_table_free(struct raft_recording_table *table)
     *table = (struct raft_recording_table){.shm = NULL};
 }
 
-/* Finds the newest committed members: the supervisor has no event for an uncommitted change. */
-static void find_committed_members(const struct raft_view *view, struct raft_config *config)
-{
-    const struct raft_shm_node *best = NULL;
-    for (uint32_t i = 0; i < view->nodes_count && !view->config_committed; i++) {
-        const struct raft_shm_node *record = &view->nodes[i].node;
-        if (view->nodes[i].has_record && record->config_committed != 0 &&
-            raft_config_is_valid(&record->config) &&
-            (best == NULL || record->config_index > best->config_index)) {
-            best = record;
-        }
-    }
-    *config = best != NULL ? best->config : view->config;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (node->has_record && node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE &&
-            (raft_config_flags(config, node->id) & RAFT_MEMBER_JOINING) != 0) {
-            (void)raft_config_set(config, node->id, RAFT_MEMBER_VOTER); /* It lost its data. */
-        }
-    }
-}
-
 /* Is there a change of the members that is not in the recording yet? */
 static bool has_pending_config(const struct raft_recording_table *table)
 {
@@ -74,6 +52,30 @@ static bool has_pending_config(const struct raft_recording_table *table)
                       event->a == RAFT_TRACE_CONFIG_ADOPTED && event->c > 0; /* c: its index */
     }
     return has_change;
+}
+
+/* Finds the members after the supervisor's last event. The nodes may use newer ones already. */
+static void find_committed_members(const struct raft_recording_table *table,
+                                   const struct raft_view *view, struct raft_config *config)
+{
+    const struct raft_shm_node *best = NULL;
+    for (uint32_t i = 0; i < view->nodes_count && !view->config_committed; i++) {
+        const struct raft_shm_node *record = &view->nodes[i].node;
+        if (view->nodes[i].has_record && record->config_committed != 0 &&
+            raft_config_is_valid(&record->config) &&
+            (best == NULL || record->config_index > best->config_index)) {
+            best = record;
+        }
+    }
+    const struct raft_config *shown = best != NULL ? &best->config : &view->config;
+    *config = table->stored.count > 0 && has_pending_config(table) ? table->stored : *shown;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->has_record && node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE &&
+            (raft_config_flags(config, node->id) & RAFT_MEMBER_JOINING) != 0) {
+            (void)raft_config_set(config, node->id, RAFT_MEMBER_VOTER); /* It lost its data. */
+        }
+    }
 }
 
 /* Do our own nodes still load their members? Until then the view assumes that all nodes vote. */
@@ -93,7 +95,7 @@ static void find_first_members(struct raft_recording_table *table, const struct 
 {
     struct raft_config config;
     bool all_vote = false; /* Before the first VOTERS event of a server, all nodes were voters. */
-    find_committed_members(view, &config);
+    find_committed_members(table, view, &config);
     for (size_t i = table->events_count; i > 0; i--) {
         const struct raft_shm_event *event = &table->events[i - 1];
         uint32_t was = event->data.member_was;
@@ -308,8 +310,7 @@ static void record_failures(struct raft_recording_table *table, const struct raf
             .time = answered,
             .found = answered};
         bool is_overdue = time / 1000 > found_ms + (has_culprit ? EVENT_WITHIN_MS : 0);
-        bool is_due = answered != 0 ? real > answered : is_its_event || is_overdue;
-        if (is_due) {
+        if (answered != 0 ? real > answered : is_its_event || is_overdue) {
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
         }

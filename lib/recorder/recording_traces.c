@@ -229,7 +229,8 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
     if (raft_shm_is_pre_vote(event)) {
         return;
     }
-    if (recording->split < term && is_split(&recording->present, term)) {
+    if (recording->split < term && is_split(&recording->present, term) &&
+        !raft_recording_voters_differ(recording, &recording->present)) {
         recording->split = term;
         raft_facts_add(recording, &split);
     }

@@ -323,6 +323,20 @@ static void after_a_change_of_the_members_no_quorum_is_named(void **state)
            "until the end.']");
 }
 
+static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **state)
+{
+    (void)state;
+    TRACE(1, 2, ELECTION_STARTED, .c = 1);
+    TELL(2, CLUSTER, 6,
+         .data = {.change = RAFT_SHM_CHANGE_MEMBER,
+                  .member_was = RAFT_MEMBER_LEARNER,
+                  .member_now = RAFT_MEMBER_VOTER});
+    TRACE(3, 2, ELECTION_STARTED, .c = 2);
+    save(9);
+    expect("elections/0/candidates/0/votes elections/1/candidates/0/votes/2/voter",
+           "[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'silent'}],'n6'");
+}
+
 static void a_gap_names_its_faults_and_the_voters_that_ran(void **state)
 {
     const struct raft_sides apart = {
@@ -425,6 +439,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(after_a_change_of_the_members_no_quorum_is_named, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_learner_is_no_voter_of_an_election_before_its_promotion,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_gap_names_its_faults_and_the_voters_that_ran, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_short_gap_of_watched_nodes_is_not_listed, set_up,

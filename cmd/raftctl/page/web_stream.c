@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "cluster/clusters.h"
 #include "page/web.h"
+#include "record/report.h"
 
 enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed connections. */
 
@@ -97,10 +98,11 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
 }
 
 /* Replaces the recording by a new one of the present status table. */
-static void begin_recording(struct web_stream *stream, const struct raft_view *view)
+static void begin_recording(struct web_stream *stream, const struct call *call)
 {
     raft_recording_table_free(&stream->table);
-    raft_recording_table_begin(&stream->table, stream->file.shm, view);
+    raft_recording_table_begin(&stream->table, stream->file.shm, call->view);
+    report_read_members(call, &stream->table.stored);
     raft_view_checks_finish(&stream->checks);
     raft_view_checks_init(&stream->checks);
     stream->table.checks = &stream->checks;
@@ -127,7 +129,7 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
         if (!view_runs(call->view)) {
             return false;
         }
-        begin_recording(stream, call->view);
+        begin_recording(stream, call);
     } else if (stream->bytes < STREAM_BYTES_MAX) {
         return false;
     }

@@ -82,6 +82,23 @@ static void require_writable(const struct call *call, const char *path)
     }
 }
 
+void report_read_members(const struct call *call, struct raft_config *config)
+{
+    static const uint32_t flags[RAFT_SPEC_MEMBER_KINDS] = {
+        [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
+        [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
+        [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
+    struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    bool is_read = raft_view_can(call->view, RAFT_CAN_MANAGE) &&
+                   raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK;
+    for (uint32_t i = 0; is_read && i < spec.nodes_count; i++) {
+        (void)raft_config_set(config, spec.nodes[i].id, flags[spec.nodes[i].member]); /* All fit. */
+    }
+}
+
 static int run_report(struct call *call)
 {
     struct report report;
@@ -99,6 +116,7 @@ static int run_report(struct call *call)
     report_begin(&report, false);
     report.timeline.is_inferred = !raft_view_can(call->view, RAFT_CAN_REPORT);
     raft_recording_table_begin(&recording, call->shm, call->view);
+    report_read_members(call, &recording.stored);
     raft_view_checks_init(&checks);
     recording.checks = &checks;
     read_cluster(call, &report, &checks, &cursor, &recording);

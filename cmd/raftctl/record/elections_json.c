@@ -182,6 +182,19 @@ static bool has_taken_part(const struct raft_elections *elections,
     return false;
 }
 
+/* Did the node become a voter only after this candidacy, which it has not answered? */
+static bool is_later_voter(const struct raft_elections *elections,
+                           const struct raft_candidacy *candidacy, raft_id id)
+{
+    bool is_later = false;
+    for (size_t i = 0; i < elections->nodes_count; i++) {
+        const struct raft_elections_node *node = &elections->nodes[i];
+        is_later |= node->id == id && node->voter_since > candidacy->changes;
+    }
+    return is_later && raft_elections_answer(candidacy, id, true) == NULL &&
+           raft_elections_answer(candidacy, id, false) == NULL;
+}
+
 /* Finds the nodes that existed when a candidate last asked, and that are voters or have voted. */
 static void find_voters(const struct raft_elections *elections, const struct raft_view *view,
                         const struct raft_timeline *timeline,
@@ -192,6 +205,7 @@ static void find_voters(const struct raft_elections *elections, const struct raf
         const struct raft_view_node *seen = raft_view_find(view, node->id);
         bool votes = (seen != NULL && raft_view_is_voter(seen)) ||
                      has_taken_part(elections, candidacy, node->id);
+        votes &= !is_later_voter(elections, candidacy, node->id);
         if (votes && node->count > 0 && node->spans[0].begin <= candidacy->asked) {
             voters->ids[voters->count++] = node->id;
         }

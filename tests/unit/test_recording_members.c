@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The voters of a recording while a change of the members is not committed.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "raft/config.h"
+#include "raft/effect.h"
+#include "recorder/recording_internal.h"
+#include "recorder/recording_table.h"
+
+#define TELL(kind, id, ...)                                                                        \
+    (void)raft_shm_event_write(                                                                    \
+        shm, 0, &(struct raft_shm_event){.type = RAFT_SHM_EVENT_##kind, .node = id, __VA_ARGS__})
+
+/* n1 leads three voters, removes n3 in its own log only, and goes down. */
+static void a_change_that_one_node_has_does_not_count_for_the_others(void **state)
+{
+    static struct raft_view view = {.nodes_count = 3, .config_index = 2, .supervised = true};
+    const struct raft_sides two = {
+        .nodes_count = 2, .ids = {1, 2}, .sides = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}};
+    struct raft_shm *shm = raft_shm_private(1);
+    struct raft_recording_table table;
+    (void)state;
+    (void)raft_config_set(&view.config, 1, RAFT_MEMBER_VOTER);
+    (void)raft_config_set(&view.config, 2, RAFT_MEMBER_VOTER);
+    raft_recording_table_begin(&table, shm, &view);
+    for (raft_id id = 1; id <= 3; id++) {
+        view.nodes[id - 1] =
+            (struct raft_view_node){.id = id, .process = RAFT_SHM_PROCESS_UP, .has_record = true};
+        (void)raft_config_set(&table.stored, id, RAFT_MEMBER_VOTER);
+        TELL(PROCESS, id, .a = RAFT_SHM_PROCESS_UP);
+        TELL(LEADER, id, .a = 1, .c = 1);
+    }
+    TELL(TRACE, 1, .a = RAFT_TRACE_WON, .c = 2, .d = 3);
+    TELL(TRACE, 1, .a = RAFT_TRACE_CONFIG_ADOPTED, .c = 2, .data.nodes = two);
+    TELL(PROCESS, 1, .a = RAFT_SHM_PROCESS_DOWN);
+    raft_recording_table_read(&table, &view, true);
+    const struct raft_recording *recording = table.recording;
+    assert_int_equal(raft_config_count(&recording->members, RAFT_MEMBER_VOTER), 3);
+    assert_int_equal(raft_scene_voters(&recording->present), 2);
+    const struct raft_recording_change *last = &recording->changes[recording->count - 1];
+    while (last->kind != RAFT_RECORDING_SAY) {
+        last--;
+    }
+    assert_string_equal(last->text, "n1 goes down.");
+    assert_string_equal(last->why, "The heartbeats of the leader end.");
+    raft_recording_table_free(&table);
+    raft_shm_close(&shm);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_change_that_one_node_has_does_not_count_for_the_others),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
