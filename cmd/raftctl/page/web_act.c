@@ -47,7 +47,8 @@ static bool has_same_content(const struct raft_json *row, const struct raft_mess
 {
     if (message->type == RAFT_MESSAGE_APPEND) {
         int64_t index = (int64_t)MIN(message->append.prev_index, (uint64_t)INT64_MAX);
-        return raft_json_integer(row, "index", index) == index &&
+        bool may_be_lowered = message->append.count == 0 && message->id != 0; /* bulk_send.c */
+        return (may_be_lowered || raft_json_integer(row, "index", index) == index) &&
                raft_json_integer(row, "entries", message->append.count) == message->append.count;
     }
     bool ok = message->type == RAFT_MESSAGE_VOTE_REPLY
