@@ -435,6 +435,12 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
         elections->changes += raft_shm_index_of(event) > 0;
+        for (uint32_t i = 0; i < event->data.nodes.nodes_count; i++) { /* sides: member flags */
+            node = find_or_add_node(elections, event->data.nodes.ids[i]);
+            if (node->listed_since == 0 && (event->data.nodes.sides[i] & RAFT_MEMBER_VOTER) != 0) {
+                node->listed_since = elections->changes;
+            }
+        }
         break;
     case RAFT_TRACE_SPACE_GONE:
     case RAFT_TRACE_SPACE_BACK:
@@ -466,7 +472,8 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
                           event->data.change == RAFT_SHM_CHANGE_VOTERS;
     if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
         node->was_voter |= (event->data.member_was & RAFT_MEMBER_VOTER) != 0;
-        node->voter_since = node->was_voter ? node->voter_since : elections->changes;
+        uint32_t since = node->listed_since != 0 ? node->listed_since : elections->changes;
+        node->voter_since = node->was_voter ? node->voter_since : since;
     }
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */

@@ -113,11 +113,12 @@ struct raft_elections {
         raft_id id;
         struct raft_trigger trigger; /* of its next candidacy */
         bool was_voter;              /* an event has shown it as a former voter */
-        uint32_t voter_since; /* `changes` when it first became a voter; 0 = from the beginning */
-        uint64_t commanded;   /* when `campaign` was last sent to it; 0 = never */
-        bool is_full;         /* its disk is known to be full */
-        raft_term term;       /* the last one that it showed; 0 = none */
-    } * nodes;                /* owned */
+        uint32_t listed_since; /* `changes` when a node first adopted it as a voter; 0 = never */
+        uint32_t voter_since;  /* it was no voter while `changes` was lower */
+        uint64_t commanded;    /* when `campaign` was last sent to it; 0 = never */
+        bool is_full;          /* its disk is known to be full */
+        raft_term term;        /* the last one that it showed; 0 = none */
+    } * nodes;                 /* owned */
 };
 
 enum raft_result {

@@ -426,21 +426,14 @@ void raft_recording_config_event(struct raft_recording *recording,
 /* Node `id` uses the configuration of entry `index`. The scene shows it in three cases: it is the
  * initial one (index 0), the leader has changed to it, or it is the newest and there is no leader.
  * It gets a step unless it is the initial one, or a real node has committed it already. */
-void raft_recording_config(struct raft_recording *recording, raft_id id, raft_index index,
-                           const struct raft_config *config, uint64_t time)
+static void offer_config(struct raft_recording *recording, raft_id id, raft_index index,
+                         const struct raft_config *config)
 {
-    raft_recording_advance(recording, time);
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
     bool is_initial = recording->config_index == 0 && index == 0;
     bool replaces_shown = leader != NULL ? leader->id == id && index != recording->config_index
                                          : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
-    struct raft_recording_info *info =
-        recording->is_simulated ? raft_recording_info(recording, id) : NULL;
-    if (info != NULL) {
-        info->config = *config;
-        info->config_index = index;
-    }
     if (config->count == 0 || (!is_initial && !replaces_shown)) {
         return;
     }
@@ -460,6 +453,19 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
     show_config(recording, index, config);
     if (needs_step) {
         raft_facts_mark_end(recording);
+    }
+}
+
+void raft_recording_config(struct raft_recording *recording, raft_id id, raft_index index,
+                           const struct raft_config *config, uint64_t time)
+{
+    raft_recording_advance(recording, time);
+    bool has_info = recording->is_simulated && raft_recording_info(recording, id) != NULL;
+    offer_config(recording, id, index, config); /* may end a step that needs the former members */
+    if (has_info) {
+        struct raft_recording_info *info = raft_recording_info(recording, id); /* may have moved */
+        info->config = *config;
+        info->config_index = index;
     }
 }
 

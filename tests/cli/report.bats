@@ -145,6 +145,7 @@ tell() {
   raftctl sim --story "$RAFTCTL_HOME/lost.story" --report "$RAFTCTL_HOME/page.html"
   run -0 data "$RAFTCTL_HOME/page.html" '["recordings"][0]["events"]'
   assert_equal "$(grep -o "'members', [[][0-9, ]*]" <<< "$output" | tail -n 1)" "'members', [1, 2, 3]"
+  assert_output --partial "Only the side of n2 and n3 has a majority"
 }
 
 @test "the report of a seed has its whole time and all checks" {

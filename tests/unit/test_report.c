@@ -337,6 +337,20 @@ static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **sta
            "[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'silent'}],'n6'");
 }
 
+static void a_promoted_learner_is_a_voter_before_the_commit(void **state)
+{
+    (void)state;
+    TRACE(1, 2, CONFIG_ADOPTED, .c = 5,
+          .data.nodes = {.nodes_count = 1, .ids = {6}, .sides = {RAFT_MEMBER_VOTER}});
+    TRACE(2, 2, ELECTION_STARTED, .c = 1);
+    TELL(3, CLUSTER, 6,
+         .data = {.change = RAFT_SHM_CHANGE_MEMBER,
+                  .member_was = RAFT_MEMBER_LEARNER,
+                  .member_now = RAFT_MEMBER_VOTER});
+    save(9);
+    expect("elections/0/candidates/0/votes/2/voter", "'n6'");
+}
+
 static void a_gap_names_its_faults_and_the_voters_that_ran(void **state)
 {
     const struct raft_sides apart = {
@@ -441,6 +455,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_learner_is_no_voter_of_an_election_before_its_promotion,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_promoted_learner_is_a_voter_before_the_commit, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_gap_names_its_faults_and_the_voters_that_ran, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_short_gap_of_watched_nodes_is_not_listed, set_up,
