@@ -54,8 +54,7 @@ static bool has_pending_config(const struct raft_recording_table *table)
     return has_change;
 }
 
-/* Finds the members after the supervisor's last event. The nodes may use newer ones already. The
- * supervisor stores cluster.json just before that event, so the file can be ahead for a moment. */
+/* Finds the members after the supervisor's last event. The nodes may use newer ones already. */
 static void find_committed_members(const struct raft_recording_table *table,
                                    const struct raft_view *view, struct raft_config *config)
 {

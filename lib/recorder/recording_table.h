@@ -19,8 +19,10 @@ struct raft_recording_table {
     struct raft_shm_event *events; /* not yet in the recording */
     struct raft_flows_reader messages;
     const struct raft_view_checks *checks; /* whose failures become steps; NULL = none */
-    struct raft_config stored; /* the members in cluster.json at the beginning; count 0 = unknown */
-    uint32_t failed;           /* mask of the checks that have their step */
+    /* The members in cluster.json at the beginning; count 0 = unknown. The supervisor stores the
+     * file just before it writes the event, so the file can be ahead for a moment. */
+    struct raft_config stored;
+    uint32_t failed; /* mask of the checks that have their step */
 };
 
 /* Begins with the oldest events and messages that the table still has. */
