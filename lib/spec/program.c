@@ -43,10 +43,11 @@ static bool is_installed(const char *name)
 {
     const char *folders = getenv("PATH");
     char path[PATH_MAX];
+    struct stat status;
     for (const char *at = folders; at != NULL && *at != 0;) {
         size_t bytes = strcspn(at, ":");
         (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
-        if (access(path, X_OK) == 0) {
+        if (access(path, X_OK) == 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode)) {
             return true;
         }
         at += bytes + (at[bytes] == ':' ? 1 : 0);
@@ -60,8 +61,11 @@ bool raft_spec_program_append(char *line, size_t room, const char *word)
                                 "%+,-./:=@_";
     size_t used = strlen(line);
     bool is_plain = word[0] != 0 && strspn(word, plain) == strlen(word);
-    /* At worst each character becomes 4, plus a blank, two quotes and NUL. */
-    if (used + 4 * strlen(word) + 4 > room) {
+    size_t bytes = is_plain ? 0 : strlen("''");
+    for (const char *letter = word; *letter != 0; letter++) {
+        bytes += *letter == '\'' ? strlen("'\\''") : 1;
+    }
+    if (used + (used > 0) + bytes >= room) {
         return false;
     }
     char *at = line + used;
@@ -120,8 +124,10 @@ enum raft_error raft_spec_program_make(char *const *words, size_t count, const c
         }
         if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES,
                                       is_file && !is_in_path ? path : words[i])) {
-            snprintf(message, message_bytes, "the command line of the program is too long");
-            return RAFT_TOO_LARGE;
+            return raft_text_fail(
+                message, message_bytes, RAFT_TOO_LARGE,
+                "the command line of the program is too long (at most %d bytes): use a script",
+                RAFT_SPEC_PROGRAM_BYTES - 1);
         }
     }
     return RAFT_OK;

@@ -14,7 +14,9 @@ bool raft_spec_program_append(char *line, size_t room, const char *word);
 /* Joins the words into a line. A word that names a file relative to base_dir gets its absolute
  * path, because each node runs in another folder. A program without a slash is looked up in PATH
  * (then it stays as it is), then in base_dir, then in /usr/sbin.
- * RAFT_NOT_FOUND: there is no such program. RAFT_TOO_LARGE: the line is too long. */
+ * RAFT_NOT_FOUND: there is no such program. RAFT_PERMISSION: it is not executable.
+ * RAFT_INVALID: a word has a character that is not allowed. RAFT_TOO_LARGE: the line is too long.
+ */
 enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *base_dir,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                        size_t message_bytes) RAFT_MUST_USE;

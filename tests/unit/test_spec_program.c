@@ -158,6 +158,36 @@ static void a_word_with_a_line_break_or_a_typographic_dash_is_refused(void **sta
     }
 }
 
+static void a_folder_in_the_path_is_no_program(void **state)
+{
+    static char former[65536];
+    (void)state;
+    snprintf(former, sizeof former, "%s", getenv("PATH"));
+    assert_int_equal(setenv("PATH", folder, 1), 0);
+    enum raft_error of_folder = settle("/", "sub");
+    enum raft_error of_link = settle("/", "current.py");
+    assert_int_equal(setenv("PATH", former, 1), 0);
+    assert_int_equal(of_folder, RAFT_NOT_FOUND);
+    assert_int_equal(of_link, RAFT_OK);
+}
+
+static void one_word_may_fill_the_line(void **state)
+{
+    (void)state;
+    for (int is_quoted = 0; is_quoted < 2; is_quoted++) {
+        char word[sizeof line] = "";
+        char *const words[] = {"sh", word};
+        size_t fitting = sizeof line - 1 - strlen(is_quoted ? "sh ''" : "sh ");
+        memset(word, is_quoted ? '*' : 'a', fitting);
+        assert_int_equal(raft_spec_program_make(words, 2, ".", line, message, sizeof message),
+                         RAFT_OK);
+        assert_int_equal(strlen(line), sizeof line - 1);
+        word[fitting] = 'a';
+        assert_int_equal(raft_spec_program_make(words, 2, ".", line, message, sizeof message),
+                         RAFT_TOO_LARGE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +198,8 @@ int main(void)
         cmocka_unit_test(a_stored_word_is_split_into_the_same_word),
         cmocka_unit_test(a_program_in_the_path_comes_before_a_file_that_cannot_run),
         cmocka_unit_test(a_word_with_a_line_break_or_a_typographic_dash_is_refused),
+        cmocka_unit_test(a_folder_in_the_path_is_no_program),
+        cmocka_unit_test(one_word_may_fill_the_line),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }
