@@ -91,7 +91,7 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
                                           .base = request->base,
                                           .has_notes = request->places != NULL,
                                           .heard_within_ms = request->heard_within_ms}};
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     /* places: the endpoints of the members. An old member could not decode them. */
     if (request->places != NULL && node->leading && !node->founding.is_requested &&
         raft_node_find_old(&node->base, request->target) != 0) {

@@ -14,7 +14,7 @@ const char *raft_native_edit(struct raft_node *base, const struct raft_edit *edi
 {
     struct raft_native *node = raft_native_of(base);
     struct raft_event event = {.type = RAFT_EVENT_EDIT, .edit = edit};
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     struct raft_entry *entries = make_entries(node, edit);
     node->source = entries; /* effects.c takes the new entries from here. */
     node->source_count = edit->append_count;

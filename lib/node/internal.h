@@ -56,7 +56,7 @@ struct raft_native {
     raft_time now;
     raft_time deadline; /* of the core's next timer */
     bool started;
-    bool busy;        /* inside a step */
+    bool is_in_step;  /* raft_node_step() runs */
     bool leading;     /* the core's role is leader */
     bool is_full;     /* the core was told that the disk is full */
     uint64_t boots;   /* starts on this log */

@@ -79,7 +79,7 @@ static enum raft_refusal transfer(struct raft_node *base, raft_id to, raft_id *c
 {
     struct raft_native *node = raft_native_of(base);
     struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .transfer = {.to = to}};
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     raft_node_step(node, &event);
     if (chosen != NULL) {
         *chosen = node->transfer.to;
@@ -97,7 +97,7 @@ static void handle_read_entries(struct raft_node *base, uint64_t token, enum raf
                                 const struct raft_entry *entries, uint32_t count)
 {
     struct raft_native *node = raft_native_of(base);
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     /* An error here means that the entries were removed. Other errors end the process earlier. */
     if (error != RAFT_OK) {
         count = 0;
@@ -115,12 +115,12 @@ static void step_space(struct raft_node *base, bool is_full)
     raft_node_step(raft_native_of(base), &event);
 }
 
-static void gather(struct raft_node *base)
+static void gather_commands(struct raft_node *base)
 {
     raft_native_of(base)->gathers = true;
 }
 
-static void resume(struct raft_node *base)
+static void resume_applying(struct raft_node *base)
 {
     raft_native_of(base)->apply_waits = false;
     raft_node_apply(raft_native_of(base));
@@ -134,7 +134,7 @@ static void abandon(struct raft_node *base)
     raft_node_read_stop(raft_native_of(base));
 }
 
-/* This and the next function restore what an earlier process of this node has found. */
+/* After a restart: restores the finding that this node has lost entries. */
 static void recall_loss(struct raft_node *base, raft_index lost)
 {
     raft_id self = raft_native_of(base)->options.core.id;
@@ -142,6 +142,7 @@ static void recall_loss(struct raft_node *base, raft_index lost)
         (struct raft_node_difference){.node = self, .other = self, .is_sure = true, .lost = lost};
 }
 
+/* After a restart: restores the finding that the app's state differs at index `differs`. */
 static void recall_difference(struct raft_node *base, raft_index differs)
 {
     struct raft_native *node = raft_native_of(base);
@@ -220,13 +221,14 @@ static uint64_t read_founding(const struct raft_node *base)
     return raft_native_of(base)->folders.label.founding;
 }
 
+/* Whether the newest configuration lacks the id of this node's data folder (folders.h). */
 static bool is_unregistered(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
     return raft_node_uses_folders(node) && node->folders.is_unregistered;
 }
 
-/* Besides the timers of the core, there is one to contact other nodes and one for snapshots. */
+/* Besides the timers of the core, there are those of founding, forwarding and snapshots. */
 static const char *name_timer(const struct raft_node *base, raft_time due)
 {
 #define X(name, text) text " timer",
@@ -240,7 +242,9 @@ static const char *name_timer(const struct raft_node *base, raft_time due)
             return i == RAFT_TIMER_VOTE ? "resend timer" : names[i];
         }
     }
-    return raft_node_founding_due(node) <= due ? "contact timer" : "fetch timer";
+    return raft_node_founding_due(node) <= due  ? "contact timer"
+           : raft_node_forward_due(node) <= due ? "forward timer"
+                                                : "fetch timer";
 }
 
 const struct raft_node_kind raft_native_kind = {
@@ -276,10 +280,10 @@ const struct raft_node_kind raft_native_kind = {
     .is_unregistered = is_unregistered,
     .founding = read_founding,
     .payload = raft_node_command,
-    .gather = gather,
+    .gather = gather_commands,
     .release = raft_native_release,
     .work = work,
-    .resume = resume,
+    .resume = resume_applying,
     .abandon = abandon,
     .pause_timers = pause_timers,
     .await_search = raft_native_await_search,

@@ -89,7 +89,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
 {
     struct raft_native *node = context;
     raft_id self = node->options.core.id;
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     if (!node->started) {
         return;
     }
@@ -134,7 +134,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
 void raft_native_destroy(struct raft_node *base)
 {
     struct raft_native *node = raft_native_of(base);
-    ASSERT(!node->busy);
+    ASSERT(!node->is_in_step);
     if (node->started) {
         raft_node_abandon(base);
         raft_comms_stop(node->ports.comms);
@@ -166,7 +166,8 @@ void raft_native_destroy(struct raft_node *base)
 void raft_node_step(struct raft_native *node, struct raft_event *event)
 {
     ASSERT(node->started);
-    if (node->busy) { /* An effect has caused this event: it waits in a ring for the loop below. */
+    if (node->is_in_step) { /* An effect has caused this event: it waits in a ring for the loop
+                               below. */
         ASSERT(event->type == RAFT_EVENT_SENT || event->type == RAFT_EVENT_PERSISTED ||
                event->type == RAFT_EVENT_DIFFERS || event->type == RAFT_EVENT_READ ||
                event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
@@ -179,7 +180,7 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
         node->queue[slot & (node->queue_room - 1)] = *event;
         return;
     }
-    node->busy = true;
+    node->is_in_step = true;
     run_event(node, event);
     while (node->queue_count > 0) {
         struct raft_event next = node->queue[node->queue_head];
@@ -188,7 +189,7 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
         run_event(node, &next);
     }
     node->queue_head = 0; /* Reuses the same memory. */
-    node->busy = false;
+    node->is_in_step = false;
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 

@@ -74,7 +74,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
 {
     struct raft_native *node = raft_native_of(base);
     struct raft_pending pending = {.caller = {.done = done, .context = context}};
-    ASSERT(!node->busy && done != NULL && (name == NULL || name->seq != 0));
+    ASSERT(!node->is_in_step && done != NULL && (name == NULL || name->seq != 0));
     if (name == NULL) {
         /* The client is this process: its node id and incarnation. */
         memcpy(pending.caller.name.client, &node->options.core.id, sizeof node->options.core.id);

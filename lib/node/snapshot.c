@@ -50,7 +50,7 @@ static bool finish_recovery(struct raft_native *node);
 enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft_index *index)
 {
     struct raft_native *node = raft_native_of(base);
-    ASSERT(node->started && !node->busy);
+    ASSERT(node->started && !node->is_in_step);
     *index = find_newest(node);
     if (!raft_node_has_state(node)) {
         return RAFT_BUSY;
@@ -104,7 +104,7 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     struct raft_node_taking *taking = &node->taking;
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_TAKEN,
                                .taken = {.snapshot = taking->snapshot, .first = taking->first}};
-    ASSERT((taking->storing || node->fetch.storing) && !node->busy);
+    ASSERT((taking->storing || node->fetch.storing) && !node->is_in_step);
     if (node->fetch.storing) {
         raft_node_fetch_stored(node, error);
         return;

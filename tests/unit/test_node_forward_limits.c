@@ -399,6 +399,7 @@ static void a_former_leader_waits_for_the_outcome_of_its_command(void **state)
     pass(PATIENCE - 1);
     assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 0);
     assert_int_equal(raft_node_deadline(f->node), PATIENCE);
+    assert_string_equal(raft_node_timer_name(f->node, PATIENCE), "forward timer");
     pass(1);
     assert_int_equal(answers[RAFT_REPLY_UNKNOWN], 1);
     assert_true(raft_node_deadline(f->node) > now);
