@@ -54,7 +54,7 @@ static inline uint64_t mix_word(uint64_t hash, uint64_t word)
     return hash ^ (hash >> 32);
 }
 
-/* The finalizer of splitmix64, keyed by the hash so far. */
+/* Uses the multipliers of splitmix64, with other shifts. */
 uint64_t raft_hash_word(uint64_t hash, uint64_t value)
 {
     uint64_t mixed = (hash ^ value) * 0xbf58476d1ce4e5b9ULL;

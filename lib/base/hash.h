@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Non-cryptographic 64-bit hashes with equal results on every platform. FNV-1a is for values that
- * are stored or shown, such as digests. The "word" hashes are about ten times faster; they are for
- * hash tables, checksums and comparisons.
+ * Non-cryptographic 64-bit hashes with equal results on every platform. There are two kinds:
+ * FNV-1a, and "word" hashes, which are about ten times faster. Values of both are stored and sent.
  */
 #ifndef RAFT_BASE_HASH_H
 #define RAFT_BASE_HASH_H

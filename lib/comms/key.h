@@ -4,7 +4,7 @@
  * file has two keys: the new key, then the former one. A line end may follow.
  *
  * Anyone who can read the key can control the cluster. So a file that other users could have read
- * or written is refused, not repaired.
+ * or written is refused, not repaired. As an exception, root may let a group read its file.
  */
 #ifndef RAFT_COMMS_KEY_H
 #define RAFT_COMMS_KEY_H

@@ -178,7 +178,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
 /* The first commit index that a server such as etcd shows after a start may be from its disk. */
 static bool may_be_from_disk(const struct raft_recording *recording)
 {
-    return recording->has_own_protocol && recording->facts.list[0].first == 1;
+    return recording->is_of_servers && recording->facts.list[0].first == 1;
 }
 
 void raft_describe_commit(const struct raft_recording *recording, struct raft_describe *out)

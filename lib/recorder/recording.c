@@ -367,7 +367,7 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
     if (node != NULL) {
         const struct raft_recording_info *info = raft_recording_info(recording, id);
         /* Events overrule the record about the role. Probes show neither the vote nor the log. */
-        unknown &= info->has_role ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
+        unknown &= info->was_role_seen ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
         unknown |= info->lacks_role ? RAFT_KNOWN_ROLE : 0;
         unknown |= info->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;
     }

@@ -396,7 +396,7 @@ static void infer_configs(struct raft_recording *recording)
     }
     for (uint32_t i = 0; i < scene->count; i++) {
         struct raft_recording_info *info = &recording->infos[i];
-        if (info->has_role && info->config.count == 0 && info->config_index == 0) {
+        if (info->was_role_seen && info->config.count == 0 && info->config_index == 0) {
             info->config = config;
             info->config_index = recording->config_index;
         }

@@ -139,7 +139,7 @@ void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_
 
 /* -- roles --------------------------------------------------------------------------------------*/
 
-/* Brings a change of has_role or lacks_role from the node's info into the scene. */
+/* Brings a change of was_role_seen or lacks_role from the node's info into the scene. */
 static void show_whether_role_is_known(struct raft_recording *recording,
                                        const struct raft_scene_node *node)
 {
@@ -170,28 +170,29 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     raft_term term = raft_shm_term_of(event) > node->term ? raft_shm_term_of(event) : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
     bool leads = role == RAFT_SCENE_LEADER;
-    bool wins_unelected = leads && info->unelected != 0;
+    bool wins_unelected = leads && info->append_receiver != 0;
     bool steps_down = !leads && node->role == RAFT_SCENE_LEADER;
     if (wins_unelected || steps_down) {
-        bool shows_term = term > node->term && !raft_scene_is_own(node); /* It gives no reason. */
+        /* A program or server reports no reason, so its higher term stands for one. */
+        bool shows_term = term > node->term && !raft_scene_is_own(node);
         const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                         .node = node->id,
                                         .term = node->term,
                                         .step_down =
-                                            shows_term ? 1 + RAFT_STEP_DOWN_TERM : info->leave};
+                                            shows_term ? 1 + RAFT_STEP_DOWN_TERM : info->step_down};
         const struct raft_fact win = {
-            .kind = RAFT_FACT_WON, .node = node->id, .peer = info->unelected, .term = term};
+            .kind = RAFT_FACT_WON, .node = node->id, .peer = info->append_receiver, .term = term};
         raft_facts_add(recording, leads ? &win : &leave);
         raft_recording_set_node(recording, event->node, role, term, vote);
         raft_facts_mark_end(recording);
-        info->leave = 0;
-        info->unelected = 0;
+        info->step_down = 0;
+        info->append_receiver = 0;
     } else if (role != RAFT_SCENE_CANDIDATE || info->timeout.cause == RAFT_FACT_UNSEEN) {
         /* A candidate that has timed out does not come here: the trace of its request follows, and
          * sets the role. Only etcd shows a new candidate without a timeout and in the same term. It
          * then asks for pre-votes. */
         info->is_pre_voting |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
-                               recording->has_own_protocol && term == node->term;
+                               recording->is_of_servers && term == node->term;
         set_role(recording, event->node, role, term);
     }
 }
@@ -230,7 +231,7 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     if (needs_step) {
         raft_facts_add(recording, &fact);
     }
-    info->has_role |= is_known;
+    info->was_role_seen |= is_known;
     info->lacks_role = loses_role;
     show_whether_role_is_known(recording, node);
     if (needs_step) {
@@ -250,7 +251,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
     raft_term term = raft_shm_term_of(event);
     uint64_t leader = event->a; /* of the event LEADER; 0 = none */
     if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
-        (recording->is_simulated || info->has_role || term == 0)) {
+        (recording->is_simulated || info->was_role_seen || term == 0)) {
         return;
     }
     bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
@@ -258,7 +259,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
         record_bare_role(recording, event);
         return;
     }
-    info->has_role |= !is_leader_event || leader != 0;
+    info->was_role_seen |= !is_leader_event || leader != 0;
     show_whether_role_is_known(recording, node);
     if (!is_leader_event) {
         record_role(recording, event);
@@ -267,7 +268,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
     raft_recording_set_term(recording, event->node, term);
     if (leader != 0 && raft_scene_runs(node) && node->role != RAFT_SCENE_LEADER) {
         /* A user's program may go back to a lower term (program/rules.h). */
-        if (term != 0 && term < node->term && !raft_scene_knows(node, RAFT_KNOWN_TIMER)) {
+        if (term != 0 && term < node->term && !raft_scene_is_own(node)) {
             raft_facts_end_step_of(recording, node->id);
             raft_recording_set_node(recording, node->id, RAFT_SCENE_FOLLOWER, term, 0);
         }

@@ -93,7 +93,7 @@ struct raft_recording_info {
     struct raft_fact timeout;    /* why it will ask for votes next */
     struct raft_fact answer;     /* its last answer to a candidate */
     bool lacks_role;             /* an event has said that its role is not known */
-    bool has_role;               /* an event has shown its role */
+    bool was_role_seen;          /* an event has shown its role */
     bool has_traces;             /* it reports why it acts */
     bool is_probed;              /* probes have taken the place of its messages */
     bool is_pre_voting;          /* it asks for pre-votes */
@@ -104,14 +104,14 @@ struct raft_recording_info {
     enum raft_scene_role paused; /* its role before a pause */
     raft_term voted;             /* the last term in which a step has told its vote */
     raft_term won;               /* the last term that it was seen to win */
-    raft_id unelected;           /* a peer that got its append without an election; or 0 */
+    raft_id append_receiver;     /* a peer that got its append without an election; or 0 */
     raft_index deleted;          /* the first entry that it was last seen to delete */
     raft_index config_index;     /* the last entry that has changed its members */
     struct raft_config config;   /* its members; count 0 = not known */
     uint64_t commanded;          /* when a person last told it to campaign; 0 = never */
     uint64_t record;             /* number of the last record from its ring of messages */
     raft_index acked;            /* it has acknowledged this entry, which the scene lacked; or 0 */
-    uint64_t leave;              /* 1 + the reason for its last step down; 0 = none */
+    uint64_t step_down;          /* 1 + the reason for its last step down; 0 = none */
     struct raft_recording_peer {
         raft_id id;        /* 0 = this element is unused */
         raft_index commit; /* the last commit index sent to the peer */
@@ -142,9 +142,9 @@ struct raft_recording {
     struct raft_config members; /* at the beginning; count 0 = all nodes vote */
     bool lacks_configs;         /* traces of the members may be lost, and none was seen yet */
     bool has_other_voters;      /* a server has shown other voters, at an inexact time */
-    bool has_own_protocol; /* the nodes lack RAFT_CAN_USE_TRANSPORT; messages are those of etcd */
-    bool is_cut;           /* the beginning was left out */
-    bool lacks_nodes;      /* the scene had no room for a node */
+    bool is_of_servers; /* the nodes lack RAFT_CAN_USE_TRANSPORT; messages are those of etcd */
+    bool is_cut;        /* the beginning was left out */
+    bool lacks_nodes;   /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
     raft_index config_index;      /* index of the members of the present scene */

@@ -97,7 +97,7 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
         (shows_end && node->role != RAFT_SCENE_CANDIDATE)) {
         return;
     }
-    bool may_be_length = shows_end && !recording->has_own_protocol;
+    bool may_be_length = shows_end && !recording->is_of_servers;
     if (may_be_length && shown.index == node->log.last + 1) {
         return; /* As a length, it agrees with the log. */
     }

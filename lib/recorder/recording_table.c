@@ -30,7 +30,7 @@ void raft_recording_table_begin(struct raft_recording_table *table, const struct
         .recording = raft_recording_create(false), .shm = shm, .events_cursor = {.next = 1}};
     table->recording->members = view->config;
     table->recording->config_index = view->config_index;
-    table->recording->has_own_protocol = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    table->recording->is_of_servers = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
     table->recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
 

@@ -301,7 +301,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         count_vote(recording, event);
         break;
     case RAFT_TRACE_WON:
-        info->unelected = peer;
+        info->append_receiver = peer;
         if (peer == 0) {
             record_win(recording, event);
         }
@@ -310,7 +310,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        info->leave = 1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->c); /* 0 = none */
+        info->step_down = 1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->c); /* 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);

@@ -149,7 +149,7 @@ static void a_commit_is_explained_only_if_the_copies_are_seen(void **state)
            "is on 3 of 4 nodes");
     nodes[0].term = 4;
     expect(commit, commits, "");
-    recording->has_own_protocol = true;
+    recording->is_of_servers = true;
     expect(commit, "n2 has the commit index 1.", "");
     nodes[0].term = 3;
     raft_scene_truncate(&nodes[2], 1);

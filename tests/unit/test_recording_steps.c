@@ -431,7 +431,7 @@ static void a_candidate_of_a_program_shows_the_end_of_its_log(void **state)
             MESSAGE(VOTE, .term = 3,
                     .vote = {.last_index = rows[i].shown.index, .last_term = rows[i].shown.term});
         struct raft_recording *recording = table.recording = raft_recording_create(false);
-        recording->has_own_protocol = rows[i].is_etcd;
+        recording->is_of_servers = rows[i].is_etcd;
         raft_recording_append(recording, 1, &(struct raft_entry){.index = 1, .term = 1}, 4, 1);
         raft_recording_set_node(recording, 1, RAFT_SCENE_CANDIDATE, 3, 1);
         raft_recording_unknown(recording, 1, RAFT_KNOWN_TIMER);
