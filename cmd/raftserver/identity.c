@@ -19,6 +19,7 @@
  * A "doubt" is a text that says why the server may be wrong. NULL means that there is no doubt, and
  * "" that it is not decided yet. The probe index RAFT_RECIPE_STEPS_MAX means "no such probe".
  */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,7 +45,7 @@ static uint64_t shown_ms;       /* since when the server shows shown.cluster */
 static bool is_still_confirmed; /* it has shown the pinned value, and has not failed since */
 static bool is_asked;           /* the probe for `cluster` has answered or failed */
 static bool has_failed;         /* the last request of that probe has failed */
-static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* `self` in the last answer */
+static char answers_as[RAFT_PROBE_VALUE_BYTES]; /* the last `self`, or its hash if it is long */
 static bool is_raftnode; /* the last answer names this node, or rejects the token */
 
 uint32_t identity_find_probe(void)
@@ -78,7 +79,7 @@ static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *
     return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a JSON number; never 0 */
 }
 
-static bool has_former_self(void)
+static bool is_self_unchanged(void)
 {
     return shown.self != 0 && shown.self == pinned.self;
 }
@@ -97,7 +98,7 @@ void identity_add_to_note(struct raft_json *note)
     }
     raft_json_add_string(note, "answers_as", answers_as);
     raft_json_add_bool(note, "is_asked", is_asked);
-    raft_json_add_bool(note, "has_former_self", has_former_self());
+    raft_json_add_bool(note, "has_former_self", is_self_unchanged());
     raft_json_add_count(note, "self_pinned", pinned.self);
     raft_json_add_count(note, "cluster_shown", shown.cluster);
     raft_json_add_count(note, "cluster_pinned", pinned.cluster);
@@ -108,10 +109,10 @@ void identity_add_to_note(struct raft_json *note)
 static const char *compare_with_others(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
-    uint32_t asked = 1;                      /* nodes whose probe has answered or failed */
-    uint32_t equal = 1;                      /* nodes that show the value */
-    uint32_t confirming = has_former_self(); /* nodes that confirm it as a changed value */
-    bool is_first_pin = pinned.cluster == 0; /* no node has pinned another value */
+    uint32_t asked = 1;                        /* nodes whose probe has answered or failed */
+    uint32_t equal = 1;                        /* nodes that show the value */
+    uint32_t confirming = is_self_unchanged(); /* nodes that confirm it as a changed value */
+    bool is_first_pin = pinned.cluster == 0;   /* no node has pinned another value */
     for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
             struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -136,7 +137,7 @@ static const char *compare_with_others(void)
     }
     bool may_get_majority = is_first_pin
                                 ? asked < spec->nodes_count
-                                : has_former_self() && raft_clock_ms() < shown_ms + CHANGE_MS;
+                                : is_self_unchanged() && raft_clock_ms() < shown_ms + CHANGE_MS;
     if (may_get_majority) {
         return "";
     }
@@ -181,25 +182,25 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
 }
 
 /* Returns the doubt that the rule `cluster` raises about an answer of probe `index`. Another server
- * may have taken the address since that rule was read. So "news" from another probe, which is a
- * changed state or a doubt, must come twice. The first time (is_early) the result is "", and the
- * caller repeats the probe for `cluster`. If the same news comes again after that, it counts. */
+ * may have taken the address since that rule was read. So a change that another probe shows must
+ * be seen twice. A doubt counts as a change. The first time the result is "", and the caller
+ * repeats the probe for `cluster`. If the same change is seen again after that, it counts. */
 static const char *check_cluster(uint32_t index, struct raft_probe_answer *answer)
 {
-    static uint64_t last_news[RAFT_RECIPE_STEPS_MAX]; /* a hash for each probe; 0 = none */
+    static uint64_t last_change[RAFT_RECIPE_STEPS_MAX]; /* a hash for each probe; 0 = none */
     uint32_t cluster_probe = identity_find_probe();
     if (index == cluster_probe) {
         store_cluster_answer(answer);
     }
     if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
-        last_news[index] = 0;
+        last_change[index] = 0;
         return NULL;
     }
     const char *why = find_cluster_doubt(index, answer);
-    uint64_t news = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
-    bool is_early = index != cluster_probe && news != 0 && news != last_news[index];
-    last_news[index] = why != NULL && !is_early ? 0 : news; /* The next doubt is early again. */
-    if (is_early || !is_asked) {
+    uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
+    bool is_new = index != cluster_probe && change != 0 && change != last_change[index];
+    last_change[index] = why != NULL && !is_new ? 0 : change; /* The next doubt is new. */
+    if (is_new || !is_asked) {
         return "";
     }
     if (shown.cluster == 0 && why != NULL) {
@@ -216,7 +217,13 @@ static raft_id find_same_self(const char *self)
     static uint64_t same; /* slots with this `self`; an unreadable note keeps its bit */
     const struct raft_spec *spec = &server.parts->spec;
     raft_id other = 0;
-    if (strncmp(self, answers_as, sizeof answers_as - 1) != 0) {
+    char hashed[sizeof answers_as];
+    if (strlen(self) >= sizeof answers_as) {
+        (void)snprintf(hashed, sizeof hashed, "#%" PRIx64,
+                       raft_hash_bytes(RAFT_HASH_SEED, self, strlen(self)));
+        self = hashed;
+    }
+    if (strcmp(self, answers_as) != 0) {
         (void)snprintf(answers_as, sizeof answers_as, "%s", self);
         probes_write_note();
     }
@@ -300,7 +307,8 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
 /* A server outside the cluster with a copy of its data may show the right `cluster` too. So a
  * server gets requests only if it is the leader and a quorum follows it. With may_follow, a
  * follower of that leader gets them too. The followers must have the leader's term: else they may
- * mean a dead leader that had the same address. */
+ * mean a dead leader that had the same address.
+ * Returns NULL if it gets requests, "" if it does not lead, or else the reason. */
 const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;

@@ -261,6 +261,11 @@ connect_script() {
   refute_output --partial "both lead"
   write_state n2 b follower 3
   raftctl -c far wait up all -t 60
+  write_state n1 "$(printf '%0200d' 1)" leader 3
+  write_state n2 "$(printf '%0200d' 1)" follower 3
+  until_true far_says status 'the same self as'
+  write_state n2 "$(printf '%0200d' 2)" follower 3
+  raftctl -c far wait up all -t 60
   raftctl -c far down
   printf '%s\n' "probe: $STATUS" "nodes: [{host: 127.0.0.1, port: 9100}, {host: 127.0.0.1, port: 9100}]" > far.yaml
   run -2 raftctl config far.yaml
