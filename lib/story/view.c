@@ -42,6 +42,22 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
     }
 }
 
+static void fill_stored_members(struct raft_shm_node *record,
+                                const struct raft_sim_process *process)
+{
+    const struct raft_check_config *stored =
+        raft_audit_config(process->sim->audit, &process->facts->disk.chain, UINT64_MAX);
+    record->config_index = stored->index;
+    record->config_committed = stored->index <= record->commit;
+    for (uint32_t i = 0; i < process->sim->options.nodes; i++) {
+        uint32_t flags = ((stored->voters >> i & 1) != 0 ? RAFT_MEMBER_VOTER : 0) |
+                         ((stored->old >> i & 1) != 0 ? RAFT_MEMBER_OLD_VOTER : 0) |
+                         ((stored->learners >> i & 1) != 0 ? RAFT_MEMBER_LEARNER : 0) |
+                         ((stored->joining >> i & 1) != 0 ? RAFT_MEMBER_JOINING : 0);
+        (void)raft_config_set(&record->config, i + 1, flags); /* All nodes fit. */
+    }
+}
+
 /* For a node that is down. Its incarnation matches no life so far, so it is not current. As in a
  * real cluster it keeps its last commit index, although its disk may have a lower one. */
 static struct raft_shm_node make_record_from_disk(const struct raft_sim_process *process)
@@ -65,7 +81,9 @@ static struct raft_shm_node make_record_from_disk(const struct raft_sim_process 
 struct raft_shm_node raft_story_record(struct raft_sim_process *process)
 {
     if (process->node == NULL) {
-        return make_record_from_disk(process);
+        struct raft_shm_node stored = make_record_from_disk(process);
+        fill_stored_members(&stored, process);
+        return stored;
     }
     struct raft_node_status status;
     struct raft_comms_counters counters;

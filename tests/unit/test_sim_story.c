@@ -47,6 +47,10 @@ static const struct wrong wrongs[] = {
      "7: [ 4023.672] liveness: no read of key 1 was answered in 4.0 s"},
     {"nodes 3\nstart all\nelect n1\nask n1 write\nverify\nput 1 7\nrun for 9ms\nverify",
      "8: [   20.000] linearizability: no order of the requests"},
+    {"nodes 5 voters=2\nstart all\nkill n1 n2\nexpect quorum", "4: not true: quorum: 0 of 2 up"},
+    {"nodes 3\nstart all\nrun until converged\nmember demote n3\nrun for 50ms\nkill all\n"
+     "expect down learners\nexpect quorum",
+     "8: not true: quorum: 0 of 2 up"},
     {"nodes 3\nsing", "2: no such command: sing"},
     {"nodes 3\nstart n4", "2: no such node: n4"},
     {"nodes 3\nstate n1 log=2,1", "2: terms begin at 1 and never decrease"},
