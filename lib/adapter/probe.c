@@ -44,7 +44,7 @@ struct raft_adapter_probe {
     raft_id voted_for;              /* the candidate that has the vote in that term */
     raft_id first_candidate;        /* the candidate of the first probe */
     raft_time granted_at;           /* when the first probe was granted; 0 = it was not */
-    raft_id pending_candidate;      /* of the newest probe; 0 after an answer without an id */
+    raft_id pending_candidate;      /* of the newest probe; 0 after its answer */
     int64_t pending_id;             /* msg_id of that probe, or UNCLEAR_ID */
 };
 
@@ -304,6 +304,8 @@ void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_m
     if (message->meaning.type == RAFT_MESSAGE_VOTE_REPLY && message->reply_to < 0 &&
         probe->pending_candidate != 0 && message->to == probe->pending_candidate) {
         message->reply_to = probe->pending_id;
+    }
+    if (message->reply_to == probe->pending_id) {
         probe->pending_candidate = 0;
     }
 }

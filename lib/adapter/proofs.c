@@ -45,6 +45,7 @@ struct raft_adapter_proofs {
     uint32_t unread;       /* fields that no message of their kind has had so far */
     uint32_t found[TYPES]; /* by type: fields that some message did not lack; 0 = no message */
     bool has_entries;      /* a list of entries was read */
+    bool has_partial;      /* a message had has_partial_commands */
     bool has_granted;      /* this node has granted a vote */
     uint64_t granted_hash; /* unread_hash of the newest vote that it has granted */
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
@@ -105,6 +106,7 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
     }
     bool has_new_vote_keys = note_vote_keys(adapter, message);
     bool has_new_doubts =
+        (message->has_partial_commands && !proofs->has_partial) ||
         proofs->went_back != raft_facts_went_back(adapter->facts) ||
         proofs->ignores_heartbeats != raft_facts_ignores_heartbeats(adapter->names) ||
         proofs->doubts_commits != raft_facts_doubts_commits(adapter->facts) ||
@@ -114,6 +116,7 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
     if (has_new_vote_keys || has_new_doubts || has_new_fields) {
         found[type] |= ~message->missing;
         proofs->unread = unread_entries;
+        proofs->has_partial |= message->has_partial_commands;
         proofs->went_back = raft_facts_went_back(adapter->facts);
         proofs->ignores_heartbeats = raft_facts_ignores_heartbeats(adapter->names);
         proofs->ignores_replies = raft_facts_ignores_replies(adapter->names);
@@ -203,6 +206,10 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
                        "no field %s was read in the messages of n%u (program_fields can name it)",
                        raft_program_field_name((enum raft_program_field)__builtin_ctz(lacked)),
                        adapter->id);
+    } else if (check == RAFT_LIVE_LOG_MATCHING && adapter->proofs->has_partial) {
+        (void)snprintf(why, why_bytes,
+                       "only the term and one value of each entry are read; to have all compared, "
+                       "send [term, [value, ..]]");
     } else if (check == RAFT_LIVE_ELECTION && raft_facts_ignores_heartbeats(adapter->names)) {
         (void)snprintf(
             why, why_bytes,

@@ -415,7 +415,8 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     }
     if (!is_reliable || (is_heartbeat && reply->ok && raft_facts_never_got(facts, request->prev))) {
         facts->following = RAFT_SUBSTATE_JOINED;
-        facts->is_commit_doubted |= request->is_snapshot && request->commit > facts->commit;
+        bool may_commit = request->is_snapshot || acked > facts->commit;
+        facts->is_commit_doubted |= may_commit && request->commit > facts->commit;
         return;
     }
     facts->following = reply->ok ? RAFT_SUBSTATE_SYNCED : RAFT_SUBSTATE_OUT_OF_SYNC;

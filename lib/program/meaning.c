@@ -154,6 +154,7 @@ struct payloads {
     size_t bytes;
     size_t room;
     bool has_command; /* also in an entry of term 0 */
+    bool is_partial;  /* a value was left out that may belong to a command */
 };
 
 /* Returns the command of an entry as JSON: an object called "command", "cmd" or "op"; else the only
@@ -209,6 +210,7 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
                                 [RAFT_JSON_NULL] = 2,
                                 [RAFT_JSON_INTEGER] = 1};
     const struct raft_json *command = NULL;
+    uint32_t values = 0; /* beside term, flags and null */
     entry->term = (raft_term)raft_json_integer_at(json, term_place, 0);
     for (size_t i = 0; i < raft_json_count(json) && term_place != SIZE_MAX; i++) {
         bool is_term = i < term_place && raft_json_integer_at(json, i, -1) == (int64_t)entry->term;
@@ -217,7 +219,10 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
         bool is_better =
             command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
         command = i != term_place && is_better ? part : command;
+        values += i != term_place && raft_json_kind(part) != RAFT_JSON_BOOL &&
+                  raft_json_kind(part) != RAFT_JSON_NULL;
     }
+    payloads->is_partial |= values > 1 && ranks[raft_json_kind(command)] < ranks[RAFT_JSON_OBJECT];
     add_payload(payloads, entry, command != NULL ? raft_json_text_sorted(command) : NULL);
     return term_place != SIZE_MAX;
 }
@@ -288,6 +293,7 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         }
     }
     message->payloads = payloads.text;
+    message->has_partial_commands = payloads.is_partial;
     for (uint32_t i = 0, start = 0; i < count; i++) {
         struct raft_entry *entry = &message->entries[i];
         entry->data = entry->bytes == 0 ? NULL : payloads.text + start;
@@ -386,7 +392,23 @@ static void forget_meaning(struct raft_program_message *message)
     message->meaning = (struct raft_message){.from = 0};
     message->missing = message->unnamed = message->from_zero = message->negative = 0;
     message->term_place = 0;
+    message->has_partial_commands = false;
     message->others[0] = '\0';
+}
+
+/* Is it an append whose leader is not its sender, or the notice of a vote for a third node? */
+static bool is_about_other_node(const struct raft_program_message *message,
+                                enum raft_program_field type)
+{
+    const struct raft_json *body = raft_json_get(message->json, "body");
+    const char *node = "";
+    if (type == RAFT_PROGRAM_APPEND_ENTRIES) {
+        node = raft_json_string(body, "leader_id", raft_json_string(body, "leaderId", ""));
+    } else if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY && message->reply_to < 0) {
+        node = raft_json_string(body, "candidate_id", raft_json_string(body, "candidateId", ""));
+        node = strcmp(node, message->dest) == 0 ? "" : node;
+    }
+    return raft_program_matches("n[1-9]*", node) && strcmp(node, message->src) != 0;
 }
 
 void raft_program_find_meaning(struct raft_program_message *message,
@@ -398,17 +420,11 @@ void raft_program_find_meaning(struct raft_program_message *message,
     if (message->from == 0 || message->to == 0) {
         return;
     }
-    const struct raft_json *body = raft_json_get(message->json, "body");
-    const char *leader =
-        raft_json_string(body, "leader_id", raft_json_string(body, "leaderId", ""));
-    /* An append whose leader is not its sender gets no meaning. */
-    bool names_other_leader =
-        raft_program_matches("n[1-9]*", leader) && strcmp(leader, message->src) != 0;
     raft_program_list_body(message, names, &reader.keys);
     type = type == TYPE_UNKNOWN ? raft_program_find_type(message, &reader.keys) : type;
     message->has_term =
         type != TYPE_UNKNOWN || raft_program_keys_has(&reader.keys, RAFT_PROGRAM_TERM);
-    if (type == TYPE_UNKNOWN || (type == RAFT_PROGRAM_APPEND_ENTRIES && names_other_leader)) {
+    if (type == TYPE_UNKNOWN || is_about_other_node(message, type)) {
         return;
     }
     bool is_reply = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */

@@ -53,6 +53,7 @@ struct raft_program_message {
     bool has_term;              /* also if its type is not known */
     bool has_commit;            /* no append, but it tells a commit index */
     bool has_entries;           /* also if they were not read */
+    bool has_partial_commands;  /* of an array entry, only one of several values was read */
     bool may_have_snapshot;     /* an append with a further key */
     struct raft_entry *entries; /* of meaning.append; owned */
     char *payloads;             /* of the entries; owned */

@@ -180,17 +180,25 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
     if (!note_vote(facts, vote)) {
         return false;
     }
-    if (!vote.may_be_pre && had->last.term != 0 && raft_facts_has_last(request->missing) &&
+    /* A promise has no term of its entry. A shorter log is older all the same if it is empty, or if
+     * its last entry comes from the leader that got the promise. */
+    bool is_empty = request->last.term == 0 && request->last.index <= 1;
+    bool can_compare =
+        had->last.term != 0 || (had->leader == 0 && (is_empty || request->last.term == had->term));
+    if (!vote.may_be_pre && can_compare && raft_facts_has_last(request->missing) &&
         lacks_certain_entry(&facts->rules, request->term, request->last, request->missing)) {
+        char of_term[32] = "";
+        if (had->last.term != 0) {
+            (void)snprintf(of_term, sizeof of_term, " of term %llu", (ull)had->last.term);
+        }
         raft_rules_report(facts,
                           VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
                                   {message->meaning.to, request->id}),
                           "n%u voted for n%u in term %llu (its answer to message %s), whose log "
-                          "ends with entry %llu of term %llu, although it had entry %llu of term "
-                          "%llu%s",
+                          "ends with entry %llu of term %llu, although it had entry %llu%s%s",
                           facts->options.self, message->meaning.to, (ull)request->term,
                           ID_TEXT(request->id), (ull)request->last.index, (ull)request->last.term,
-                          (ull)had->last.index, (ull)had->last.term,
+                          (ull)had->last.index, of_term,
                           had->process == facts->rules.process ? "" : " before a restart");
     }
     return true;

@@ -113,6 +113,36 @@ static void an_answer_without_an_id_may_be_for_a_real_request(void **state)
     }
 }
 
+static void a_probe_has_only_one_answer(void **state)
+{
+    (void)state;
+    begin();
+    ask("n2", 5, "'candidate_id':'n2'");
+    answer("n2", 5, true);
+    restart();
+    answer("n3", PROBE, false);
+    pass("n1", "n3", "'type':'request_vote_res','term':6,'vote_granted':true");
+    answer("n2", SECOND_PROBE, false);
+    assert_string_equal(host.verdicts, "");
+    end();
+}
+
+static void the_notice_of_a_vote_for_a_third_node_is_no_vote(void **state)
+{
+    (void)state;
+    for (int named = 2; named <= 3; named++) {
+        begin();
+        ask("n2", 5, "'candidate_id':'n2'");
+        ask("n3", 5, "'candidate_id':'n3'");
+        pass("n1", "n2",
+             "'type':'request_vote_res','term':5,'vote_granted':true,'candidate_id':'n2'");
+        pass("n1", "n3",
+             "'type':'request_vote_res','term':5,'vote_granted':true,'candidate_id':'n%d'", named);
+        assert_int_equal(host.verdicts[0] != 0, named == 3);
+        end();
+    }
+}
+
 static void a_verdict_about_an_election_quotes_its_votes(void **state)
 {
     (void)state;
@@ -139,6 +169,22 @@ static uint32_t find_unchecked(void)
         checks |= raft_adapter_unread(&adapter, check, why, sizeof why) ? 1U << check : 0;
     }
     return checks;
+}
+
+static void logs_are_not_said_to_match_if_values_are_left_out(void **state)
+{
+    static const char *const entries[] = {"[5,'write',7,9]", "[7,9,5]", "[5,'write',true,null]",
+                                          "[5,['write',7],9]"};
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        begin();
+        pass("n2", "n1",
+             "'type':'append_entries','msg_id':6,'term':5,'prev_log_index':0,'prev_log_term':0,"
+             "'entries':[%s],'leader_commit':0",
+             entries[i]);
+        assert_int_equal(find_unchecked(), i < 2 ? CHECK(LOG_MATCHING) : 0);
+        end();
+    }
 }
 
 static void a_check_is_not_made_without_its_fields(void **state)
@@ -447,6 +493,9 @@ int main(void)
         cmocka_unit_test(a_vote_is_tested_if_other_requests_came_before_the_answer),
         cmocka_unit_test(a_probe_is_sent_only_if_it_names_another_candidate),
         cmocka_unit_test(an_answer_without_an_id_may_be_for_a_real_request),
+        cmocka_unit_test(a_probe_has_only_one_answer),
+        cmocka_unit_test(the_notice_of_a_vote_for_a_third_node_is_no_vote),
+        cmocka_unit_test(logs_are_not_said_to_match_if_values_are_left_out),
         cmocka_unit_test(a_verdict_about_an_election_quotes_its_votes),
         cmocka_unit_test(a_check_is_not_made_without_its_fields),
         cmocka_unit_test(the_cause_of_an_end_is_found),

@@ -10,6 +10,7 @@
 #include "command.h"
 #include "print.h"
 #include "status/log_fetch.h"
+#include "view/checks.h"
 
 static int run_log(struct call *call);
 
@@ -127,6 +128,22 @@ static void explain_empty(const struct call *call, raft_id id)
     say(call, "n%u has no entries in that range%s", id, holds);
 }
 
+/* Warns and returns true if an adapter cannot read the entries of its program completely. */
+static bool warn_of_unread(const struct call *call)
+{
+    bool has_warned = false;
+    for (uint32_t slot = 0; call->view != NULL && slot < RAFT_NODES_MAX && !has_warned; slot++) {
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_CHECKED, slot);
+        const char *why = raft_json_string(note, raft_live_name(RAFT_LIVE_LOG_MATCHING), NULL);
+        has_warned = why != NULL;
+        if (has_warned) {
+            call_warn(call, "%s", why);
+        }
+        raft_json_free(&note);
+    }
+    return has_warned;
+}
+
 static int show(struct call *call, raft_id id, const struct log_range *range)
 {
     struct raft_json *entries = log_fetch(call, id, range);
@@ -138,6 +155,8 @@ static int show(struct call *call, raft_id id, const struct log_range *range)
     }
     if (raft_json_count(entries) == 0) {
         explain_empty(call, id);
+    } else {
+        (void)warn_of_unread(call);
     }
     raft_json_free(&entries);
     return EXIT_DONE;
@@ -243,7 +262,7 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     int64_t common_first = first_a > first_b ? first_a : first_b;
     int64_t from = common_last == 0 ? 1 : common_first;
     int64_t index = from;
-    char since[48] = "";
+    char since[64] = "";
     bool lacks_hash = false;
     while (index <= common_last && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
         lacks_hash |= !have_hashes(entry_at(logs[0], index), entry_at(logs[1], index));
@@ -253,6 +272,9 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     bool equal = !has_conflict && lasts[0] == lasts[1];
     if (from > 1 && is_inferred(call)) {
         snprintf(since, sizeof since, " from index %" PRId64, from);
+    }
+    if (warn_of_unread(call)) {
+        raft_text_append(since, sizeof since, " in what was read");
     }
     if (call->json) {
         print_json(call, ids, logs, from, has_conflict, equal ? NO_DIFFERENCE : index);
