@@ -69,6 +69,13 @@ static void describe_clock(const struct raft_recording *recording, struct raft_d
     WHY("A node measures its timeouts with its own clock.");
 }
 
+static void describe_horizon(const struct raft_recording *recording, struct raft_describe *out)
+{
+    (void)recording;
+    SAY("The record of this run begins here.");
+    WHY("Older starts, kills and faults are overwritten, so their time is left out.");
+}
+
 /* For a step about logs, says whether it is inferred, may be reported late, or is incomplete. */
 static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
@@ -124,6 +131,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_PROBED] = describe_probed,
         [RAFT_FACT_EDIT] = describe_edit,
         [RAFT_FACT_CLOCK] = describe_clock,
+        [RAFT_FACT_HORIZON] = describe_horizon,
     };
     *out = (struct raft_describe){.text = ""};
     describe_source(recording, out);

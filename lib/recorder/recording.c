@@ -231,12 +231,12 @@ struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info
     return peer;
 }
 
-/* Drops the older half of the told steps. Their changes go into `base`. */
-static void drop_older_half(struct raft_recording *recording)
+/* Drops the oldest `count` told steps. Their changes go into `base`. */
+static void drop_steps(struct raft_recording *recording, size_t count)
 {
     size_t dropped = 0;
     size_t steps = 0;
-    while (dropped < recording->told && steps < recording->steps / 2) {
+    while (dropped < recording->told && steps < count) {
         raft_recording_apply(&recording->base, &recording->changes[dropped]);
         steps += recording->changes[dropped++].kind == RAFT_RECORDING_SAY ? 1 : 0;
     }
@@ -246,7 +246,6 @@ static void drop_older_half(struct raft_recording *recording)
     recording->told -= dropped;
     recording->steps -= steps;
     recording->facts_end -= recording->facts_end > dropped ? dropped : recording->facts_end;
-    recording->is_cut = true;
     memmove(recording->changes, recording->changes + dropped,
             recording->count * sizeof *recording->changes);
     for (uint32_t i = 0; i < recording->present.count; i++) {
@@ -255,13 +254,28 @@ static void drop_older_half(struct raft_recording *recording)
     }
 }
 
+void raft_recording_drop_past(struct raft_recording *recording)
+{
+    const struct raft_fact horizon = {.kind = RAFT_FACT_HORIZON};
+    /* Only told steps can be dropped, so one last step takes all changes that are left. */
+    raft_facts_record(recording, &horizon, NULL);
+    raft_facts_end_step(recording, recording->count);
+    drop_steps(recording, recording->steps);
+    recording->begin = recording->now;
+    recording->is_whole = false;
+    recording->is_cut = false;
+    raft_facts_record(recording, &horizon, NULL);
+    raft_facts_end_step(recording, recording->count);
+}
+
 void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 {
     recording->begin = recording->begin == 0 ? time : recording->begin;
     raft_facts_expire(recording, time);
     recording->now = time > recording->now ? time : recording->now;
     if (recording->steps > STEPS_MAX || (recording->count > CHANGES_MAX && recording->steps > 1)) {
-        drop_older_half(recording);
+        drop_steps(recording, recording->steps / 2);
+        recording->is_cut = true;
     }
 }
 

@@ -183,6 +183,8 @@ struct raft_recording {
 /* recording.c */
 /* Moves `now` forward to this time. May end an old step, and drop the older half of the changes. */
 void raft_recording_advance(struct raft_recording *recording, uint64_t time);
+/* Lets the recording begin with the present scene; see horizon.h. */
+void raft_recording_drop_past(struct raft_recording *recording);
 /* Adds a change, and applies it to the present scene. */
 void raft_recording_change(struct raft_recording *recording,
                            const struct raft_recording_change *change);

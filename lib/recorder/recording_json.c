@@ -138,7 +138,7 @@ static void write_events(struct raft_recording_writer *writer, size_t begin)
         }
     }
     if (begin < recording->told) {
-        write_start(writer, begin > 0 || recording->is_cut);
+        write_start(writer, begin > 0 || recording->dropped > 0);
         write_changes(writer, begin, !has_parts, true);
     }
 }

@@ -19,8 +19,6 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "raft/config.h"
-#include "raft/effect.h"
 #include "recorder/recording_internal.h"
 
 void raft_recording_table_begin(struct raft_recording_table *table, const struct raft_shm *shm,
@@ -42,97 +40,10 @@ void raft_recording_table_free(struct raft_recording_table *table)
     *table = (struct raft_recording_table){.shm = NULL};
 }
 
-/* Is there a change of the members that is not in the recording yet? */
-static bool has_pending_config(const struct raft_recording_table *table)
-{
-    bool has_change = false;
-    for (size_t i = 0; i < table->events_count; i++) {
-        const struct raft_shm_event *event = &table->events[i];
-        has_change |= event->type == RAFT_SHM_EVENT_TRACE &&
-                      event->a == RAFT_TRACE_CONFIG_ADOPTED && event->c > 0; /* c: its index */
-    }
-    return has_change;
-}
-
-/* Finds the members after the supervisor's last event. The nodes may use newer ones already. */
-static void find_committed_members(const struct raft_recording_table *table,
-                                   const struct raft_view *view, struct raft_config *config)
-{
-    const struct raft_shm_node *best = NULL;
-    for (uint32_t i = 0; i < view->nodes_count && !view->config_committed; i++) {
-        const struct raft_shm_node *record = &view->nodes[i].node;
-        if (view->nodes[i].has_record && record->config_committed != 0 &&
-            raft_config_is_valid(&record->config) &&
-            (best == NULL || record->config_index > best->config_index)) {
-            best = record;
-        }
-    }
-    const struct raft_config *shown = best != NULL ? &best->config : &view->config;
-    *config = table->stored.count > 0 && has_pending_config(table) ? table->stored : *shown;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (node->has_record && node->node.waiting == RAFT_SHM_WAITS_FOR_VOTE &&
-            (raft_config_flags(config, node->id) & RAFT_MEMBER_JOINING) != 0) {
-            (void)raft_config_set(config, node->id, RAFT_MEMBER_VOTER); /* It lost its data. */
-        }
-    }
-}
-
-/* Do our own nodes still load their members? Until then the view assumes that all nodes vote. */
-static bool awaits_members(const struct raft_view *view)
-{
-    bool awaits = raft_view_can(view, RAFT_CAN_MANAGE);
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        awaits &= !(node->has_record && raft_config_is_valid(&node->node.config)) &&
-                  (node->process == RAFT_SHM_PROCESS_STARTING || node->service.incarnation == 0);
-    }
-    return awaits;
-}
-
-/* Finds the members at the beginning, by undoing the changes that the events report. */
-static void find_first_members(struct raft_recording_table *table, const struct raft_view *view)
-{
-    struct raft_config config;
-    bool all_vote = false; /* Before the first VOTERS event of a server, all nodes were voters. */
-    find_committed_members(table, view, &config);
-    for (size_t i = table->events_count; i > 0; i--) {
-        const struct raft_shm_event *event = &table->events[i - 1];
-        uint32_t was = event->data.member_was;
-        if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
-            (void)raft_config_set(&config, event->node, (was & RAFT_MEMBER_JOINING) != 0 ? 0 : was);
-        }
-        all_vote |= event->data.change == RAFT_SHM_CHANGE_VOTERS && view->config_index == 0;
-    }
-    table->recording->members = all_vote ? (struct raft_config){.count = 0} : config;
-    table->recording->lacks_configs = table->events_cursor.lost > 0;
-    table->recording->config_index = has_pending_config(table) ? 0 : view->config_index;
-}
-
-/* The event of a start may be overwritten. The node ran at the beginning if its first process event
- * is no start, or if it has none and runs at present. */
-static void record_if_running(struct raft_recording_table *table, const struct raft_view_node *node)
-{
-    struct raft_recording_change change = {.kind = RAFT_RECORDING_NODE, .node = node->id};
-    change.a = node->process == RAFT_SHM_PROCESS_UP       ? RAFT_SCENE_FOLLOWER
-               : node->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED
-                                                          : RAFT_SCENE_DOWN;
-    for (size_t i = table->events_count; i > 0; i--) {
-        const struct raft_shm_event *event = &table->events[i - 1];
-        if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == node->id) {
-            bool starts = event->a == RAFT_SHM_PROCESS_STARTING || event->a == RAFT_SHM_PROCESS_UP;
-            change.a = starts ? RAFT_SCENE_DOWN : RAFT_SCENE_FOLLOWER;
-        }
-    }
-    if (change.a != RAFT_SCENE_DOWN && raft_recording_info(table->recording, node->id) != NULL) {
-        raft_recording_change(table->recording, &change);
-    }
-}
-
 static void fetch_new(struct raft_recording_table *table)
 {
     struct raft_shm_event event;
-    while (raft_shm_event_next(table->shm, &table->events_cursor, &event)) {
+    while (raft_horizon_next(&table->horizon, table->shm, &table->events_cursor, &event)) {
         table->events = raft_array_reserve(table->events, &table->events_room,
                                            table->events_count + 1, sizeof event);
         table->events[table->events_count] = event;
@@ -292,6 +203,9 @@ static void record_failures(struct raft_recording_table *table, const struct raf
                             uint64_t time, uint64_t real)
 {
     enum { EVENT_WITHIN_MS = 5000 };
+    if (real <= table->horizon.real) { /* Its step would be dropped. */
+        return;
+    }
     for (enum raft_live_check i = 0; table->checks != NULL && i < RAFT_LIVE_COUNT; i++) {
         const struct raft_json *verdict = table->checks->verdicts[i];
         if (verdict == NULL || (table->failed >> i & 1) != 0) {
@@ -434,6 +348,10 @@ static void move_in_time_order(struct raft_recording_table *table, uint64_t sett
             record_failures(table, event, event->time, event->real);
             raft_recording_event(table->recording, event, event->real);
             events_done++;
+            bool has_same_next = events_done < table->events_count && event[1].seq == event->seq;
+            if (event->seq == table->horizon.seq && !has_same_next) { /* All is restated. */
+                raft_recording_drop_past(table->recording);
+            }
         } else {
             resume_if_paused(table, record->node, record->real);
             record_failures(table, NULL, record->time, record->real);
@@ -457,18 +375,8 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     fetch_new(table);
     ASSERT(table->events_count == 0 || table->events != NULL);
     bool is_first = raft_recording_present(table->recording)->count == 0;
-    if (is_first) {
-        if (!is_last && awaits_members(view)) {
-            return;
-        }
-        find_first_members(table, view);
-        for (uint32_t i = 0; i < view->nodes_count && table->events_cursor.lost > 0; i++) {
-            record_if_running(table, &view->nodes[i]);
-        }
-        for (uint32_t i = 0; i < RAFT_FAULTS_MAX && table->events_cursor.lost > 0; i++) {
-            raft_recording_sideless(table->recording, view->faults.list[i].id,
-                                    (view->faults.shaping >> i & 1) != 0);
-        }
+    if (is_first && !raft_recording_infer_beginning(table, view, is_last)) {
+        return;
     }
     update_masks(table, view);
     move_in_time_order(table, settled);
@@ -482,7 +390,7 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     update_flights(table->recording, view, now, is_first || is_last);
     /* The view was read before the events, so its members may be older than the recorded ones. */
     bool is_current = view->config_index > table->recording->config_index || view_has_all_events;
-    if (view->leader != 0 && is_current && !has_pending_config(table)) {
+    if (view->leader != 0 && is_current && !raft_recording_has_pending_config(table)) {
         bool lacks_config_event = view->config_index != table->recording->config_index;
         for (uint32_t i = 0; lacks_config_event && i < RAFT_NODES_MAX; i++) {
             table->recording->infos[i].config.count = 0; /* It may be out of date. */

@@ -7,6 +7,7 @@
 #define RAFT_RECORDER_RECORDING_TABLE_H
 
 #include "recorder/flows.h"
+#include "recorder/horizon.h"
 #include "recorder/recording.h"
 #include "view/checks.h"
 
@@ -14,6 +15,7 @@ struct raft_recording_table {
     struct raft_recording *recording; /* owned */
     const struct raft_shm *shm;
     struct raft_shm_cursor events_cursor;
+    struct raft_horizon horizon;
     size_t events_count;
     size_t events_room;
     struct raft_shm_event *events; /* not yet in the recording */
@@ -35,5 +37,12 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
                                bool is_last);
 
 void raft_recording_table_free(struct raft_recording_table *table);
+
+/* recording_beginning.c, for recording_table.c */
+/* Is there a change of the members that is not in the recording yet? */
+bool raft_recording_has_pending_config(const struct raft_recording_table *table);
+/* Returns false if it is too early: the nodes still load their members. */
+bool raft_recording_infer_beginning(struct raft_recording_table *table,
+                                    const struct raft_view *view, bool is_last);
 
 #endif

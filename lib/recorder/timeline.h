@@ -89,6 +89,7 @@ struct raft_timeline {
     uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
     struct raft_timeline_election won; /* the last election that was won */
     uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
+    uint64_t horizon;   /* time of the last restated event (horizon.h); 0 = there is none */
     uint32_t nodes_count;
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
 };

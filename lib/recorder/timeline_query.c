@@ -6,6 +6,8 @@
 
 #include <stdlib.h>
 
+#include "recorder/horizon.h"
+
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
     static const char *const names[] = {
@@ -52,12 +54,13 @@ uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time
     return time > timeline->end ? time : timeline->end;
 }
 
-/* Returns the latest of these times: the beginning; the last change of a node that was dropped; the
- * oldest span of a node whose older spans were dropped; and, if events were lost, the end of the
- * unknown spans with which a node begins. */
+/* Returns the latest of these times: the beginning; just after the horizon; the last change of a
+ * node that was dropped; the oldest span of a node whose older spans were dropped; and, if events
+ * were lost, the end of the unknown spans with which a node begins. */
 uint64_t raft_timeline_known(const struct raft_timeline *timeline)
 {
     uint64_t known = timeline->forgotten > timeline->begin ? timeline->forgotten : timeline->begin;
+    known = timeline->horizon != 0 && timeline->horizon >= known ? timeline->horizon + 1 : known;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         if (node->has_forgotten && node->spans[0].begin > known) {
@@ -115,11 +118,13 @@ void raft_timeline_read(struct raft_timeline *timeline, const struct raft_shm *s
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
     struct raft_shm_cluster cluster;
+    struct raft_horizon horizon = {.seq = 0};
     timeline->is_inferred =
         raft_shm_cluster_read(shm, &cluster) && (cluster.lacks & RAFT_CAN_REPORT) != 0;
-    while (raft_shm_event_next(shm, &cursor, &event)) {
+    while (raft_horizon_next(&horizon, shm, &cursor, &event)) {
         raft_timeline_note_lost(timeline, cursor.lost);
         raft_timeline_event(timeline, &event, event.real);
+        timeline->horizon = horizon.is_restated ? timeline->end : timeline->horizon;
     }
 }
 

@@ -5,7 +5,7 @@
 #ifndef RAFT_SHM_EVENT_FIELDS_H
 #define RAFT_SHM_EVENT_FIELDS_H
 
-#include "shm/event.h"
+#include "shm/shm.h"
 
 /* LEADER: b is 0, or it reports that the node's role has become unknown or is known again. */
 enum { RAFT_SHM_ROLE_UNKNOWN = 1, RAFT_SHM_ROLE_BASE = 2 /* + enum raft_role */ };
@@ -37,6 +37,24 @@ enum { RAFT_SHM_DOWN_ASKED = 1, RAFT_SHM_DOWN_UNASKED };
 static inline bool raft_shm_is_found_dead(const struct raft_shm_event *event)
 {
     return event->b == 0 && event->c == UINT64_MAX && event->d == 0;
+}
+
+/* PROCESS: was the node paused before this event? An older supervisor does not say so. */
+static inline bool raft_shm_was_paused(const struct raft_shm_event *event)
+{
+    return event->data.member_was == RAFT_SHM_PROCESS_PAUSED;
+}
+
+/* FREEZE by the supervisor: the mask of the slots that were frozen alone before it */
+static inline uint64_t raft_shm_former_slots_of(const struct raft_shm_event *event)
+{
+    return event->c;
+}
+
+/* FREEZE, for a thaw: were only single nodes frozen, and not the cluster? */
+static inline bool raft_shm_thaws_only_nodes(const struct raft_shm_event *event)
+{
+    return event->d != 0;
 }
 
 /* STORAGE: this value of a says that the node has not stored the snapshot of `raftctl snapshot`. */

@@ -19,7 +19,6 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "shm/cause.h"
-#include "shm/event_fields.h"
 #include "shm/limits.h"
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
@@ -115,53 +114,6 @@ void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *c
         act(supervisor, child, edge.action); /* It may set next_event. */
         raft_child_publish(supervisor, child);
     }
-}
-
-void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_child *child)
-{
-    const struct raft_spec_node *node = raft_spec_find(&supervisor->spec, child->id);
-    struct raft_shm_service record = {.id = child->id,
-                                      .process = child->state,
-                                      .desired_up = child->desired_up,
-                                      .pid = (uint32_t)child->process.pid,
-                                      .start_ticks = child->process.start_ticks,
-                                      .incarnation = child->incarnation,
-                                      .started = child->started,
-                                      .ended = child->ended,
-                                      .exit_code = child->exit_code,
-                                      .exit_signal = child->exit_signal,
-                                      .exit_asked = child->end_asked,
-                                      .restarts = child->restarts,
-                                      .port = node->endpoint.port,
-                                      .http_port = node->http.port};
-    snprintf(record.host, sizeof record.host, "%.45s", node->endpoint.host);
-    snprintf(record.http_host, sizeof record.http_host, "%.45s", node->http.host);
-    snprintf(record.name, sizeof record.name, "%s", node->name);
-    snprintf(record.failure, sizeof record.failure, "%s", child->failure);
-    raft_shm_service_write(supervisor->shm, child->slot, &record);
-    raft_child_keep_verdict(supervisor, child);
-}
-
-static bool is_end_wanted(const struct raft_child *child)
-{
-    return child->end_asked || !child->desired_up;
-}
-
-void raft_child_report(struct raft_supervisor *supervisor, const struct raft_child *child,
-                       const char *text)
-{
-    bool is_watcher = raft_spec_is_watched(&supervisor->spec);
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
-                                   .node = child->id,
-                                   .a = child->state,
-                                   .b = (uint64_t)child->process.pid,
-                                   .c = (uint64_t)(int64_t)child->exit_code,
-                                   .d = (uint64_t)child->exit_signal,
-                                   .data.change = is_watcher ? RAFT_SHM_CHANGE_WATCHER : 0};
-    if (child->state == RAFT_SHM_PROCESS_DOWN) {
-        event.data.action = is_end_wanted(child) ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED;
-    }
-    raft_supervisor_report(supervisor, &event, "%s%s", is_watcher ? "watcher: " : "", text);
 }
 
 /* -- starting ---------------------------------------------------------------------------------*/
@@ -348,7 +300,7 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
 static void note_exit(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     char text[2 * RAFT_CHILD_TEXT + 64];
-    bool was_asked = is_end_wanted(child);
+    bool was_asked = raft_child_is_end_wanted(child);
     /* The adapter exits with this code if the program did not start; `failure` says why. */
     bool is_adapter_code =
         supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;

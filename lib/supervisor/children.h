@@ -55,6 +55,9 @@ enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, ra
                                     char *message, size_t message_bytes) RAFT_MUST_USE;
 void raft_child_unmark_new(const struct raft_supervisor *supervisor, raft_id id);
 
+/* Has a command asked for the end of its process? */
+bool raft_child_is_end_wanted(const struct raft_child *child);
+
 /* Writes an event about the state of its process. */
 void raft_child_report(struct raft_supervisor *supervisor, const struct raft_child *child,
                        const char *text);

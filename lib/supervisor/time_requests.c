@@ -40,10 +40,13 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
     return NULL;
 }
 
-/* slots: 0 = the cluster. */
-static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, uint64_t slots)
+/* slots: 0 = the cluster. former: the slots that were frozen alone. */
+static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, uint64_t slots,
+                          uint64_t former)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE, .a = is_frozen, .b = slots};
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_FREEZE, .a = is_frozen, .b = slots, .c = former};
+    event.d = !is_frozen && !raft_shm_is_frozen(supervisor->shm);
     event.data.change = is_frozen ? RAFT_SHM_CHANGE_FROZEN : RAFT_SHM_CHANGE_THAWED;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
@@ -81,7 +84,7 @@ static bool freeze(struct raft_supervisor *supervisor, uint64_t slots)
         raft_shm_freeze_slots(supervisor->shm, former | slots);
     }
     if (is_new) {
-        report_freeze(supervisor, true, slots);
+        report_freeze(supervisor, true, slots, former);
     }
     return is_new;
 }
@@ -96,7 +99,7 @@ static bool thaw(struct raft_supervisor *supervisor, uint64_t slots)
     if (!is_frozen && staying == frozen_slots) {
         return false;
     }
-    report_freeze(supervisor, false, slots);
+    report_freeze(supervisor, false, slots, frozen_slots);
     raft_time_note_edits(supervisor); /* The mark is on disk before an edited node goes on. */
     if (is_frozen) {
         raft_supervisor_end_once_breaks(supervisor);

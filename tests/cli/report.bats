@@ -27,6 +27,39 @@ print(eval("data" + sys.argv[2]))' "$@"
     "Split vote in term 1: n1 2 votes, n2 2; a leader needs 3."
 }
 
+@test "timeline and report keep kills, pauses, freezes and cuts whose events are overwritten" {
+  local page=$RAFTCTL_HOME/page.html spans
+  cluster_up 4 --timing wan
+  raftctl member demote n4
+  raftctl partition n4
+  raftctl kill n1 n2
+  raftctl freeze n4
+  raftctl pause n3 n4
+  # Only the supervisor writes events from here on.
+  for _ in {1..6}; do
+    for _ in {1..25}; do raftctl -q link n1:n2 delay=1ms > /dev/null; done
+    for _ in {1..25}; do raftctl -q heal --newest > /dev/null; done
+  done
+  run -0 raftctl events --type process
+  refute_output --partial paused
+  raftctl kill n3
+  raftctl thaw
+  raftctl report "$page"
+  spans="[['down'], ['down'], ['paused', 'down'], ['paused']]"
+  assert_equal "$(raftctl timeline --json | json ' and [[s["state"] for s in n["spans"]] for n in value["nodes"]]')" "$spans"
+  assert_equal "$(data "$page" ' and [[s[1] for s in n["spans"]] for n in data["nodes"]]')" "$spans"
+  assert_equal "$(data "$page" ' and [f[1] for f in data["failures"]], data["elections"]')" "(['n3'], [])"
+  assert_equal "$(data "$page" ' and [f["begin_ms"] for f in data["faults"] if f["end_ms"] is None]')" "[0.0]"
+  run -0 data "$page" ' and "\n".join(" ".join(map(str, e[1:])) for e in data["recordings"][0]["events"])'
+  assert_line --regexp '^node 1 down '
+  assert_line --regexp '^node 3 paused '
+  assert_line --regexp '^sides '
+  assert_line 'frozen False [4]'
+  assert_line 'members [1, 2, 3] [4]'
+  assert_line --regexp '^say n3 is killed'
+  refute_line --regexp '^node . (leader|follower|candidate)'
+}
+
 @test "the report of a partition says why nobody could lead" {
   printf 'nodes 5\nstart all\nrun until leader\npartition n1,n2 | n3,n4 | n5\nrun for 3s\nheal\nrun until leader\n' \
     > "$RAFTCTL_HOME/sides.story"

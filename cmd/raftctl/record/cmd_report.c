@@ -47,9 +47,13 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
                          struct raft_shm_cursor *cursor, struct raft_recording_table *recording)
 {
     struct raft_shm_event event;
-    while (raft_shm_event_next(call->shm, cursor, &event)) {
+    struct raft_horizon horizon = {.seq = 0};
+    while (raft_horizon_next(&horizon, call->shm, cursor, &event)) {
         raft_timeline_note_lost(&report->timeline, cursor->lost);
         report_event(report, &event, event.real);
+        if (horizon.is_restated) {
+            report->timeline.horizon = report->timeline.end;
+        }
     }
     raft_view_checks_read(checks, call->shm);
     call_refresh(call);

@@ -122,7 +122,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
             const struct raft_timeline_span *span = &node->spans[s];
             bool is_last = s + 1 == node->count;
             uint64_t end = is_last ? timeline->end : node->spans[s + 1].begin;
-            if (end < timeline->begin) {
+            if (end < timeline->begin || (!is_last && end <= timeline->horizon)) {
                 continue;
             }
             struct raft_json *piece = raft_json_add_object(spans, NULL);
@@ -154,6 +154,7 @@ static int run_timeline(struct call *call)
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
+    timeline.begin = timeline.horizon != 0 ? timeline.horizon : timeline.begin;
     if (timeline.forgotten > timeline.begin) { /* Nodes were dropped up to this time. */
         timeline.begin = timeline.forgotten;
         fprintf(stderr,

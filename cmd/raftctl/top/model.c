@@ -54,6 +54,11 @@ static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
 void top_model_event(struct top_model *model, const struct raft_shm_event *event)
 {
     top_eventlog_add(&model->log, event);
+    top_model_apply(model, event);
+}
+
+void top_model_apply(struct top_model *model, const struct raft_shm_event *event)
+{
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
     if (event->seq < model->timeline.seq) { /* A new cluster, whose terms may begin anew. */
         track_freeze(model, false, event->real);

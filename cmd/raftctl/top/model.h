@@ -126,6 +126,8 @@ void top_model_init(struct top_model *model, const char *name, bool readonly);
 
 /* Adds an event. model->view must contain its node already. */
 void top_model_event(struct top_model *model, const struct raft_shm_event *event);
+/* The same without a line in the log of events. */
+void top_model_apply(struct top_model *model, const struct raft_shm_event *event);
 
 /* Call this after each change of model->view. */
 void top_model_update(struct top_model *model, uint64_t real);

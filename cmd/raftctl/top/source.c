@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "control/exits.h"
+#include "recorder/horizon.h"
 
 enum { EVENTS_AT_ONCE = 20000 };
 
@@ -19,9 +20,16 @@ void top_source_read(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
     raft_view_read(shm, &model->view);
     model->is_deleted = false;
     model->gone = model->view.health == RAFT_HEALTH_DOWN && !model->view.supervised;
-    for (int i = 0; i < EVENTS_AT_ONCE && raft_shm_event_next(shm, cursor, &event); i++) {
+    struct raft_horizon horizon = {.seq = 0};
+    for (int i = 0; (i < EVENTS_AT_ONCE || horizon.count > 0) &&
+                    raft_horizon_next(&horizon, shm, cursor, &event);
+         i++) {
         model->lost = cursor->lost;
-        top_model_event(model, &event);
+        if (!horizon.is_restated) {
+            top_model_event(model, &event);
+        } else if (!model->simulated) { /* A simulated node has its ends in its own ring. */
+            top_model_apply(model, &event);
+        }
     }
 }
 
