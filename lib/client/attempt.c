@@ -157,6 +157,14 @@ static enum attempt await_target(struct raft_client *client, struct client_call 
     return attempt;
 }
 
+/* Would the only copy of a write go to a node that is known to be down? */
+static bool must_skip(const struct raft_client *client, const struct client_call *call)
+{
+    bool is_open_write = call->seq != 0 && call->read == RAFT_READ_NOT && !call->may_have_run;
+    return client->is_once && is_open_write && !call->is_single && client->is_down != NULL &&
+           client->is_down(client->context, client->wire.members.list[call->target].id);
+}
+
 enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
                                bool skips_wait)
 {
@@ -167,7 +175,7 @@ enum attempt raft_attempt_make(struct raft_client *client, struct client_call *c
         request_addresses(client, call);
     }
     enum attempt attempt = ATTEMPT_CLOSED;
-    if (send_request(client, call)) {
+    if (!must_skip(client, call) && send_request(client, call)) {
         attempt = skips_wait ? ATTEMPT_SILENT : await_target(client, call);
     }
     if (attempt == ATTEMPT_CLOSED) { /* A restarted node must not get the end of a large command. */

@@ -21,6 +21,8 @@ struct raft_client {
     uint64_t refreshed_ms;        /* when the list was last requested */
     bool is_once;                 /* commands are never repeated (client.h) */
     _Atomic uint64_t deadline_ms; /* of the present call */
+    bool (*is_down)(const void *context, raft_id id); /* as in the options */
+    const void *context;
     struct raft_client_wire wire;
 };
 

@@ -261,6 +261,8 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->seq = options->seq;
     self->known = options->known;
     self->is_once = options->is_once;
+    self->is_down = options->is_down;
+    self->context = options->context;
     memcpy(self->identity, options->client, sizeof self->identity);
     self->known_ms = self->refreshed_ms = raft_clock_ms();
     enum raft_error error = raft_client_wire_open(&self->wire, options, message, message_bytes);

@@ -38,6 +38,10 @@ struct raft_client_options {
     enum raft_transport transport; /* that the cluster uses */
     const struct raft_keys *keys;  /* of the cluster; NULL = it has none */
     bool is_once; /* nodes cannot detect duplicates: do not resend a write that may have run */
+    /* With is_once, a write skips the nodes for which this is true. The port of a dead node may
+     * stay open, and its silence would leave the outcome unknown. NULL = skip none. */
+    bool (*is_down)(const void *context, raft_id id);
+    const void *context;
 };
 
 enum raft_client_outcome {

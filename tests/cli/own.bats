@@ -438,3 +438,13 @@ if body["type"] == "write":
   run -0 raftctl events --json --type program
   assert_output --regexp '"change":"verdict","check":"promises","term":[1-9][0-9]*,"messages":\[\{"from":"n[1-3]","msg_id":[0-9]+'
 }
+
+@test "a write for a program skips a node that is down" {
+  cluster_up 3 -- python3 "$root/clusters/own/raft.py"
+  local killed
+  until raftctl put 1 1 -t 5; do poll_pause; done
+  killed=$(kill_leader)
+  # An election can leave any write unknown, but a dead node would do so each time.
+  until raftctl put 1 2 --via "$killed" -t 5; do poll_pause; done
+  assert_equal "$(raftctl get 1)" 2
+}

@@ -54,6 +54,7 @@ struct fixture {
     struct raft_client_answer answer;
     raft_index known; /* the log index that the client starts with */
     bool is_once;
+    bool (*is_down)(const void *context, raft_id id);
     enum raft_transport transport; /* with TCP, a node closes each connection at once */
 };
 
@@ -288,6 +289,7 @@ static inline void start(struct fixture *fixture)
         .seq = 100,
         .known = fixture->known,
         .is_once = fixture->is_once,
+        .is_down = fixture->is_down,
         .transport = fixture->transport,
         .serializer = raft_serializer_msgpack(),
     };

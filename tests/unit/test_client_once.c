@@ -45,6 +45,25 @@ static void a_refused_write_and_any_read_are_repeated_without_sessions(void **st
     assert_int_equal(fixture->nodes[2].seen.seq, 101);
 }
 
+static bool is_second(const void *context, raft_id id)
+{
+    (void)context;
+    return id == 2;
+}
+
+static void a_write_without_sessions_skips_a_dead_leader(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->is_once = true;
+    fixture->is_down = is_second;
+    set_script(fixture, 1, (struct step){.status = RAFT_REPLY_NOT_LEADER, .leader = 2});
+    set_script(fixture, 2, (struct step){.status = SILENT});
+    set_script(fixture, 3, (struct step){.status = RAFT_REPLY_OK, .leader = 3});
+    call_once(fixture, 0, 0, 60000);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_OK);
+    assert_int_equal(fixture->nodes[1].asked, 0);
+}
+
 static void the_next_command_goes_to_the_last_leader(void **state)
 {
     struct fixture *fixture = *state;
@@ -90,6 +109,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_refused_write_and_any_read_are_repeated_without_sessions,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(a_write_without_sessions_skips_a_dead_leader, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(the_next_command_goes_to_the_last_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(a_command_that_a_node_finds_too_large_is_not_repeated,
                                         setup, teardown),

@@ -51,6 +51,17 @@ static raft_index highest_commit(const struct raft_view *view)
     return known;
 }
 
+/* Reads the table anew: the node may have started or ended since the view was read. */
+static bool is_down(const void *context, raft_id id)
+{
+    const struct call *call = context;
+    const struct raft_view_node *node = raft_view_find(call->view, id);
+    struct raft_shm_service service;
+    return node != NULL && raft_shm_service_read(call->shm, node->slot, &service) &&
+           (service.process == RAFT_SHM_PROCESS_DOWN ||
+            service.process == RAFT_SHM_PROCESS_BACKOFF);
+}
+
 int ask_open_client(struct call *call, const struct client_id *id, struct raft_client **client)
 {
     struct raft_endpoint endpoints[RAFT_NODES_MAX];
@@ -76,6 +87,9 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     if (id == NULL) {
         client_id_make(&new_id);
         id = &new_id;
+    } else { /* A client without an id may run in a thread, which must not read the view. */
+        options.is_down = is_down;
+        options.context = call;
     }
     options.keys = &keys;
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
