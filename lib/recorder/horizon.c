@@ -227,6 +227,7 @@ static void find_horizon(struct raft_horizon *horizon, const struct raft_shm *sh
     restate_processes(horizon, scan);
     restate_freezes(horizon, scan);
     horizon->real = scan->at.real;
+    horizon->time = scan->at.time;
     for (size_t i = 0; i < horizon->count; i++) {
         horizon->events[i].seq = horizon->seq;
         horizon->events[i].real = scan->at.real;

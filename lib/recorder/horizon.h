@@ -18,6 +18,7 @@
 struct raft_horizon {
     uint64_t seq;     /* 0 = the supervisor's ring has all its events */
     uint64_t real;    /* its time by raft_shm_wall() */
+    raft_time time;   /* and on the clock of the cluster */
     bool is_restated; /* the event that was returned last is restated */
     size_t count;     /* of restated events that are left */
     size_t room;

@@ -19,6 +19,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 #include "recorder/recording_internal.h"
 
 void raft_recording_table_begin(struct raft_recording_table *table, const struct raft_shm *shm,
@@ -198,7 +199,8 @@ static void add_record(struct raft_recording *recording, const struct raft_shm_m
  * (or NULL), at `time` in cluster microseconds, and at `real` by raft_shm_wall(). The moment is:
  * - for wrong answers to clients: after the last of these answers.
  * - if messages prove a node guilty: the event VERDICT, or EVENT_WITHIN_MS later if it is lost.
- * - else: when the failure was found. */
+ * - else: when the failure was found.
+ * A failure from before the horizon follows the first step. */
 static void record_failures(struct raft_recording_table *table, const struct raft_shm_event *event,
                             uint64_t time, uint64_t real)
 {
@@ -216,15 +218,19 @@ static void record_failures(struct raft_recording_table *table, const struct raf
         bool has_culprit = raft_json_string(verdict, "node", NULL) != NULL;
         bool is_its_event = has_culprit && event != NULL && event->a == i + 1 &&
                             event->data.change == RAFT_SHM_CHANGE_VERDICT;
+        bool is_old = found_ms < table->horizon.time / 1000;
+        char text[sizeof table->recording->verdict.text];
+        raft_text_format(text, sizeof text, "%s%s", is_old ? "Before this record begins: " : "",
+                         raft_json_string(verdict, "text", ""));
         const struct raft_recording_failure failure = {
             .node = is_its_event ? event->node : 0,
             .term = is_its_event ? event->c : 0,
-            .text = raft_json_string(verdict, "text", ""),
+            .text = text,
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
             .time = answered,
             .found = answered};
         bool is_overdue = time / 1000 > found_ms + (has_culprit ? EVENT_WITHIN_MS : 0);
-        if (answered != 0 ? real > answered : is_its_event || is_overdue) {
+        if (answered != 0 ? real > answered : is_its_event || is_overdue || is_old) {
             table->failed |= UINT32_C(1) << i;
             raft_recording_fail(table->recording, &failure);
         }

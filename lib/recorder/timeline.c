@@ -17,37 +17,6 @@
 #include "raft/effect.h"
 #include "shm/event_fields.h"
 
-/* A candidate counts as asking for pre-votes unless its substate is VOTING. */
-static enum raft_timeline_state state_of_role(uint64_t role, uint64_t substate)
-{
-    if (role == RAFT_ROLE_LEADER) {
-        return RAFT_TIMELINE_LEADER;
-    }
-    if (role == RAFT_ROLE_CANDIDATE) {
-        return substate == RAFT_SUBSTATE_VOTING ? RAFT_TIMELINE_CANDIDATE : RAFT_TIMELINE_PRE_VOTE;
-    }
-    return substate == RAFT_SUBSTATE_INSTALLING_SNAPSHOT ? RAFT_TIMELINE_INSTALLING
-                                                         : RAFT_TIMELINE_FOLLOWER;
-}
-
-enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
-{
-    if (node->is_silent) {
-        return RAFT_TIMELINE_UNKNOWN;
-    }
-    if (node->process == RAFT_SHM_PROCESS_PAUSED) {
-        return RAFT_TIMELINE_PAUSED;
-    }
-    if (node->process != RAFT_SHM_PROCESS_UP && node->process != RAFT_SHM_PROCESS_STOPPING) {
-        return RAFT_TIMELINE_DOWN;
-    }
-    uint64_t substate =
-        raft_view_knows(node, RAFT_KNOWN_SUBSTATE) ? node->node.substate : RAFT_SUBSTATE_VOTING;
-    return !raft_view_knows(node, RAFT_KNOWN_ROLE) ? RAFT_TIMELINE_UNKNOWN
-           : node->stale_leader                    ? RAFT_TIMELINE_STALE
-                                                   : state_of_role(node->node.role, substate);
-}
-
 static bool is_leader_state(enum raft_timeline_state state)
 {
     return state == RAFT_TIMELINE_LEADER || state == RAFT_TIMELINE_STALE;
@@ -149,7 +118,7 @@ static enum raft_timeline_state state_of_substate(const struct raft_timeline_nod
 {
     bool keeps_state = role == RAFT_ROLE_CANDIDATE && substate != RAFT_SUBSTATE_PRE_VOTE &&
                        last_state(node) == RAFT_TIMELINE_CANDIDATE;
-    return keeps_state ? RAFT_TIMELINE_CANDIDATE : state_of_role(role, substate);
+    return keeps_state ? RAFT_TIMELINE_CANDIDATE : raft_timeline_role(role, substate);
 }
 
 /* Adds a span, but shows a leader as stale or unknown if what is known of it demands that. A leader
@@ -282,9 +251,17 @@ static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_n
     if (loses_role) {
         forget_assumed_role(node);
     }
+    /* A restart makes no event ROLE. If its own events are lost, only this one shows it. */
+    bool stopped_leading =
+        is_leader_state(state) && event->a != node->id && event->c != last_term(node);
+    bool stopped_asking = is_candidate(node) && event->a != 0 && event->a != node->id;
+    if (timeline->lost > 0 && !reports_role && (stopped_leading || stopped_asking)) {
+        state = RAFT_TIMELINE_UNKNOWN;
+    }
     if (reports_role && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
-        state = loses_role ? RAFT_TIMELINE_UNKNOWN
-                           : state_of_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
+        state = loses_role
+                    ? RAFT_TIMELINE_UNKNOWN
+                    : raft_timeline_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
     } else if (state == RAFT_TIMELINE_UNKNOWN && (event->a != 0 || (node->is_silent && event->c))) {
         state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
@@ -365,7 +342,7 @@ static void handle_role(struct raft_timeline *timeline, struct raft_timeline_nod
     node->lacks_majority = false;
     node->is_unsure = false;
     node->is_undecided = role == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
-    add_role(timeline, node, time, state_of_role(role, RAFT_SUBSTATE_VOTING), event->c);
+    add_role(timeline, node, time, raft_timeline_role(role, RAFT_SUBSTATE_VOTING), event->c);
     if (event->d != 0 && role == RAFT_ROLE_LEADER && !timeline->is_watched) { /* d: no term */
         make_others_stale(timeline, node, time);
     }

@@ -34,6 +34,9 @@ enum raft_timeline_state {
 const char *raft_timeline_state_name(enum raft_timeline_state state); /* "pre_vote" */
 const char *raft_timeline_role_name(enum raft_timeline_state state);  /* "candidate" */
 
+/* A candidate counts as asking for pre-votes unless its substate is VOTING. */
+enum raft_timeline_state raft_timeline_role(uint64_t role, uint64_t substate);
+
 /* Returns the present state of a node. */
 enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node);
 

@@ -54,7 +54,7 @@ print(eval("data" + sys.argv[2]))' "$@"
   assert_line --regexp '^node 1 down '
   assert_line --regexp '^node 3 paused '
   assert_line --regexp '^sides '
-  assert_line 'frozen False [4]'
+  assert_line 'frozen 0 [4]'
   assert_line 'members [1, 2, 3] [4]'
   assert_line --regexp '^say n3 is killed'
   refute_line --regexp '^node . (leader|follower|candidate)'

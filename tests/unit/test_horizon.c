@@ -6,12 +6,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "base/hash.h"
-#include "recorder/horizon.h"
+#include "recorder/recording_table.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/gate.h"
@@ -162,11 +163,43 @@ static void only_an_overwritten_ring_has_a_horizon(void **state)
     assert_in_range(compare_with_truth(), NODES + 2, RAFT_SHM_RING_EVENTS / 10);
 }
 
+static void an_older_verdict_follows_the_first_step(void **state)
+{
+    static struct raft_view view;
+    struct raft_view_checks checks = {.verdicts = {raft_json_object()}};
+    struct raft_recording_table table;
+    (void)state;
+    raft_json_add_string(checks.verdicts[0], "text", "n2 voted twice"); /* at the time 0 */
+    raft_json_add_string(checks.verdicts[0], "node", "n2");
+    play(1, UINT64_MAX, NODES);
+    assert_true(raft_shm_freeze(shm));
+    raft_shm_forward(shm, raft_shm_now(shm) + 1000);
+    for (int i = 0; i < RAFT_SHM_RING_EVENTS; i++) {
+        write_event(RAFT_SHM_RING_SUPERVISOR,
+                    (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
+    }
+    write_event(RAFT_SHM_RING_SUPERVISOR, change_process(0, true));
+    raft_view_read(shm, &view);
+    raft_recording_table_begin(&table, shm, &view);
+    table.checks = &checks;
+    raft_recording_table_read(&table, &view, true);
+    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    char *text = raft_json_text(json);
+    const char *verdict = strstr(text, "Before this record begins: n2 voted twice.");
+    assert_true(verdict != NULL && strstr(verdict, "\"process\"") != NULL);
+    free(text);
+    raft_json_free(&json);
+    raft_recording_table_free(&table);
+    raft_view_checks_finish(&checks);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_state_is_true_from_the_horizon_on),
         cmocka_unit_test(only_an_overwritten_ring_has_a_horizon),
+        cmocka_unit_test(an_older_verdict_follows_the_first_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

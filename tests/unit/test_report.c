@@ -170,6 +170,17 @@ static void the_time_before_the_first_known_role_is_left_out(void **state)
         "1010000,9.0,[],[],[[0.0,'n6','role','follower in term 5']],[[0.0,'leader',5,'leader']]");
 }
 
+static void an_election_is_listed_if_only_its_first_pre_vote_is_left_out(void **state)
+{
+    (void)state;
+    TRACE(1, 4, ELECTION_STARTED, .c = 4);
+    TRACE(2, 2, PRE_VOTE_STARTED, .c = 5);
+    report.timeline.horizon = report.timeline.end;
+    TRACE(5, 2, ELECTION_STARTED, .c = 5);
+    save(9);
+    expect("elections/0/term elections/0/candidates/0/begin_ms", "5,0.0");
+}
+
 static void a_sample_has_the_logs_and_the_newest_leader(void **state)
 {
     (void)state;
@@ -442,6 +453,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_time_before_the_first_known_role_is_left_out, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(
+            an_election_is_listed_if_only_its_first_pre_vote_is_left_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_sample_has_the_logs_and_the_newest_leader, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_samples_of_a_long_run_cover_all_of_it, set_up,

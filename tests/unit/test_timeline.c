@@ -395,6 +395,20 @@ static void a_restarted_program_has_no_role_or_term_until_it_shows_them(void **s
     assert_false(timeline.nodes[1].spans[2].is_silent);
 }
 
+static void a_role_does_not_outlast_a_restart_whose_events_are_lost(void **state)
+{
+    const struct raft_shm_event no_term = {.type = RAFT_SHM_EVENT_LEADER, .node = 1, .d = 1};
+    (void)state;
+    raft_timeline_note_lost(&timeline, 9);
+    turn(1, RAFT_ROLE_LEADER, 2, 10);
+    turn(2, RAFT_ROLE_CANDIDATE, 3, 10);
+    raft_timeline_event(&timeline, &no_term, 20);
+    add(1, RAFT_SHM_EVENT_LEADER, 3, 0, 3, 30);
+    add(2, RAFT_SHM_EVENT_LEADER, 3, 0, 3, 30);
+    expect_spans(1, "10 leader 2, 20 unknown 2, 30 follower 3");
+    expect_spans(2, "10 candidate 3, 30 follower 3");
+}
+
 static void the_state_of_a_sample_follows_the_process_first(void **state)
 {
     static const struct {
@@ -442,6 +456,7 @@ int main(void)
         TEST(a_probe_changes_only_the_role_of_a_node_that_runs),
         TEST(a_program_that_has_shown_nothing_is_no_follower),
         TEST(a_restarted_program_has_no_role_or_term_until_it_shows_them),
+        TEST(a_role_does_not_outlast_a_restart_whose_events_are_lost),
         TEST(the_state_of_a_sample_follows_the_process_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

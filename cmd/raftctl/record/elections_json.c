@@ -222,18 +222,22 @@ struct raft_json *elections_json(const struct raft_elections *elections,
         has_unread |= (raft_view_checks_unknown(&view->nodes[i].node) & RAFT_KNOWN_VOTE) != 0;
     }
     raft_term term = 0;
-    while ((term = raft_elections_next_term(elections, term, begin, UINT64_MAX)) != 0) {
+    while ((term = raft_elections_next_term(elections, term, 0, UINT64_MAX)) != 0) {
         struct raft_json *candidates = raft_json_array();
         struct raft_round round;
         raft_elections_round(elections, term, view->voters, &round);
         for (uint32_t i = 0; i < round.count; i++) {
             const struct raft_candidacy *candidacy = round.list[i];
             struct raft_target voters = {.count = 0};
-            if (candidacy->begin >= begin) {
+            if (candidacy->asked >= begin) { /* Its first pre-votes may be older. */
                 find_voters(elections, view, timeline, candidacy, &voters);
                 raft_json_add(candidates, NULL,
                               describe_candidacy(elections, candidacy, &voters, begin));
             }
+        }
+        if (raft_json_count(candidates) == 0) {
+            raft_json_free(&candidates);
+            continue;
         }
         raft_id leader = raft_timeline_leader(timeline, term);
         raft_json_add(json, NULL,

@@ -29,6 +29,7 @@ void top_source_read(const struct raft_shm *shm, struct raft_shm_cursor *cursor,
             top_model_event(model, &event);
         } else if (!model->simulated) { /* A simulated node has its ends in its own ring. */
             top_model_apply(model, &event);
+            model->timeline.horizon = model->timeline.end;
         }
     }
 }
