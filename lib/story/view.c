@@ -42,13 +42,14 @@ static void fill_core(struct raft_shm_node *record, const struct raft_status *co
     }
 }
 
+/* Only the committed members: the nodes that run may never get a later change. */
 static void fill_stored_members(struct raft_shm_node *record,
                                 const struct raft_sim_process *process)
 {
     const struct raft_check_config *stored =
-        raft_audit_config(process->sim->audit, &process->facts->disk.chain, UINT64_MAX);
+        raft_audit_config(process->sim->audit, &process->facts->disk.chain, record->commit);
     record->config_index = stored->index;
-    record->config_committed = stored->index <= record->commit;
+    record->config_committed = 1;
     for (uint32_t i = 0; i < process->sim->options.nodes; i++) {
         uint32_t flags = ((stored->voters >> i & 1) != 0 ? RAFT_MEMBER_VOTER : 0) |
                          ((stored->old >> i & 1) != 0 ? RAFT_MEMBER_OLD_VOTER : 0) |

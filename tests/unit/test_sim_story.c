@@ -51,6 +51,9 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nstart all\nrun until converged\nmember demote n3\nrun for 50ms\nkill all\n"
      "expect down learners\nexpect quorum",
      "8: not true: quorum: 0 of 2 up"},
+    {"nodes 3\nstart all\nelect n1\nrun until converged\npartition n1\nmember demote n3\n"
+     "run for 20ms\nkill n1\nexpect quorum\nkill n2\nexpect quorum",
+     "11: not true: quorum: 1 of 3 up"},
     {"nodes 3\nsing", "2: no such command: sing"},
     {"nodes 3\nstart n4", "2: no such node: n4"},
     {"nodes 3\nstate n1 log=2,1", "2: terms begin at 1 and never decrease"},
