@@ -7,7 +7,7 @@
  *   have seen. It may be an index or a length. 0 = there is no such claim. The end that a leader
  *   had sent before a restart is such a claim too: it may not have stored those entries.
  * - assumed_last: the end that a restarted program had promised; 0 once it has shown its real end.
- * - is_commit_doubted: messages contradict facts->commit, so it is shown as unknown.
+ * - is_commit_doubted: facts->commit is contradicted or may have risen, so it is shown as unknown.
  */
 #include "base/hash.h"
 #include "program/facts_state.h"

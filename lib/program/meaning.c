@@ -210,7 +210,7 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
                                 [RAFT_JSON_NULL] = 2,
                                 [RAFT_JSON_INTEGER] = 1};
     const struct raft_json *command = NULL;
-    uint32_t values = 0; /* beside term, flags and null */
+    uint32_t values = 0; /* beside term, index, flags and null */
     entry->term = (raft_term)raft_json_integer_at(json, term_place, 0);
     for (size_t i = 0; i < raft_json_count(json) && term_place != SIZE_MAX; i++) {
         bool is_term = i < term_place && raft_json_integer_at(json, i, -1) == (int64_t)entry->term;
@@ -219,10 +219,12 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
         bool is_better =
             command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
         command = i != term_place && is_better ? part : command;
-        values += i != term_place && raft_json_kind(part) != RAFT_JSON_BOOL &&
+        bool is_index = raft_json_integer_at(json, i, -1) == (int64_t)entry->index;
+        values += i != term_place && !is_index && raft_json_kind(part) != RAFT_JSON_BOOL &&
                   raft_json_kind(part) != RAFT_JSON_NULL;
     }
-    payloads->is_partial |= values > 1 && ranks[raft_json_kind(command)] < ranks[RAFT_JSON_OBJECT];
+    bool has_value = raft_json_kind(command) != RAFT_JSON_NULL;
+    payloads->is_partial |= values > (has_value ? 1 : 0);
     add_payload(payloads, entry, command != NULL ? raft_json_text_sorted(command) : NULL);
     return term_place != SIZE_MAX;
 }

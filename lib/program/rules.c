@@ -180,11 +180,9 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
     if (!note_vote(facts, vote)) {
         return false;
     }
-    /* A promise has no term of its entry. A shorter log is older all the same if it is empty, or if
-     * its last entry comes from the leader that got the promise. */
+    /* A promise (leader 0) has no term of its entry. An empty log is older all the same. */
     bool is_empty = request->last.term == 0 && request->last.index <= 1;
-    bool can_compare =
-        had->last.term != 0 || (had->leader == 0 && (is_empty || request->last.term == had->term));
+    bool can_compare = had->last.term != 0 || (had->leader == 0 && is_empty);
     if (!vote.may_be_pre && can_compare && raft_facts_has_last(request->missing) &&
         lacks_certain_entry(&facts->rules, request->term, request->last, request->missing)) {
         char of_term[32] = "";

@@ -173,16 +173,17 @@ static uint32_t find_unchecked(void)
 
 static void logs_are_not_said_to_match_if_values_are_left_out(void **state)
 {
-    static const char *const entries[] = {"[5,'write',7,9]", "[7,9,5]", "[5,'write',true,null]",
-                                          "[5,['write',7],9]"};
+    static const char *const entries[] = {"[5,'write',7,9]",       "[7,9,5]",
+                                          "[5,null,'set']",        "[5,'set',{'c':1}]",
+                                          "[5,'write',true,null]", "[5,['write',7]]"};
     (void)state;
-    for (int i = 0; i < 4; i++) {
+    for (int i = 0; i < 6; i++) {
         begin();
         pass("n2", "n1",
              "'type':'append_entries','msg_id':6,'term':5,'prev_log_index':0,'prev_log_term':0,"
              "'entries':[%s],'leader_commit':0",
              entries[i]);
-        assert_int_equal(find_unchecked(), i < 2 ? CHECK(LOG_MATCHING) : 0);
+        assert_int_equal(find_unchecked(), i < 4 ? CHECK(LOG_MATCHING) : 0);
         end();
     }
 }
