@@ -23,13 +23,12 @@ enum { SPARE_RECORDS = 64 };
 struct scan {
     struct raft_view view;
     struct raft_shm_event at;      /* the first event from the horizon on */
-    struct raft_shm_event network; /* the last FAULT up to the horizon, or else the first one */
+    struct raft_shm_event network; /* the last FAULT up to the horizon; seq 0 = none */
     uint64_t first_made;           /* the lowest id of a fault that is not old */
-    bool has_old_cut;
-    bool is_frozen;         /* the whole cluster, at the horizon */
-    bool has_freeze_change; /* a later event has shown is_frozen */
-    uint64_t frozen_slots;  /* the nodes that were frozen alone */
-    bool has_slots_change;  /* a later event has shown frozen_slots */
+    bool is_frozen;                /* the whole cluster, at the horizon */
+    bool has_freeze_change;        /* a later event has shown is_frozen */
+    uint64_t frozen_slots;         /* the nodes that were frozen alone */
+    bool has_slots_change;         /* a later event has shown frozen_slots */
     size_t nodes_count;
     size_t nodes_room;
     struct scan_node {
@@ -48,8 +47,7 @@ static void restate(struct raft_horizon *horizon, const struct raft_shm_event *e
 }
 
 /* `event` is any event of the fault. Does nothing if the fault is restated already. */
-static void restate_fault(struct raft_horizon *horizon, struct scan *scan,
-                          struct raft_shm_event event)
+static void restate_fault(struct raft_horizon *horizon, struct raft_shm_event event)
 {
     for (size_t i = 0; i < horizon->count; i++) {
         if (horizon->events[i].a == event.a) {
@@ -58,7 +56,6 @@ static void restate_fault(struct raft_horizon *horizon, struct scan *scan,
     }
     event.b = 1;
     event.data.change = RAFT_SHM_CHANGE_MADE;
-    scan->has_old_cut |= strcmp(event.data.kind, "link") != 0;
     restate(horizon, &event);
 }
 
@@ -93,7 +90,7 @@ static enum raft_shm_process find_process_before(const struct raft_shm_event *ev
 static void scan_freeze(struct scan *scan, const struct raft_shm_event *event)
 {
     uint32_t change = event->data.change;
-    bool thaws = change == RAFT_SHM_CHANGE_THAWED;
+    bool thaws = event->type == RAFT_SHM_EVENT_FREEZE && event->a == 0;
     bool freezes_all = (change == RAFT_SHM_CHANGE_FROZEN && event->b == 0) ||
                        (change == RAFT_SHM_CHANGE_HIT && event->data.action == RAFT_BREAK_FREEZE);
     if ((thaws || freezes_all) && !scan->has_freeze_change) {
@@ -121,14 +118,14 @@ static void scan_event(struct raft_horizon *horizon, struct scan *scan,
             node->process = find_process_before(event);
         }
     }
-    if (event->type == RAFT_SHM_EVENT_FAULT && (!is_later || scan->network.seq == 0)) {
+    if (event->type == RAFT_SHM_EVENT_FAULT && !is_later) {
         scan->network = *event;
     }
     if (event->type == RAFT_SHM_EVENT_FAULT && event->a < scan->first_made) { /* Ids only grow. */
         if (event->b == 1) {
             scan->first_made = event->a;
         } else if (is_later) {
-            restate_fault(horizon, scan, *event);
+            restate_fault(horizon, *event);
         }
     }
     if (is_later) {
@@ -136,15 +133,12 @@ static void scan_event(struct raft_horizon *horizon, struct scan *scan,
     }
 }
 
-/* Fills the scan anew, and restates the old faults. */
+/* Fills the scan, and restates the old faults. */
 static void scan_table(struct raft_horizon *horizon, struct scan *scan, const struct raft_shm *shm)
 {
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
     const struct raft_faults *faults = &scan->view.faults;
-    free(scan->nodes);
-    memset(scan, 0, sizeof *scan);
-    horizon->count = 0;
     raft_view_read(shm, &scan->view);
     scan->first_made = UINT64_MAX;
     scan->is_frozen = raft_shm_is_frozen(shm);
@@ -155,21 +149,29 @@ static void scan_table(struct raft_horizon *horizon, struct scan *scan, const st
     }
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (faults->list[i].id != 0 && faults->list[i].id < scan->first_made) {
-            restate_fault(horizon, scan,
-                          raft_shm_event_of_fault(faults, scan->view.now, &faults->list[i],
-                                                  RAFT_SHM_CHANGE_MADE));
+            restate_fault(horizon, raft_shm_event_of_fault(faults, scan->view.now, &faults->list[i],
+                                                           RAFT_SHM_CHANGE_MADE));
         }
     }
 }
 
-/* Gives the restated faults the sides of the network at the horizon. */
-static void restate_network(struct raft_horizon *horizon, const struct scan *scan)
+/* Gives the restated faults the sides of the network at the horizon. If no event has them, all
+ * faults are old. Then one of them gives the sides, and the others count as further cuts. */
+static void restate_network(struct raft_horizon *horizon, struct scan *scan)
 {
-    bool is_whole = scan->network.seq > horizon->seq; /* With an old cut, the horizon has moved. */
-    for (size_t i = 0; i < horizon->count && scan->network.seq != 0; i++) {
-        struct raft_shm_event_data *data = &horizon->events[i].data;
-        data->network = is_whole ? (struct raft_sides){.count = 0} : scan->network.data.network;
-        data->has_cuts = is_whole ? 0 : scan->network.data.has_cuts;
+    enum { ALL_CUTS_SHOWN = 1, MORE_CUTS_THAN_SHOWN };
+    struct raft_shm_event_data *all = &scan->network.data;
+    for (size_t i = 0; i < horizon->count && scan->network.seq == 0; i++) {
+        const struct raft_shm_event_data *one = &horizon->events[i].data;
+        bool has_sides = one->nodes.count > 0;
+        if (strcmp(one->kind, "link") != 0) {
+            all->has_cuts = all->has_cuts == 0 && has_sides ? ALL_CUTS_SHOWN : MORE_CUTS_THAN_SHOWN;
+            all->network = has_sides ? one->nodes : all->network;
+        }
+    }
+    for (size_t i = 0; i < horizon->count; i++) {
+        horizon->events[i].data.network = all->network;
+        horizon->events[i].data.has_cuts = all->has_cuts;
     }
 }
 
@@ -218,11 +220,6 @@ static void find_horizon(struct raft_horizon *horizon, const struct raft_shm *sh
     }
     struct scan *scan = raft_calloc(1, sizeof *scan);
     scan_table(horizon, scan, shm);
-    /* A FAULT has only the sides after it, so those before the first one are not known. */
-    if (scan->has_old_cut && scan->network.seq > horizon->seq) {
-        horizon->seq = scan->network.seq;
-        scan_table(horizon, scan, shm);
-    }
     restate_network(horizon, scan);
     restate_processes(horizon, scan);
     restate_freezes(horizon, scan);

@@ -85,7 +85,8 @@ enum {
 struct raft_shm_event_data {
     uint32_t change;     /* enum raft_shm_change */
     uint32_t action;     /* HIT: enum raft_break_action; DROPPED: the type of the message */
-    uint32_t member_was; /* MEMBER: flags of enum raft_member_flag; 0 = no member */
+    uint32_t member_was; /* MEMBER: flags of enum raft_member_flag; 0 = no member.
+                            PROCESS: RAFT_SHM_PROCESS_PAUSED if the node was paused before */
     uint32_t member_now;
     struct {
         int64_t id;               /* msg_id */

@@ -106,7 +106,9 @@ static bool is_any_frozen(const struct raft_shm *shm)
 /* Thaws a frozen cluster that has no process left. Otherwise `up` would wait in vain. */
 static void end_freeze(struct raft_supervisor *supervisor)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
+                                         .c = raft_shm_frozen_slots(supervisor->shm),
+                                         .d = !raft_shm_is_frozen(supervisor->shm)};
     if (is_any_frozen(supervisor->shm)) {
         raft_shm_freeze_slots(supervisor->shm, 0);
         raft_shm_thaw(supervisor->shm);
