@@ -132,3 +132,17 @@ bool raft_recording_infer_beginning(struct raft_recording_table *table,
     }
     return true;
 }
+
+void raft_recording_infer_restart(struct raft_recording *recording,
+                                  const struct raft_shm_event *event)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
+    bool follows =
+        event->type == RAFT_SHM_EVENT_SUBSTATE && raft_shm_role_of(event) == RAFT_ROLE_FOLLOWER;
+    /* The adapter of a restarted program reports neither a leader nor a term. */
+    bool knows_nothing =
+        event->type == RAFT_SHM_EVENT_LEADER && (event->a | event->b | event->c) == 0;
+    if (node != NULL && raft_scene_runs(node) && (follows || (knows_nothing && node->term != 0))) {
+        raft_recording_set_node(recording, node->id, RAFT_SCENE_FOLLOWER, node->term, node->vote);
+    }
+}

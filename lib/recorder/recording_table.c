@@ -353,6 +353,9 @@ static void move_in_time_order(struct raft_recording_table *table, uint64_t sett
             resume_if_paused(table, is_own_act ? event->node : 0, event->real);
             record_failures(table, event, event->time, event->real);
             raft_recording_event(table->recording, event, event->real);
+            if (event->seq <= table->horizon.seq) {
+                raft_recording_infer_restart(table->recording, event);
+            }
             events_done++;
             bool has_same_next = events_done < table->events_count && event[1].seq == event->seq;
             if (event->seq == table->horizon.seq && !has_same_next) { /* All is restated. */

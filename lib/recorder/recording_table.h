@@ -44,5 +44,8 @@ bool raft_recording_has_pending_config(const struct raft_recording_table *table)
 /* Returns false if it is too early: the nodes still load their members. */
 bool raft_recording_infer_beginning(struct raft_recording_table *table,
                                     const struct raft_view *view, bool is_last);
+/* For an event up to the horizon: ends the role of a former process, whose end may be lost. */
+void raft_recording_infer_restart(struct raft_recording *recording,
+                                  const struct raft_shm_event *event);
 
 #endif

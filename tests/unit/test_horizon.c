@@ -163,6 +163,14 @@ static void only_an_overwritten_ring_has_a_horizon(void **state)
     assert_in_range(compare_with_truth(), NODES + 2, RAFT_SHM_RING_EVENTS / 10);
 }
 
+static void fill_ring(void)
+{
+    for (int i = 0; i < RAFT_SHM_RING_EVENTS; i++) {
+        write_event(RAFT_SHM_RING_SUPERVISOR,
+                    (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
+    }
+}
+
 static void an_older_verdict_follows_the_first_step(void **state)
 {
     static struct raft_view view;
@@ -174,10 +182,7 @@ static void an_older_verdict_follows_the_first_step(void **state)
     play(1, UINT64_MAX, NODES);
     assert_true(raft_shm_freeze(shm));
     raft_shm_forward(shm, raft_shm_now(shm) + 1000);
-    for (int i = 0; i < RAFT_SHM_RING_EVENTS; i++) {
-        write_event(RAFT_SHM_RING_SUPERVISOR,
-                    (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
-    }
+    fill_ring();
     write_event(RAFT_SHM_RING_SUPERVISOR, change_process(0, true));
     raft_view_read(shm, &view);
     raft_recording_table_begin(&table, shm, &view);
@@ -194,12 +199,41 @@ static void an_older_verdict_follows_the_first_step(void **state)
     raft_shm_close(&shm);
 }
 
+static void a_leader_does_not_outlast_a_lost_restart(void **state)
+{
+    static struct raft_view view;
+    static const struct raft_shm_event later[] = {
+        {.type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .b = RAFT_ROLE_LEADER, .c = 3},
+        {.type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .b = RAFT_ROLE_FOLLOWER},
+        {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .d = 1}};
+    struct raft_recording_table table;
+    (void)state;
+    for (int row = 0; row < 3; row++) {
+        play(1, UINT64_MAX, NODES);
+        write_event(0, (struct raft_shm_event){
+                           .type = RAFT_SHM_EVENT_ROLE, .node = 2, .b = RAFT_ROLE_LEADER, .c = 3});
+        write_event(RAFT_SHM_RING_SUPERVISOR,
+                    (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
+        write_event(0, later[row]);
+        fill_ring();
+        raft_view_read(shm, &view);
+        raft_recording_table_begin(&table, shm, &view);
+        view.supervised = true;
+        raft_recording_table_read(&table, &view, true);
+        assert_int_equal(raft_scene_find(raft_recording_present(table.recording), 2)->role,
+                         row == 0 ? RAFT_SCENE_LEADER : RAFT_SCENE_FOLLOWER);
+        raft_recording_table_free(&table);
+        raft_shm_close(&shm);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_state_is_true_from_the_horizon_on),
         cmocka_unit_test(only_an_overwritten_ring_has_a_horizon),
         cmocka_unit_test(an_older_verdict_follows_the_first_step),
+        cmocka_unit_test(a_leader_does_not_outlast_a_lost_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,6 +37,8 @@ function drawPlace() {
 
 // The highest term of the picture, and who leads it. A leader of an older term may not have heard of it.
 function leadText({ roles }, names) {
+  const running = roles.filter((one) => one.role !== "down");
+  if (running.length > 0 && running.every((one) => one.role === null && !one.term)) return ""; // A dead node's term may be old.
   const term = max(...roles.map((one) => one.term ?? 0));
   const leaders = roles.flatMap((one, i) => one.role === "leader" ? [{ ...one, name: names[i] }] : []);
   const present = leaders.filter((one) => one.term === term).map((one) => one.name);

@@ -303,7 +303,8 @@ function showElection(term, spans, steps, isOpen) {
   const details = add($("elections"), "details");
   const head = add(details, "summary");
   add(head, "b", leaders.length > 0 ? `${names(leaders)} led term ${term}` : election?.title ?? `No leader of term ${term} was seen`);
-  add(head, "span", ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders.filter((span) => span.state === "leader")))}` : ""}`, "dim");
+  const isEarlier = !election && leaders.length > 0 && leaders.every((span) => span.state === "stale_leader");
+  add(head, "span", isEarlier ? ` · seen only as a stale leader, from ${moment(leaders[0].from)} on` : ` · ${moment(leaders[0]?.from ?? from)}${leaders.length > 0 ? ` · for ${duration(sumTime(leaders.filter((span) => span.state === "leader")))}` : ""}`, "dim");
   add(details, "p", election?.text ?? "Its votes are not recorded.");
   showVotes(details, candidates, "votes");
   for (const candidate of candidates) showCandidate(details, candidate);
