@@ -32,6 +32,14 @@ function(page_read result)
     set(${result} "${all}" PARENT_SCOPE)
 endfunction()
 
+# page_array(NAME TEXT): writes the text as an array NAME into page/NAME.h.
+function(page_array name text)
+    string(HEX "${text}" bytes)
+    string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
+    string(REGEX REPLACE "(................................................................................)" "\\1\n" bytes "${bytes}")
+    file(CONFIGURE OUTPUT page/${name}.h @ONLY CONTENT "static const unsigned char ${name}[] = {\n@bytes@0};\n")
+endfunction()
+
 # page_make(NAME POLICY FILE..): POLICY is added to the Content-Security-Policy.
 function(page_make name policy)
     foreach(kind html css js)
@@ -50,14 +58,14 @@ function(page_make name policy)
     string(REPLACE "@STYLE@" "${style}" page "${page}")
     string(REPLACE "@SCRIPT@" "${script}" page "${page}")
     file(WRITE ${PROJECT_BINARY_DIR}/page/${name}.html "${page}")
-    string(HEX "${page}" page)
-    string(REGEX REPLACE "(..)" "0x\\1," page "${page}")
-    string(REGEX REPLACE "(................................................................................)" "\\1\n" page "${page}")
-    file(CONFIGURE OUTPUT page/${name}_page.h @ONLY
-        CONTENT "static const unsigned char ${name}_page[] = {\n@page@0};\n")
+    page_array(${name}_page "${page}")
 endfunction()
 
-set(player style.css recording.js picture.js player.js)
+# For pages that C code writes.
+page_read(common_style common.css)
+page_array(common_style "${common_style}")
+
+set(player common.css player.css recording.js picture.js player.js)
 page_make(report "" ${player} report.html report.css live_steps.js report_failovers.js report.js)
 page_make(live "; connect-src 'self'" ${player} live.html live.css live_steps.js live_marks.js live.js)
 page_make(course "" ${player} course.html course.css course.js)

@@ -343,16 +343,10 @@ function listenToSwipes(stage) {
   });
 }
 
-function listenToLight() {
-  const preference = matchMedia("(prefers-color-scheme: dark)");
-  const { dataset } = document.documentElement;
-  const darken = (on) => { if (on) dataset.dark = ""; else delete dataset.dark; };
-  let before = false;
-  darken(preference.matches);
-  preference.addEventListener("change", () => darken(preference.matches));
-  $("light").onclick = () => darken(!("dark" in dataset));
-  window.addEventListener("beforeprint", () => { before = "dark" in dataset; darken(false); });
-  window.addEventListener("afterprint", () => darken(before));
+function toggleLight() {
+  const { style } = document.documentElement;
+  const isDark = style.colorScheme ? style.colorScheme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  style.colorScheme = isDark ? "light" : "dark";
 }
 
 // The address "#1.18" is step 18 of the first recording. Without it, a run that failed opens at its failure.
@@ -378,7 +372,7 @@ function listen() {
     if (!event.target.matches(":focus-visible")) $("next").focus({ focusVisible: false }); // Else the keys change the list.
   };
   listenToSwipes($("stage"));
-  listenToLight();
+  $("light").onclick = toggleLight;
   window.addEventListener("hashchange", openPlace);
   window.addEventListener("beforeprint", () => now.film && fillFrames(now.film));
   window.addEventListener("afterprint", () => $("frames").replaceChildren());
