@@ -237,7 +237,9 @@ static void read_errors(struct lines *lines)
         got = read_output(lines, lines->errors, end + bytes, LINES_TAIL_BYTES - bytes);
         bytes += got;
     } while (got > 0 && bytes < LINES_TAIL_BYTES);
-    bytes = lines->is_all_log ? remove_sequences(lines, end, bytes) : bytes;
+    if (lines->is_all_log) {
+        bytes = remove_sequences(lines, end, bytes);
+    }
     if (bytes > 0) {
         raft_process_log_write(end, bytes);
     }

@@ -5,6 +5,7 @@
  * `node`.
  */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "adapter.h"
 #include "base/clock.h"
@@ -61,7 +62,7 @@ void adapter_advance(struct raft_node *node, raft_time now)
 static void read_clock(void)
 {
     raft_time now = raft_shm_now(adapter.shm);
-    adapter.common.now = now > adapter.common.now ? now : adapter.common.now;
+    adapter.common.now = MAX(adapter.common.now, now);
 }
 
 /* The timers of the program are not known. So one step of a frozen cluster moves the clock by a

@@ -144,8 +144,9 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
         }
         if (is_read && raft_clock_ms() >= next_poll_ms) {
             next_poll_ms = raft_clock_ms() + POLL_MS;
-            idle_ms +=
-                raft_family_sleeps((pid_t)raft_program_pid(lines->program), &work) ? POLL_MS : 0;
+            if (raft_family_sleeps((pid_t)raft_program_pid(lines->program), &work)) {
+                idle_ms += POLL_MS;
+            }
         }
     } while (!is_late(&awaited, idle_ms, why, why_bytes));
     /* A thread of it may have died. */
@@ -209,7 +210,9 @@ enum raft_error start_program(const struct node_options *options, struct parts *
         return RAFT_INVALID;
     }
     enum raft_error error = make_node_folder(options, parts);
-    error = error == RAFT_OK ? open_disk_tracer(options, parts, &adapter.disk) : error;
+    if (error == RAFT_OK) {
+        error = open_disk_tracer(options, parts, &adapter.disk);
+    }
     if (error == RAFT_OK) {
         error = run_init(&parts->spec, 0, parts->message, sizeof parts->message);
     }

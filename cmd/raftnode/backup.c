@@ -139,10 +139,18 @@ static int back_up(const struct node_options *options)
     }
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
-    error = error == RAFT_OK ? check_identity(options, &copy) : error;
-    error = error == RAFT_OK ? check_source(options, &copy) : error;
-    error = error == RAFT_OK ? copy_log(&copy, is_stdout ? options->data : dirname(path)) : error;
-    error = error == RAFT_OK ? copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1) : error;
+    if (error == RAFT_OK) {
+        error = check_identity(options, &copy);
+    }
+    if (error == RAFT_OK) {
+        error = check_source(options, &copy);
+    }
+    if (error == RAFT_OK) {
+        error = copy_log(&copy, is_stdout ? options->data : dirname(path));
+    }
+    if (error == RAFT_OK) {
+        error = copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1);
+    }
     if (error == RAFT_OK) {
         (void)fprintf(is_stdout ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
@@ -335,23 +343,33 @@ static int recover(struct node_options *options)
     }
     find_owner(options, &owner, &group);
     enum raft_error error = check_empty(&copy, options->data);
-    error = error == RAFT_OK ? make_data_folder(&copy, options->data, owner, group) : error;
-    error = error == RAFT_OK ? mark_unfinished(&copy, options->data) : error;
+    if (error == RAFT_OK) {
+        error = make_data_folder(&copy, options->data, owner, group);
+    }
+    if (error == RAFT_OK) {
+        error = mark_unfinished(&copy, options->data);
+    }
     if (error == RAFT_OK && options->spec != NULL) {
         error = WITH_MESSAGE(&copy, open_table(options, &parts), "%s", parts.message);
         close_parts(&parts); /* Only parts.spec is needed, which stays valid. */
     }
-    error = error == RAFT_OK ? open_source(options, &parts.spec, &copy) : error;
+    if (error == RAFT_OK) {
+        error = open_source(options, &parts.spec, &copy);
+    }
     raft_id source = copy.identity.node;
     raft_index last = copy.state.last;
     copy.identity.node = options->id;
     copy.label.founding = raft_founding_make(raft_random_system(), 1); /* a new founding id */
     copy.label.folder = raft_folder_of_recovery(copy.label.founding);
-    error = error == RAFT_OK ? copy_log(&copy, options->data) : error;
+    if (error == RAFT_OK) {
+        error = copy_log(&copy, options->data);
+    }
     if (options->spec != NULL) {
         use_members_of_file(&copy, &parts.spec);
     }
-    error = error == RAFT_OK ? append_new_config(&copy) : error;
+    if (error == RAFT_OK) {
+        error = append_new_config(&copy);
+    }
     if (error == RAFT_OK) { /* Checks again: a running node may have stored entries meanwhile. */
         static struct copy present;
         error = check_empty(&present, options->data);
@@ -363,7 +381,9 @@ static int recover(struct node_options *options)
         error = unlink(file) == 0 ? RAFT_OK : copy_fail(&copy, "delete", file);
     }
     (void)snprintf(file, sizeof file, "%s/data.mdb", options->data);
-    error = error == RAFT_OK ? copy_save(&copy, file, options->data, owner, group) : error;
+    if (error == RAFT_OK) {
+        error = copy_save(&copy, file, options->data, owner, group);
+    }
     if (error == RAFT_OK) {
         (void)printf("%s has the data of n%u up to entry %" PRIu64
                      ". Start n%u first, and then the other nodes without data\n",

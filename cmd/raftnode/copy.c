@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -111,7 +112,9 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
 {
     char inner[PATH_MAX]; /* A program that embeds a node keeps its log in the subfolder "log". */
     (void)snprintf(inner, sizeof inner, "%s/log/owner.lock", folder);
-    folder = access(inner, F_OK) == 0 ? dirname(inner) : folder;
+    if (access(inner, F_OK) == 0) {
+        folder = dirname(inner);
+    }
     enum raft_error error =
         raft_log_open_fixed(folder, &copy->from, &copy->identity, &copy->is_checked, copy->message,
                             sizeof copy->message);
@@ -121,7 +124,9 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
     copy->label = (struct raft_log_label){.folder = 0};
     error = raft_log_label(copy->from, &copy->label);
     copy->label.folder = raft_random_system() | 1; /* never 0 */
-    error = error == RAFT_OK ? raft_log_load(copy->from, &copy->state) : error;
+    if (error == RAFT_OK) {
+        error = raft_log_load(copy->from, &copy->state);
+    }
     bool is_empty = error == RAFT_OK && copy->state.last == 0 && copy->state.lost.index == 0;
     return raft_text_fail(copy->message, sizeof copy->message, is_empty ? RAFT_NOT_FOUND : error,
                           "%s: %s", folder,
@@ -195,7 +200,7 @@ static enum raft_error copy_snapshot(struct copy *copy)
     raft_image_buffer_init(&image);
     while (error == RAFT_OK && image.bytes < snapshot->bytes) {
         size_t bytes = snapshot->bytes - image.bytes;
-        bytes = bytes < sizeof buffer ? bytes : sizeof buffer;
+        bytes = MIN(bytes, sizeof buffer);
         error = raft_log_read_image(copy->from, snapshot->index, image.bytes, bytes, buffer);
         raft_image_buffer_write(&image, (struct raft_span){buffer, bytes});
     }
@@ -209,7 +214,9 @@ static enum raft_error copy_snapshot(struct copy *copy)
     }
     const struct raft_log_write write = {
         .term = copy->state.term, .install = snapshot, .image = image.data};
-    error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
+    if (error == RAFT_OK) {
+        error = raft_log_write(copy->to, &write, 1);
+    }
     raft_image_buffer_finish(&image);
     return error;
 }
@@ -240,7 +247,9 @@ static enum raft_error copy_entries(struct copy *copy)
         next += write.count;
         bool has_reached_commit = next > state->commit;
         write.commit = has_reached_commit ? state->commit : 0;
-        error = error == RAFT_OK ? raft_log_write(copy->to, &write, 1) : error;
+        if (error == RAFT_OK) {
+            error = raft_log_write(copy->to, &write, 1);
+        }
     }
     return error;
 }
@@ -256,10 +265,18 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     const struct raft_log_lmdb_options options = {
         .directory = path_of(copy->fd, path), .identity = copy->identity, .is_temporary = true};
     enum raft_error error = raft_log_lmdb_open(&options, &copy->to, NULL, 0);
-    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error;
-    error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
-    error = error == RAFT_OK && copy->state.snapshot.index > 0 ? copy_snapshot(copy) : error;
-    error = error == RAFT_OK ? copy_entries(copy) : error;
+    if (error == RAFT_OK) {
+        error = raft_log_label(copy->to, &copy->label);
+    }
+    if (error == RAFT_OK) {
+        error = raft_log_load(copy->to, &state);
+    }
+    if (error == RAFT_OK && copy->state.snapshot.index > 0) {
+        error = copy_snapshot(copy);
+    }
+    if (error == RAFT_OK) {
+        error = copy_entries(copy);
+    }
     raft_log_close(&copy->from);
     if (error == RAFT_CORRUPT) {
         return raft_text_fail(
@@ -284,9 +301,13 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
     enum raft_error error = make_link_folder(directory, fd, folder)
                                 ? raft_log_lmdb_open(&options, &copy->to, NULL, 0)
                                 : raft_error_of_errno(errno);
-    error = error == RAFT_OK ? raft_log_load(copy->to, &state) : error;
+    if (error == RAFT_OK) {
+        error = raft_log_load(copy->to, &state);
+    }
     /* Writes the label again, in case the store has taken itself for a copy when it was opened. */
-    error = error == RAFT_OK ? raft_log_label(copy->to, &copy->label) : error;
+    if (error == RAFT_OK) {
+        error = raft_log_label(copy->to, &copy->label);
+    }
     raft_log_close(&copy->to);
     (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
     (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);
@@ -346,11 +367,15 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     int fd = unnamed >= 0 ? unnamed : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
     enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
-    error = error == RAFT_OK && store != NULL ? add_origin(copy, store, fd, owner, group) : error;
+    if (error == RAFT_OK && store != NULL) {
+        error = add_origin(copy, store, fd, owner, group);
+    }
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
                     fsync(fd) == 0 &&
                     (unnamed >= 0 ? give_name(fd, part, file) : move_in_place(part, file, store));
-    error = error == RAFT_OK && !is_saved ? copy_fail(copy, "write", file) : error;
+    if (error == RAFT_OK && !is_saved) {
+        error = copy_fail(copy, "write", file);
+    }
     (void)close(fd); /* It was synced. */
     if (!is_saved) {
         (void)unlink(part);

@@ -42,7 +42,9 @@ static enum raft_error print_range(struct raft_log *log, const struct node_optio
         for (uint32_t i = 0; error == RAFT_OK && i < count; i++) {
             print_entry(options, &entries[i]);
         }
-        next += error == RAFT_OK ? count : 0;
+        if (error == RAFT_OK) {
+            next += count;
+        }
     }
     free(buffer);
     return error;
@@ -68,9 +70,13 @@ static void print_lost(const struct raft_log_state *state)
 static enum raft_error open_backup(const struct node_options *options, struct copy *copy)
 {
     const char *temporary = getenv("TMPDIR");
-    temporary = temporary != NULL && temporary[0] != '\0' ? temporary : "/tmp";
+    if (temporary == NULL || temporary[0] == '\0') {
+        temporary = "/tmp";
+    }
     enum raft_error error = copy_open_file(copy, options->dump, temporary);
-    error = error == RAFT_OK ? copy_log(copy, temporary) : error;
+    if (error == RAFT_OK) {
+        error = copy_log(copy, temporary);
+    }
     if (error == RAFT_OK && !options->json && !options->lost) {
         (void)fprintf(stderr,
                       "complete backup of n%u up to entry %" PRIu64 ", cluster %016" PRIx64

@@ -182,11 +182,16 @@ static bool find_job(const struct node_options *options, const char **job, char 
 /* An option counts as given if its value is not the default. */
 static void warn_of_dump_options(const struct node_options *options)
 {
-    const char *ignored = options->lost         ? "--lost"
-                          : options->json       ? "--json"
-                          : options->first != 1 ? "--first"
-                          : options->last != -1 ? "--last"
-                                                : NULL;
+    const char *ignored = NULL;
+    if (options->lost) {
+        ignored = "--lost";
+    } else if (options->json) {
+        ignored = "--json";
+    } else if (options->first != 1) {
+        ignored = "--first";
+    } else if (options->last != -1) {
+        ignored = "--last";
+    }
     if (ignored != NULL && options->dump == NULL) {
         (void)fprintf(stderr, "raftnode: warning: %s is ignored without --dump\n", ignored);
     }
@@ -220,13 +225,20 @@ static bool check_options(const struct node_options *options, char *message, siz
                REFUSE("--recover needs --id (see --help)");
     }
     if (options->config != NULL) {
-        const char *conflict = options->spec != NULL       ? "--spec"
-                               : options->id != 0          ? "--id"
-                               : options->fresh            ? "--fresh"
-                               : options->table != NULL    ? "--table"
-                               : options->start != NULL    ? "--start"
-                               : options->endpoint != NULL ? "--endpoint"
-                                                           : NULL;
+        const char *conflict = NULL;
+        if (options->spec != NULL) {
+            conflict = "--spec";
+        } else if (options->id != 0) {
+            conflict = "--id";
+        } else if (options->fresh) {
+            conflict = "--fresh";
+        } else if (options->table != NULL) {
+            conflict = "--table";
+        } else if (options->start != NULL) {
+            conflict = "--start";
+        } else if (options->endpoint != NULL) {
+            conflict = "--endpoint";
+        }
         if (conflict != NULL) {
             return REFUSE("%s does not go with a config (see --help)", conflict);
         }
@@ -235,9 +247,13 @@ static bool check_options(const struct node_options *options, char *message, siz
     }
     bool needs_data = !options->status && options->dump == NULL;
     if (options->spec == NULL || options->id == 0 || (options->data == NULL && needs_data)) {
-        return REFUSE("%s is missing (see --help)", options->spec == NULL ? "--spec"
-                                                    : options->id == 0    ? "--id"
-                                                                          : "--data");
+        const char *missing = "--data";
+        if (options->spec == NULL) {
+            missing = "--spec";
+        } else if (options->id == 0) {
+            missing = "--id";
+        }
+        return REFUSE("%s is missing (see --help)", missing);
     }
     return true;
 }

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "app/apps.h"
@@ -160,9 +161,13 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
     if (!parts->is_seeded) {
         return;
     }
-    node->role = start->role == RAFT_START_LEADER      ? RAFT_ROLE_LEADER
-                 : start->role == RAFT_START_CANDIDATE ? RAFT_ROLE_CANDIDATE
-                                                       : RAFT_ROLE_FOLLOWER;
+    if (start->role == RAFT_START_LEADER) {
+        node->role = RAFT_ROLE_LEADER;
+    } else if (start->role == RAFT_START_CANDIDATE) {
+        node->role = RAFT_ROLE_CANDIDATE;
+    } else {
+        node->role = RAFT_ROLE_FOLLOWER;
+    }
     for (uint32_t i = 0; i < start->peers_count; i++) {
         const struct raft_start_peer *peer = &start->peers[i];
         parts->known[i] = (struct raft_known_peer){
@@ -184,8 +189,10 @@ static void choose_snapshots(const struct node_options *options, const struct ra
     node->snapshot_trailing = options->snapshot_keep;
     if (options->snapshot_every == 0 && spec->snapshot_every != 0) {
         node->snapshot_every = spec->snapshot_every;
-        keep = keep < SNAPSHOT_KEEP_DEFAULT ? keep : SNAPSHOT_KEEP_DEFAULT;
-        keep = keep > 0 ? keep : 1;
+        keep = MIN(keep, SNAPSHOT_KEEP_DEFAULT);
+        if (keep <= 0) {
+            keep = 1;
+        }
         node->snapshot_trailing = options->snapshot_keep != 0 ? options->snapshot_keep : keep;
     }
 }
@@ -224,9 +231,13 @@ static void choose_founding(const struct node_options *options, struct parts *pa
     }
     node->folder = raft_random_system() | 1; /* never 0, which means no id */
     /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
-    node->founding = by_supervisor            ? RAFT_FOUNDING_NEVER
-                     : options->table != NULL ? RAFT_FOUNDING_ALL
-                                              : spec->founding;
+    if (by_supervisor) {
+        node->founding = RAFT_FOUNDING_NEVER;
+    } else if (options->table != NULL) {
+        node->founding = RAFT_FOUNDING_ALL;
+    } else {
+        node->founding = spec->founding;
+    }
     node->copies = spec->copies;
     if (options->config != NULL) {
         node->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */

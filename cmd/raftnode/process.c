@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -68,8 +69,8 @@ static void close_inherited(const struct node_options *options)
 {
     int low = options->ready_fd < options->udp_fd ? options->ready_fd : options->udp_fd;
     int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
-    low = low > STDERR_FILENO ? low : STDERR_FILENO;
-    high = high > STDERR_FILENO ? high : STDERR_FILENO;
+    low = MAX(low, STDERR_FILENO);
+    high = MAX(high, STDERR_FILENO);
     raft_process_close(STDERR_FILENO + 1, low - 1); /* The two descriptors of options stay. */
     raft_process_close(low + 1, high - 1);
     raft_process_close(high + 1, INT_MAX);

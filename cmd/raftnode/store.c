@@ -52,7 +52,9 @@ static enum raft_error open_durable(const struct node_options *options,
 {
     struct raft_log **log = &parts->open.options.log;
     enum raft_error error = make_node_folder(options, parts);
-    error = error == RAFT_OK ? trace_this_thread(options, parts) : error;
+    if (error == RAFT_OK) {
+        error = trace_this_thread(options, parts);
+    }
     if (error != RAFT_OK) {
         return error;
     }

@@ -100,13 +100,24 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
         memcpy(argv, filled.command.words, filled.command.count * sizeof *argv);
         access_add(&request);
         request.method = is_http ? filled.method : NULL;
-        request.url = is_http ? filled.target : is_command ? NULL : address;
+        if (is_http) {
+            request.url = filled.target;
+        } else if (is_command) {
+            request.url = NULL;
+        } else {
+            request.url = address;
+        }
         request.body = (struct raft_span){filled.data, filled.data_bytes};
         request.is_json = filled.is_json;
         request.argv = argv;
         request.folder = server_folder();
         bool is_client = words.key.bytes > 0 || request.is_write;
-        uint32_t limit_ms = is_command ? COMMAND_MS : is_client ? CLIENT_MS : PROBE_MS;
+        uint32_t limit_ms = PROBE_MS;
+        if (is_command) {
+            limit_ms = COMMAND_MS;
+        } else if (is_client) {
+            limit_ms = CLIENT_MS;
+        }
         request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
         raft_probe_ask(probes.asker, &request);
     }
@@ -172,7 +183,9 @@ void clients_set_up(void)
                  service.process == RAFT_SHM_PROCESS_UP;
     }
     if (is_due) {
-        setup_event_ms = setup_event_ms != 0 ? setup_event_ms : raft_clock_ms() + SETUP_PATIENCE_MS;
+        if (setup_event_ms == 0) {
+            setup_event_ms = raft_clock_ms() + SETUP_PATIENCE_MS;
+        }
         is_setting_up = clients_ask(steps[SETUP], (struct raft_recipe_words){0}, request, why);
     }
 }
@@ -188,7 +201,13 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     raft_node_status(&adapter.common.base, &now);
     bool follows = now.core.leader != 0 && now.core.leader != now.core.id;
     reply->status = status == RAFT_REPLY_NO_LEADER && follows ? RAFT_REPLY_NOT_LEADER : status;
-    reply->leader = status == RAFT_REPLY_OK ? now.core.id : follows ? now.core.leader : 0;
+    if (status == RAFT_REPLY_OK) {
+        reply->leader = now.core.id;
+    } else if (follows) {
+        reply->leader = now.core.leader;
+    } else {
+        reply->leader = 0;
+    }
     /* A client's hello (seq 0) needs some index. The index of a write is unknown. */
     reply->index = reply->seq == 0 ? 1 : 0;
     reply->result = result;
@@ -199,7 +218,9 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     }
     bool may_have_run = status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN;
     /* A write that may have run keeps its seq, so that clients_receive() ignores its copies. */
-    reply->seq = may_have_run && request->step != RAFT_KV_GET ? reply->seq : 0;
+    if (!may_have_run || request->step == RAFT_KV_GET) {
+        reply->seq = 0;
+    }
 }
 
 /* Asks a server that runs elsewhere for its cluster, because another server may take over its
@@ -333,8 +354,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
     } else if (step == REST && answer->failure == NULL) { /* A long body is dropped. */
-        answer->text.bytes.bytes =
-            answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes.bytes : 0;
+        if (answer->text.bytes.bytes >= REST_BYTES) {
+            answer->text.bytes.bytes = 0;
+        }
         finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
                            answer->text.bytes);
     } else if (matches(step, RAFT_RECIPE_MISSING, answer)) {
@@ -369,7 +391,9 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
 {
     raft_id other = members_find_other_founding();
     const char *doubt = identity_find_doubt(answer);
-    doubt = doubt != NULL ? doubt : identity_find_wrong_role(request->is_stale);
+    if (doubt == NULL) {
+        doubt = identity_find_wrong_role(request->is_stale);
+    }
     if (other != 0) {
         (void)snprintf(why, TEXT_BYTES,
                        "n%u and n%u have the data of different foundings, so no request is sent. "
@@ -422,7 +446,9 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
     char why[TEXT_BYTES] = "";
     const uint8_t *bytes = command.data;
     bool is_rest = probes.recipe.has_rest && command.bytes > 0 && bytes[0] == RAFT_RECIPE_REST_MARK;
-    command = is_rest ? (struct raft_span){bytes + 1, command.bytes - 1} : command;
+    if (is_rest) {
+        command = (struct raft_span){bytes + 1, command.bytes - 1};
+    }
     bool is_valid = raft_kv_decode(command, &kv);
     int op = is_valid ? (int)kv.op : RAFT_KV_DEL; /* No recipe has a step for DEL. */
     wanted->step = is_rest ? REST : op;

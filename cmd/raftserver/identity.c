@@ -120,9 +120,13 @@ static const char *compare_with_others(void)
             bool is_equal = (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown.cluster;
             uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
             asked += raft_json_bool(note, "is_asked", false);
-            equal += is_equal;
-            confirming += theirs == shown.cluster ||
-                          (is_equal && raft_json_bool(note, "has_former_self", false));
+            if (is_equal) {
+                equal++;
+            }
+            if (theirs == shown.cluster ||
+                (is_equal && raft_json_bool(note, "has_former_self", false))) {
+                confirming++;
+            }
             is_first_pin &= theirs == 0 || theirs == shown.cluster;
             raft_json_free(&note);
         }
@@ -236,7 +240,9 @@ static raft_id find_same_self(const char *self)
             bool is_equal = strcmp(raft_json_string(note, "answers_as", ""), self) == 0;
             same = is_equal ? same | bit : same & ~bit;
         }
-        other = (same & bit) != 0 ? spec->nodes[i].id : other;
+        if ((same & bit) != 0) {
+            other = spec->nodes[i].id;
+        }
         raft_json_free(&note);
     }
     return other;
@@ -267,7 +273,12 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
     }
     char *self = why == NULL ? read_rule(index, RAFT_RECIPE_SELF, answer) : NULL;
     /* has_rest means that the servers are raftnodes. */
-    raft_id other = probes.recipe.has_rest ? 0 : find_same_self(self != NULL ? self : "");
+    raft_id other;
+    if (probes.recipe.has_rest) {
+        other = 0;
+    } else {
+        other = find_same_self(self != NULL ? self : "");
+    }
     if (other != 0) {
         (void)snprintf(
             text, sizeof text,
@@ -298,9 +309,13 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
                        why[0] != 0 ? " (" : "", why, why[0] != 0 ? ")" : "");
         return text;
     }
-    return value == 0                ? "shows no value for cluster"
-           : value != pinned.cluster ? "shows a value for cluster that no majority has confirmed"
-                                     : NULL;
+    if (value == 0) {
+        return "shows no value for cluster";
+    }
+    if (value != pinned.cluster) {
+        return "shows a value for cluster that no majority has confirmed";
+    }
+    return NULL;
 }
 
 /* Returns whether a node may follow this leader. Some servers show a role only when they lead. */
@@ -331,7 +346,9 @@ const char *identity_find_wrong_role(bool may_follow)
     uint32_t count = 0;
     for (const struct raft_view_node *node = view.nodes;
          leader != NULL && node < view.nodes + view.nodes_count; node++) {
-        count += node == leader || agrees(leader, node);
+        if (node == leader || agrees(leader, node)) {
+            count++;
+        }
     }
     if (own == NULL) {
         return "";
@@ -340,7 +357,11 @@ const char *identity_find_wrong_role(bool may_follow)
         (own == leader || (may_follow && agrees(leader, own)))) {
         return NULL;
     }
-    return raft_view_has_role(own, RAFT_ROLE_LEADER) ? "says that it leads, but no majority agrees"
-           : may_follow                              ? "is not seen to follow a leader"
-                                                     : "";
+    if (raft_view_has_role(own, RAFT_ROLE_LEADER)) {
+        return "says that it leads, but no majority agrees";
+    }
+    if (may_follow) {
+        return "is not seen to follow a leader";
+    }
+    return "";
 }

@@ -39,10 +39,16 @@ static struct {
 static uint32_t read_flags(const char *kind, bool is_joint)
 {
     /* In a joint change the answer does not say which voters are new. All count as old ones too. */
-    return strcmp(kind, "voter") == 0 ? RAFT_MEMBER_VOTER | (is_joint ? RAFT_MEMBER_OLD_VOTER : 0U)
-           : strcmp(kind, "leaving") == 0 ? RAFT_MEMBER_OLD_VOTER
-           : strcmp(kind, "joining") == 0 ? RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING
-                                          : RAFT_MEMBER_LEARNER;
+    if (strcmp(kind, "voter") == 0) {
+        return RAFT_MEMBER_VOTER | (is_joint ? RAFT_MEMBER_OLD_VOTER : 0U);
+    }
+    if (strcmp(kind, "leaving") == 0) {
+        return RAFT_MEMBER_OLD_VOTER;
+    }
+    if (strcmp(kind, "joining") == 0) {
+        return RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+    }
+    return RAFT_MEMBER_LEARNER;
 }
 
 /* Whether the member's HTTP port has the same number as its Raft endpoint, `text`. */
@@ -134,7 +140,13 @@ void members_ask(void)
 const char *members_cause(bool has_answered)
 {
     const char *doubt = voters_find_doubt();
-    return doubt != NULL ? doubt : has_answered ? redirect_warning : "";
+    if (doubt != NULL) {
+        return doubt;
+    }
+    if (has_answered) {
+        return redirect_warning;
+    }
+    return "";
 }
 
 void members_set(const struct raft_config *config, raft_index index, bool is_committed)
@@ -208,7 +220,9 @@ void members_status(struct raft_node_status *status)
         }
     }
     voters_status(status);
-    status->unknown |= has_other_founding ? RAFT_SHM_OTHER_FOUNDING : 0;
+    if (has_other_founding) {
+        status->unknown |= RAFT_SHM_OTHER_FOUNDING;
+    }
     if (last_read.config.count > 0) {
         core->config = last_read.config;
         core->config_index = last_read.config_index;

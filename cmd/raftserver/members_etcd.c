@@ -108,7 +108,9 @@ static void on_member_list(void *context, struct raft_probe_answer *answer)
     for (size_t i = 0; i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
         bool is_learner = raft_json_bool(member, "isLearner", false);
-        voters += is_learner ? 0 : 1;
+        if (!is_learner) {
+            voters++;
+        }
         for (uint32_t k = 0; k < spec->nodes_count; k++) {
             if (raft_config_flags(&published.core.config, spec->nodes[k].id) != 0 &&
                 is_node(member, &spec->nodes[k], probes.reading.selves[k])) {

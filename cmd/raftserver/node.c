@@ -21,6 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -105,7 +106,9 @@ static char *drop_time_stamps(const char *lines)
                      &stamp, &stamp);
         lines += stamp;
         size_t length = strcspn(lines, "\n");
-        length += lines[length] != 0 ? 1 : 0;
+        if (lines[length] != 0) {
+            length++;
+        }
         end = copy_line(end, lines, length);
         lines += length;
     }
@@ -164,7 +167,9 @@ static bool await_others_if_leader(const struct raft_node *node)
     raft_node_status(node, &status);
     bool leads = adapter.lines.program != NULL && status.core.role == RAFT_ROLE_LEADER;
     while (leads && raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
-        seen = is_other_stopping() ? raft_clock_ms() : seen;
+        if (is_other_stopping()) {
+            seen = raft_clock_ms();
+        }
         server_wait(CHECK_MS);
         (void)lines_fill(&adapter.lines); /* only for the log */
     }
@@ -302,8 +307,10 @@ static void hide_lower_commit(struct raft_node_status *status)
         former = adapter.lines.program != NULL ? highest : 0;
     }
     ports = count;
-    highest = status->core.commit > highest ? status->core.commit : highest;
-    status->unknown |= status->core.commit < former ? RAFT_KNOWN_COMMIT : 0;
+    highest = MAX(highest, status->core.commit);
+    if (status->core.commit < former) {
+        status->unknown |= RAFT_KNOWN_COMMIT;
+    }
 }
 
 static void read_status(const struct raft_node *node, struct raft_node_status *status)

@@ -79,8 +79,12 @@ void probes_status(struct raft_node_status *status)
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         bool is_starting = reading->sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
                            adapter.lines.program != NULL;
-        status->unknown |= reading->sources[i].has_failed && !is_starting ? RAFT_SHM_SILENT : 0;
-        status->unknown |= reading->sources[i].has != 0 ? RAFT_SHM_ANSWERED : 0;
+        if (reading->sources[i].has_failed && !is_starting) {
+            status->unknown |= RAFT_SHM_SILENT;
+        }
+        if (reading->sources[i].has != 0) {
+            status->unknown |= RAFT_SHM_ANSWERED;
+        }
     }
 }
 
@@ -185,8 +189,12 @@ void probes_write_note(void)
         struct raft_json *probe = raft_json_add_object(list, NULL);
         struct raft_json *read = raft_json_add_object(probe, "read");
         bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
-        read_ms = is_request && run->read_ms < read_ms ? run->read_ms : read_ms;
-        cause = cause[0] != 0 ? cause : run->cause;
+        if (is_request && run->read_ms < read_ms) {
+            read_ms = run->read_ms;
+        }
+        if (cause[0] == 0) {
+            cause = run->cause;
+        }
         raft_json_add_count(probe, "line", probes.recipe.probes[i].line);
         raft_json_add_string(probe, "failure", source->has_failed ? run->failure : NULL);
         if (run->status != 0) {
@@ -292,7 +300,9 @@ static void follow_file(uint32_t index, bool is_first)
     (void)snprintf(run->failure, sizeof run->failure, "%s", strerror(errno));
     reading->sources[index].has_failed = got < 0;
     raft_file_close(&fd);
-    run->offset += got > 0 ? got : 0;
+    if (got > 0) {
+        run->offset += got;
+    }
     run->due_ms = raft_clock_ms() + (got == READ_BYTES ? 0 : QUICK_MS);
     read_lines(index, (struct raft_span){text, got > 0 ? (size_t)got : 0});
 }
@@ -309,7 +319,9 @@ static void update_cause(struct probe_run *run, const struct raft_probe_answer *
     const char *text = is_denied
                            ? "it denies its probe (HTTP 401 or 403): check http_token or headers"
                            : why_wrong;
-    text = text != NULL ? text : raft_json_string(json, "cause", members_cause(json != NULL));
+    if (text == NULL) {
+        text = raft_json_string(json, "cause", members_cause(json != NULL));
+    }
     char cause[sizeof run->cause];
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     (void)snprintf(probes.founding, sizeof probes.founding, "%s",
@@ -351,17 +363,26 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     uint32_t index = (uint32_t)(run - runs);
     uint64_t now = raft_clock_ms();
     bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
-    uint64_t pause = has_no_leader ? QUICK_MS : probes.has_wire_facts ? WIRE_MS : CALM_MS;
+    uint64_t pause = CALM_MS;
+    if (has_no_leader) {
+        pause = QUICK_MS;
+    } else if (probes.has_wire_facts) {
+        pause = WIRE_MS;
+    }
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
     const char *why_wrong = identity_check(index, answer);
     bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* "" = not confirmed yet */
     if (why_wrong != NULL) {
         save_answer(run, answer->text.bytes);
     }
-    answer->failure = why_wrong != NULL && !is_early ? why_wrong : answer->failure;
+    if (why_wrong != NULL && !is_early) {
+        answer->failure = why_wrong;
+    }
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
-        noted_ms = reading->sources[index].has_failed ? noted_ms : 0; /* Publishes a new failure. */
+        if (!reading->sources[index].has_failed) {
+            noted_ms = 0; /* Publishes a new failure. */
+        }
         run->read_ms = run->began_ms;
         reading->sources[index].has_failed = true;
         (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
@@ -370,7 +391,9 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
         save_answer(run, answer->text.bytes);
         /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
         pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
-        run->slow_ms = answer->is_success ? MIN(slow_pause, PROBE_MS) : run->slow_ms;
+        if (answer->is_success) {
+            run->slow_ms = MIN(slow_pause, PROBE_MS);
+        }
     } else {
         pause = is_early ? AGAIN_MS : 1; /* else a new leader, which must be read twice */
     }
@@ -380,7 +403,9 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     if (!is_early) {
         update_cause(run, answer, why_wrong);
     }
-    noted_ms = pause >= WIRE_MS ? 0 : noted_ms; /* A rare answer is published at once. */
+    if (pause >= WIRE_MS) {
+        noted_ms = 0; /* A rare answer is published at once. */
+    }
     run->is_asking = false;
     run->due_ms = now + pause;
     wait_for_confirmation(index, is_early);
@@ -472,7 +497,9 @@ enum raft_error probes_open(struct parts *parts)
             follow_file(i, true);
         }
     }
-    error = error == RAFT_OK ? clients_open(parts) : error;
+    if (error == RAFT_OK) {
+        error = clients_open(parts);
+    }
     probes.asker = error == RAFT_OK ? raft_probe_open() : NULL;
     if (probes.asker == NULL) {
         return error != RAFT_OK ? error

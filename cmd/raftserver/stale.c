@@ -25,10 +25,16 @@ static uint32_t find_leader_state(void)
     if (own == NULL || !raft_view_has_role(own, RAFT_ROLE_LEADER)) {
         return 0;
     }
-    return own->id == view.leader                ? RAFT_SHM_CHANGE_FOLLOWED
-           : own->stale_leader                   ? RAFT_SHM_CHANGE_STALE
-           : raft_view_has_unknown_voters(&view) ? RAFT_SHM_CHANGE_UNSURE
-                                                 : 0;
+    if (own->id == view.leader) {
+        return RAFT_SHM_CHANGE_FOLLOWED;
+    }
+    if (own->stale_leader) {
+        return RAFT_SHM_CHANGE_STALE;
+    }
+    if (raft_view_has_unknown_voters(&view)) {
+        return RAFT_SHM_CHANGE_UNSURE;
+    }
+    return 0;
 }
 
 void stale_check(const struct raft_node_status *told)

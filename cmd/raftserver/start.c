@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -57,7 +58,9 @@ static void launch_program(void *context)
 void server_note_missed(const char *key, const char *text)
 {
     struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
-    note = note != NULL ? note : raft_json_object();
+    if (note == NULL) {
+        note = raft_json_object();
+    }
     raft_json_add_string(note, key, raft_json_string(note, key, text)); /* An earlier text stays. */
     (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* An error is ignored. */
 }
@@ -91,7 +94,7 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .stepped = server_rest};
     for (uint32_t i = 0; i < parts->spec.nodes_count; i++) {
         uint32_t end = parts->spec.nodes[i].slot + 1;
-        options.slots_count = end > options.slots_count ? end : options.slots_count;
+        options.slots_count = MAX(options.slots_count, end);
     }
     if (raft_relay_open(&options, socket_calls, &server.relay) != RAFT_OK) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_EXISTS,
@@ -118,11 +121,13 @@ static enum raft_error await_port(char *why, size_t why_bytes)
             return server.is_removed ? RAFT_OK : RAFT_INVALID; /* A removal is reported later. */
         }
         if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
-            end = now + SETTLE_MS < end ? now + SETTLE_MS : end;
+            end = MIN(end, now + SETTLE_MS);
         }
         if (now >= checked + CHECK_MS) {
             checked = now;
-            last_active = raft_family_sleeps(pid, &work) ? last_active : now;
+            if (!raft_family_sleeps(pid, &work)) {
+                last_active = now;
+            }
         }
     }
     return RAFT_OK;

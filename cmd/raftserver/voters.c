@@ -143,9 +143,12 @@ void voters_report(void)
     }
     had_outside_voters = has_outside_voters(source);
     reported = nodes;
-    const char *names = has_list             ? source->values[RAFT_RECIPE_VOTERS]
-                        : had_outside_voters ? "some that raftctl does not run"
-                                             : "only nodes of this cluster";
+    const char *names = "only nodes of this cluster";
+    if (has_list) {
+        names = source->values[RAFT_RECIPE_VOTERS];
+    } else if (had_outside_voters) {
+        names = "some that raftctl does not run";
+    }
     char shown[RAFT_PROBE_VALUE_BYTES];
     char text[RAFT_SHM_TEXT];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);

@@ -53,7 +53,9 @@ static bool has_other_majority(void)
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (slot != adapter.slot && watch_find_node(slot) != 0) {
             nodes++;
-            answers += raft_shm_node_read(adapter.shm, slot, &other) && has_answer(other.unknown);
+            if (raft_shm_node_read(adapter.shm, slot, &other) && has_answer(other.unknown)) {
+                answers++;
+            }
         }
     }
     return answers > nodes / 2;
@@ -66,12 +68,16 @@ static void update_period(const struct raft_node_status *now, uint64_t read_ms,
 {
     bool leads = now->core.role == RAFT_ROLE_LEADER &&
                  (now->unknown & (RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM)) == 0;
-    led.gap_ms = may_be_restored ? raft_clock_ms() : led.gap_ms;
+    if (may_be_restored) {
+        led.gap_ms = raft_clock_ms();
+    }
     if (leads && (may_be_restored || !led.is_ongoing || led.term != now->core.term)) {
         led.term = now->core.term;
         led.from_ms = raft_clock_ms();
     }
-    led.until_ms = leads ? read_ms : led.until_ms;
+    if (leads) {
+        led.until_ms = read_ms;
+    }
     led.is_ongoing = leads;
 }
 
@@ -100,7 +106,9 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     }
     was_away = !has_answer(now->unknown);
     commit = has_commit ? now->core.commit : 0;
-    term = has_term ? now->core.term : term;
+    if (has_term) {
+        term = now->core.term;
+    }
 }
 
 /* Adds this node's period to `note`, and compares it with the notes of the other nodes. Reports two

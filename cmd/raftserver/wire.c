@@ -245,7 +245,9 @@ void wire_receive(const struct raft_packet *packet)
     bool is_open = link != NULL && !link->is_uploading && !awaits_head;
     bool is_old_proposal = is_open && is_proposal && packet->id <= link->proposal;
     if (bytes.bytes > 0 && is_open && !is_old_proposal && raft_relay_answer(connection, bytes)) {
-        link->proposal = is_proposal ? packet->id : link->proposal;
+        if (is_proposal) {
+            link->proposal = packet->id;
+        }
         give_to_facts(&message);
     }
     raft_program_message_finish(&message.common);
@@ -300,7 +302,9 @@ static void close_link(void *state)
 {
     raft_etcd_flow_finish(&((struct wire_link *)state)->flow);
     free(state);
-    wire.closed_ms = wire.closed_ms != 0 ? wire.closed_ms : raft_clock_ms();
+    if (wire.closed_ms == 0) {
+        wire.closed_ms = raft_clock_ms();
+    }
 }
 
 const struct raft_relay_decoder *wire_open(void)
@@ -411,7 +415,9 @@ void wire_poll(void)
         wire.differs_ms = 0;
         return;
     }
-    wire.differs_ms = wire.differs_ms != 0 ? wire.differs_ms : now;
+    if (wire.differs_ms == 0) {
+        wire.differs_ms = now;
+    }
     uint64_t sure_ms = wire.differs_ms + overrule_delay_ms(&probed);
     if (now < sure_ms) {
         raft_probe_wake(probes.asker, (uint32_t)(sure_ms - now));

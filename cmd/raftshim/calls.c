@@ -259,9 +259,15 @@ static void on_call(int signal, siginfo_t *info, void *context)
     }
     count_call();
     long result = thread_call(number, a, context);
-    result = result != NOT_OURS ? result : file_call(number, a);
-    result = result != NOT_OURS ? result : machine_call(number, a);
-    result = result != NOT_OURS ? result : refused_call(number, a);
+    if (result == NOT_OURS) {
+        result = file_call(number, a);
+    }
+    if (result == NOT_OURS) {
+        result = machine_call(number, a);
+    }
+    if (result == NOT_OURS) {
+        result = refused_call(number, a);
+    }
     r[REG_RAX] = result != NOT_OURS ? result : path_call(number, a);
 }
 
@@ -275,7 +281,15 @@ static void answer_cpuid(greg_t *r)
     __cpuid_count(leaf, (unsigned)r[REG_RCX], out[0], out[1], out[2], out[3]);
     REAL(arch_prctl, ARCH_SET_CPUID, 0);
     r[REG_RAX] = out[0];
-    r[REG_RBX] = out[1] & (leaf == 1 ? 0xffffffU : leaf == 7 ? ~(unsigned)bit_RDSEED : ~0U);
+    unsigned kept_bits;
+    if (leaf == 1) {
+        kept_bits = 0xffffffU;
+    } else if (leaf == 7) {
+        kept_bits = ~(unsigned)bit_RDSEED;
+    } else {
+        kept_bits = ~0U;
+    }
+    r[REG_RBX] = out[1] & kept_bits;
     r[REG_RCX] = out[2] & (leaf == 1 ? ~(unsigned)bit_RDRND : ~0U);
     r[REG_RDX] = leaf == 0xb || leaf == 0x1f ? 0 : out[3];
 }
@@ -291,7 +305,9 @@ static void on_fault(int signal, siginfo_t *info, void *context)
         count_call();
         r[REG_RAX] = (uint32_t)(epoch + now);
         r[REG_RDX] = (epoch + now) >> 32;
-        r[REG_RCX] = is_rdtscp ? 0 : r[REG_RCX];
+        if (is_rdtscp) {
+            r[REG_RCX] = 0;
+        }
         r[REG_RIP] += is_rdtscp ? 3 : 2;
     } else if (traps_cpuid && skip_prefix(code, "\x0f\xa2") != NULL) { /* cpuid */
         answer_cpuid(r);
@@ -314,10 +330,13 @@ void calls_begin(void)
 {
     const int signals[] = {SIGSYS, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGQUIT};
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
-        struct shim_action ours = {signals[i] == SIGSYS    ? on_call
-                                   : signals[i] == SIGQUIT ? on_quit
-                                                           : on_fault,
-                                   SA_SIGINFO | SA_ONSTACK | SA_NODEFER | HAS_RESTORER,
+        void (*handler)(int, siginfo_t *, void *) = on_fault;
+        if (signals[i] == SIGSYS) {
+            handler = on_call;
+        } else if (signals[i] == SIGQUIT) {
+            handler = on_quit;
+        }
+        struct shim_action ours = {handler, SA_SIGINFO | SA_ONSTACK | SA_NODEFER | HAS_RESTORER,
                                    signal_return, 0};
         REAL(rt_sigaction, signals[i], &ours, 0, MASK_BYTES);
     }

@@ -198,9 +198,13 @@ void yield_to_driver(long due)
     if (channel->must_end) {
         REAL(exit_group, 0);
     }
-    now = channel->now > now ? channel->now : now;
+    if (channel->now > now) {
+        now = channel->now;
+    }
     horizon = channel->horizon;
-    last_line = channel->input_bytes > 0 || had_line ? now : last_line;
+    if (channel->input_bytes > 0 || had_line) {
+        last_line = now;
+    }
     add_input(channel->input, channel->input_bytes);
     if (channel->wants_stacks) { /* A thread must wake up: its next call runs the handler. */
         begin_last_turn();
@@ -235,7 +239,9 @@ void write_output(bool is_stderr, const char *from, long bytes)
         output_bytes += sizeof head + head.bytes;
         long lines = 0;
         for (uint32_t i = 0; i < head.bytes; i++) {
-            lines += from[i] == '\n';
+            if (from[i] == '\n') {
+                lines++;
+            }
         }
         has_line = has_line || (lines > 0 && !is_stderr);
         channel->calls_left -= lines + head.bytes / 256; /* This limits the output of a run. */

@@ -154,7 +154,9 @@ static long append_to_stream(struct shim_file *f, const char *from, long bytes)
         end_life(RAFT_VIRTUAL_LIMIT, STREAM_BYTES, "unread bytes in stdin or a pipe");
     }
     if (bytes > 0) {
-        f->data = f->data != NULL ? f->data : allocate(STREAM_BYTES);
+        if (f->data == NULL) {
+            f->data = allocate(STREAM_BYTES);
+        }
         memcpy(f->data + f->tail, from, (size_t)bytes);
         f->tail += bytes;
         note_change(f);
@@ -179,7 +181,9 @@ static int events_of(struct shim_file *f, long *until)
         f->changes++;
         f->due = f->interval > 0 ? f->due + times * f->interval : NEVER;
     }
-    *until = f->due < *until ? f->due : *until;
+    if (f->due < *until) {
+        *until = f->due;
+    }
     bool can_write = (f->peer != NULL && !f->peer->has_ended) || f->kind == STDOUT ||
                      f->kind == STDERR || f->kind == EVENTFD;
     int at_end = (f->is_socket ? POLLIN | POLLRDHUP : 0) | (can_write ? 0 : POLLHUP);
@@ -206,9 +210,13 @@ static long read_file(struct shim_file *f, void *to, long bytes, int flags)
         f->count -= count;
         return sizeof count;
     }
-    bytes = bytes < f->tail - f->head ? bytes : f->tail - f->head;
+    if (bytes >= f->tail - f->head) {
+        bytes = f->tail - f->head;
+    }
     memcpy(to, f->data + f->head, (size_t)bytes);
-    f->head += (flags & MSG_PEEK) == 0 ? bytes : 0;
+    if ((flags & MSG_PEEK) == 0) {
+        f->head += bytes;
+    }
     if (f->head == f->tail) {
         f->head = f->tail = 0;
     }
@@ -262,7 +270,9 @@ static long poll_files(struct pollfd *list, int count, long deadline)
         for (struct pollfd *p = list; p < list + count; p++) {
             int events = p->fd < 0 ? 0 : events_of(find_file(p->fd), &until);
             p->revents = (short)(events & (p->events | POLLHUP));
-            ready += p->revents != 0;
+            if (p->revents != 0) {
+                ready++;
+            }
         }
         if (ready > 0 || now >= deadline) {
             return ready > 0 ? ready : note_empty_poll(0);
@@ -291,7 +301,13 @@ static long select_files(const union shim_word *a, long deadline)
         return -EINTR;
     }
     for (const struct pollfd *p = list; p < list + count; p++) {
-        fd_set *set = a[p->events == events[1] ? 1 : p->events == events[2] ? 2 : 3].p;
+        int argument = 3;
+        if (p->events == events[1]) {
+            argument = 1;
+        } else if (p->events == events[2]) {
+            argument = 2;
+        }
+        fd_set *set = a[argument].p;
         if ((p->revents & p->events) != 0) {
             ready++;
         } else if (set != NULL) {
@@ -332,7 +348,9 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
     if (change == EPOLL_CTL_DEL) {
         *w = *--watches_end;
     } else {
-        watches_end += exists ? 0 : 1;
+        if (!exists) {
+            watches_end++;
+        }
         *w = (struct shim_watch){epoll, find_file(fd), fd, *event, .seen = -1};
     }
     wake_file_waiters();
@@ -381,7 +399,9 @@ static long set_timer(struct shim_file *f, int flags, struct itimerspec timer, v
     get_timer(f, old);
     f->count = 0;
     f->interval = deadline_of(&timer.it_interval, false, 0) - now;
-    f->interval = f->interval < NEVER / 4 ? f->interval : NEVER / 4; /* It is added to `due`. */
+    if (f->interval >= NEVER / 4) {
+        f->interval = NEVER / 4; /* It is added to `due`. */
+    }
     f->due = is_on ? deadline_of(&timer.it_value, flags & TFD_TIMER_ABSTIME, f->clock) : NEVER;
     wake_file_waiters();
     return 0;

@@ -54,7 +54,9 @@ static void load_elf(const char *path, struct shim_image *image)
                     head.e_machine == EM_X86_64 && head.e_phnum <= SEGMENTS &&
                     REAL(pread64, fd, segments, head.e_phnum * sizeof *segments, head.e_phoff) > 0;
     for (const Elf64_Phdr *p = segments; p < segments + SEGMENTS; p++) {
-        end = p->p_type == PT_LOAD ? (long)(p->p_vaddr + p->p_memsz) : end;
+        if (p->p_type == PT_LOAD) {
+            end = (long)(p->p_vaddr + p->p_memsz);
+        }
     }
     image->base = head.e_type == ET_DYN ? next_address(end) : 0;
     image->entry = image->base + (long)head.e_entry;
@@ -87,10 +89,14 @@ static long copy_vdso(const Elf64_Ehdr *real)
         size_t count = s->sh_type == SHT_DYNSYM ? s->sh_size / sizeof *symbol : 0;
         for (; count > 0; count--, symbol++) {
             const char *name = copy + sections[s->sh_link].sh_offset + symbol->st_name;
-            long ours = strcmp(name, "__vdso_clock_gettime") == 0  ? (long)read_clock
-                        : strcmp(name, "__vdso_gettimeofday") == 0 ? (long)read_timeofday
-                        : strcmp(name, "__vdso_time") == 0         ? (long)read_seconds
-                                                                   : 0;
+            long ours = 0;
+            if (strcmp(name, "__vdso_clock_gettime") == 0) {
+                ours = (long)read_clock;
+            } else if (strcmp(name, "__vdso_gettimeofday") == 0) {
+                ours = (long)read_timeofday;
+            } else if (strcmp(name, "__vdso_time") == 0) {
+                ours = (long)read_seconds;
+            }
             if (ours != 0) {
                 symbol->st_value = (Elf64_Addr)(ours - (long)copy);
             } else if (ELF64_ST_TYPE(symbol->st_info) == STT_FUNC) {

@@ -187,7 +187,9 @@ static char *replace_folder(char *path, const char *old, const char *new, char t
 /* Copies a text to the program. room[0] is the address of its buffer, room[1] the size. */
 static long copy_to_buffer(const char *text, size_t bytes, const union shim_word *room)
 {
-    bytes = bytes < room[1].bytes ? bytes : room[1].bytes;
+    if (bytes >= room[1].bytes) {
+        bytes = room[1].bytes;
+    }
     memcpy(room[0].p, text, bytes);
     return (long)bytes;
 }
@@ -199,7 +201,13 @@ static long emulate_getcwd(const union shim_word *a)
     long result = REAL(getcwd, real, sizeof real);
     const char *shown = replace_folder(real, folder, RAFT_VIRTUAL_FOLDER, buffer);
     size_t bytes = strlen(shown) + 1;
-    return result < 0 ? result : bytes > a[1].bytes ? -ERANGE : copy_to_buffer(shown, bytes, a);
+    if (result < 0) {
+        return result;
+    }
+    if (bytes > a[1].bytes) {
+        return -ERANGE;
+    }
+    return copy_to_buffer(shown, bytes, a);
 }
 
 /* Emulates readlink(). A link holds the real path of the folder, so that the kernel can follow it.
@@ -273,7 +281,13 @@ static bool is_outside(const char *real)
 /* Returns the flags of open() that fit the use of the path in `a`. */
 static int flags_of(const union shim_word *a, enum path_use use)
 {
-    return use == OPENS ? a[1].i : use == WRITES_NAME ? O_NOFOLLOW : 0;
+    if (use == OPENS) {
+        return a[1].i;
+    }
+    if (use == WRITES_NAME) {
+        return O_NOFOLLOW;
+    }
+    return 0;
 }
 
 static bool is_write(const union shim_word *a, enum path_use use)
@@ -298,7 +312,12 @@ static long confine_path(long number, union shim_word *a, enum path_use use, int
         return NOT_OURS;
     }
     /* A write must lead into the folder. A read counts as inside if its path begins there. */
-    const char *checked = writes ? a->p : *path == '/' ? folder : ".";
+    const char *checked = ".";
+    if (writes) {
+        checked = a->p;
+    } else if (*path == '/') {
+        checked = folder;
+    }
     follow_path(at, checked, (flags & (O_NOFOLLOW | O_EXCL)) != 0 ? O_NOFOLLOW : 0, real);
     bool is_inside = !is_outside(real);
     bool opens_null = (use == OPENS || number == SYS_creat) && strcmp(real, "/dev/null") == 0;
@@ -388,7 +407,9 @@ static void fix_stat(struct stat *about)
 {
     about->st_mtim = (struct timespec){fixed_date(about->st_mode, about->st_mtim.tv_sec), 0};
     about->st_atim = about->st_ctim = about->st_mtim;
-    about->st_size = S_ISDIR(about->st_mode) ? PAGE : about->st_size;
+    if (S_ISDIR(about->st_mode)) {
+        about->st_size = PAGE;
+    }
 }
 
 long path_call(long number, union shim_word *a)
@@ -428,7 +449,9 @@ long path_call(long number, union shim_word *a)
         long date = fixed_date(about->stx_mode, about->stx_mtime.tv_sec);
         about->stx_mtime = (struct statx_timestamp){.tv_sec = date};
         about->stx_atime = about->stx_ctime = about->stx_btime = about->stx_mtime;
-        about->stx_size = S_ISDIR(about->stx_mode) ? PAGE : about->stx_size;
+        if (S_ISDIR(about->stx_mode)) {
+            about->stx_size = PAGE;
+        }
     }
     return 0;
 }

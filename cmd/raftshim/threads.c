@@ -48,7 +48,9 @@ static struct shim_thread *choose_thread(long *due)
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
         if (t->state == READY || (t->state != FREE && t->deadline <= now)) {
             ready++; /* The nth one is chosen with the odds 1/n, so all have the same chance. */
-            chosen = ready == 1 || next_random(&thread_random) % ready == 0 ? t : chosen;
+            if (ready == 1 || next_random(&thread_random) % ready == 0) {
+                chosen = t;
+            }
         } else if (t->state != FREE && t->deadline < *due) {
             *due = t->deadline;
         }
@@ -120,7 +122,9 @@ void interrupt(int tid)
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
         if (t->tid == tid) {
             t->is_interrupted = true;
-            t->state = t->state == ON_FILES ? READY : t->state;
+            if (t->state == ON_FILES) {
+                t->state = READY;
+            }
         }
     }
 }
@@ -130,7 +134,9 @@ void interrupt_any(void)
 {
     struct shim_thread *chosen = NULL;
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
-        chosen = t->state == ON_FUTEX || (chosen == NULL && t->state != FREE) ? t : chosen;
+        if (t->state == ON_FUTEX || (chosen == NULL && t->state != FREE)) {
+            chosen = t;
+        }
     }
     if (chosen != NULL) {
         chosen->is_interrupted = true;
@@ -144,7 +150,11 @@ void interrupt_any(void)
 long note_empty_poll(long result)
 {
     long ns = (now - last_line) / SILENCE_PARTS;
-    ns = ns < POLL_NS_MIN ? POLL_NS_MIN : ns > POLL_NS_MAX ? POLL_NS_MAX : ns;
+    if (ns < POLL_NS_MIN) {
+        ns = POLL_NS_MIN;
+    } else if (ns > POLL_NS_MAX) {
+        ns = POLL_NS_MAX;
+    }
     if (++current->empty_polls > EMPTY_POLLS && !block(ON_FILES, now + ns)) {
         current->empty_polls = EMPTY_POLLS; /* Nothing came: the next empty poll sleeps too. */
     }
@@ -163,7 +173,9 @@ static long yield(void)
 void wake_file_waiters(void)
 {
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
-        t->state = t->state == ON_FILES ? READY : t->state;
+        if (t->state == ON_FILES) {
+            t->state = READY;
+        }
     }
 }
 
@@ -181,7 +193,9 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
             end_life(RAFT_VIRTUAL_LIMIT, THREADS, "threads");
         }
     }
-    last_thread = t > last_thread ? t : last_thread;
+    if (t > last_thread) {
+        last_thread = t;
+    }
     char *stack = t->signal_stack != NULL ? t->signal_stack : allocate(SIGNAL_STACK);
     char *frame = (char *)context - sizeof(void *); /* It begins with signal_return. */
     char *new_frame = stack + (frame - current->signal_stack);

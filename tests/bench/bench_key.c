@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -174,7 +175,7 @@ int main(int count, char **arguments)
     }
     uint32_t window = (uint32_t)strtoul(arguments[3], NULL, 10);
     uint32_t rounds = (uint32_t)strtoul(arguments[4], NULL, 10);
-    rounds = rounds < ROUNDS_MAX ? rounds : ROUNDS_MAX;
+    rounds = MIN(rounds, ROUNDS_MAX);
     command_bytes = raft_kv_encode(&put, command, sizeof command);
     start(&clusters[0], arguments[1], arguments[2], NULL);
     start(&clusters[1], arguments[1], arguments[2], key);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/assert.h"
@@ -58,7 +59,7 @@ static void run_round(struct raft_seal *seals[2], size_t bytes, struct costs *co
     struct raft_datagram_header read;
     struct raft_seal_verdict verdict;
     uint32_t count = ROUND_BYTES / (uint32_t)bytes;
-    count = count < COUNT_MAX ? count : COUNT_MAX;
+    count = MIN(count, COUNT_MAX);
     for (uint32_t i = 0; i < count; i++) {
         sent[i] = (struct raft_span){buffer + i * (bytes + RAFT_SEAL_BYTES), 0};
         raft_datagram_head(&header, bytes - RAFT_HEADER_BYTES,
@@ -72,8 +73,9 @@ static void run_round(struct raft_seal *seals[2], size_t bytes, struct costs *co
     double middle = read_clock();
     for (uint32_t i = 0; i < count; i++) {
         enum raft_drop drop = raft_sealed_open(seals[1], &sent[i], &read);
-        drop =
-            drop == RAFT_DROP_COUNT ? raft_sealed_verify(seals[1], sent[i], &read, &verdict) : drop;
+        if (drop == RAFT_DROP_COUNT) {
+            drop = raft_sealed_verify(seals[1], sent[i], &read, &verdict);
+        }
         ASSERT(drop == RAFT_DROP_COUNT && sent[i].bytes == bytes);
     }
     costs->complete[round] = (middle - begin) / count;

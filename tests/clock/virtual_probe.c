@@ -127,7 +127,9 @@ static void print_file(int fd)
 /* wanted: a result, or a negative errno. */
 static void expect(const char *call, long result, long wanted)
 {
-    result = result == -1 ? -errno : result;
+    if (result == -1) {
+        result = -errno;
+    }
     if (result != wanted) {
         printf("%s: %ld, not %ld\n", call, result, wanted);
     }
@@ -380,7 +382,13 @@ static void call(const char *text)
     for (int i = 0; i < 6 && word != NULL; i++, word = strtok_r(NULL, " ", &rest)) {
         char *end = NULL;
         long number = strtol(word, &end, 0);
-        a[i] = *end == 0 ? number : *word == '@' ? open(word + 1, O_RDONLY) : (long)word;
+        if (*end == 0) {
+            a[i] = number;
+        } else if (*word == '@') {
+            a[i] = open(word + 1, O_RDONLY);
+        } else {
+            a[i] = (long)word;
+        }
     }
     puts(syscall(a[0], a[1], a[2], a[3], a[4], a[5]) < 0 ? "failed" : "done");
 }

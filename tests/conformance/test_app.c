@@ -58,9 +58,13 @@ static size_t make_queue(uint64_t step, uint8_t *bytes, size_t bytes_max)
     int topic_bytes = snprintf(topic, sizeof topic, "t%u", (unsigned)(step % 7));
     int message_bytes = snprintf(message, sizeof message, "message %u", (unsigned)step);
     struct raft_queue_command command = {.topic = {topic, (size_t)topic_bytes}};
-    command.op = step % 4 == 0   ? RAFT_QUEUE_CREATE
-                 : step % 4 == 3 ? RAFT_QUEUE_GET
-                                 : RAFT_QUEUE_PUT;
+    if (step % 4 == 0) {
+        command.op = RAFT_QUEUE_CREATE;
+    } else if (step % 4 == 3) {
+        command.op = RAFT_QUEUE_GET;
+    } else {
+        command.op = RAFT_QUEUE_PUT;
+    }
     if (command.op == RAFT_QUEUE_PUT) {
         command.message = (struct raft_span){message, step % 5 == 0 ? 0 : (size_t)message_bytes};
     }

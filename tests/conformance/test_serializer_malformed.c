@@ -112,7 +112,9 @@ static void random_bytes_are_safe(void **state)
         size_t count = 1 + (size_t)raft_random_below(&random, 8);
         for (size_t i = from; i < from + count && i < sizeof body; i++) {
             body[i] = (uint8_t)raft_random_next(&random);
-            bytes = i >= bytes ? i + 1 : bytes;
+            if (i >= bytes) {
+                bytes = i + 1;
+            }
         }
         check_hostile(kind, body, bytes);
     }

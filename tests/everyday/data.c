@@ -108,9 +108,13 @@ static bool decode_kv(struct raft_history_operation *operation, struct raft_span
     uint8_t status = result.bytes > 0 ? *(const uint8_t *)result.data : RAFT_KV_BAD;
     bool has_value = status == RAFT_KV_MISMATCH ||
                      (status == RAFT_KV_OK && operation->action == RAFT_HISTORY_GET);
-    operation->status = status == RAFT_KV_OK          ? RAFT_HISTORY_OK
-                        : status == RAFT_KV_NOT_FOUND ? RAFT_HISTORY_ABSENT
-                                                      : RAFT_HISTORY_MISMATCH;
+    if (status == RAFT_KV_OK) {
+        operation->status = RAFT_HISTORY_OK;
+    } else if (status == RAFT_KV_NOT_FOUND) {
+        operation->status = RAFT_HISTORY_ABSENT;
+    } else {
+        operation->status = RAFT_HISTORY_MISMATCH;
+    }
     operation->result = has_value ? data_read_value(rest_of(result)) : 0;
     return status < RAFT_KV_BAD && (!has_value || operation->result != 0);
 }
@@ -161,11 +165,13 @@ static void draw_bank(struct raft_history_operation *operation, uint32_t add_per
 
 static size_t encode_bank(const struct raft_history_operation *operation, uint8_t *command)
 {
-    const struct raft_bank_command words = {
-        .op = operation->action == RAFT_HISTORY_QUERY    ? RAFT_BANK_QUERY
-              : operation->action == RAFT_HISTORY_CREDIT ? RAFT_BANK_CREDIT
-                                                         : RAFT_BANK_DEBIT,
-        .amount = (int64_t)operation->argument};
+    enum raft_bank_op op = RAFT_BANK_DEBIT;
+    if (operation->action == RAFT_HISTORY_QUERY) {
+        op = RAFT_BANK_QUERY;
+    } else if (operation->action == RAFT_HISTORY_CREDIT) {
+        op = RAFT_BANK_CREDIT;
+    }
+    const struct raft_bank_command words = {.op = op, .amount = (int64_t)operation->argument};
     return raft_bank_encode(&words, command, DATA_COMMAND_BYTES_MAX);
 }
 

@@ -7,6 +7,8 @@
  */
 #include "base/hash.h"
 
+#include <sys/param.h>
+
 #include "explore.h"
 
 enum { RENAMINGS_MAX = 6 };
@@ -264,7 +266,7 @@ uint64_t ex_hash(const struct ex *ex)
     uint64_t least = UINT64_MAX;
     for (uint32_t i = 0; i < count; i++) {
         uint64_t hash = hash_renamed(ex, &namings[i]);
-        least = hash < least ? hash : least;
+        least = MIN(least, hash);
     }
     return least;
 }

@@ -57,6 +57,12 @@ static bool explore(const struct ex_bound *bound)
     struct ex_result result;
     clock_gettime(CLOCK_MONOTONIC, &start);
     bool is_sound = ex_search(bound, &result);
+    const char *outcome = "not complete";
+    if (!is_sound) {
+        outcome = "BROKEN";
+    } else if (result.complete) {
+        outcome = "complete";
+    }
     printf("%-15s %u nodes, timeouts %u, heartbeats %u, commands %u, copies %u, crashes %u, disks "
            "%s%s%s: %llu states, %llu actions, depth %u, %.1f s, %s\n",
            bound->name, (unsigned)bound->nodes, (unsigned)bound->budget.timeouts,
@@ -65,9 +71,7 @@ static bool explore(const struct ex_bound *bound)
            bound->slow_disks ? "slow" : "quick", bound->pre_vote ? ", pre-vote" : "",
            bound->single ? ", single entries" : "", (unsigned long long)result.states,
            (unsigned long long)result.actions, (unsigned)result.depth, seconds_since(&start),
-           !is_sound         ? "BROKEN"
-           : result.complete ? "complete"
-                             : "not complete");
+           outcome);
     fflush(stdout);
     return is_sound && result.complete;
 }
@@ -119,9 +123,12 @@ static bool read_bound(struct ex_bound *bound, int count, char **words)
 int main(int argc, char **argv)
 {
     struct ex_bound own = {.name = "own", .nodes = 3};
-    size_t count = argc == 2 && strcmp(argv[1], "short") == 0  ? SHORT_COUNT
-                   : argc == 2 && strcmp(argv[1], "long") == 0 ? BOUNDS_COUNT
-                                                               : 0;
+    size_t count = 0;
+    if (argc == 2 && strcmp(argv[1], "short") == 0) {
+        count = SHORT_COUNT;
+    } else if (argc == 2 && strcmp(argv[1], "long") == 0) {
+        count = BOUNDS_COUNT;
+    }
     bool is_good = true;
     if (count == 0 && !read_bound(&own, argc - 1, argv + 1)) {
         fprintf(stderr, "usage: explore short | long | nodes=N [timeouts=N] [heartbeats=N] "

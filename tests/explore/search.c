@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explore.h"
 
@@ -58,7 +59,9 @@ static void make_room(struct seen *seen, uint64_t size)
 static bool note_state(struct seen *seen, uint64_t hash)
 {
     uint64_t *place;
-    hash = hash == 0 ? 1 : hash;
+    if (hash == 0) {
+        hash = 1;
+    }
     if (seen->count * 4 >= seen->size * 3) {
         make_room(seen, seen->size == 0 ? UINT64_C(1) << 16 : 2 * seen->size);
     }
@@ -171,7 +174,7 @@ static void walk(struct search *search, struct ex_result *result)
         }
         try_next(search, frame);
         result->actions++;
-        result->depth = search->depth > result->depth ? search->depth : result->depth;
+        result->depth = MAX(result->depth, search->depth);
         if (search->ex.broken != NULL) {
             print_path(search);
             return;

@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "raft/config.h"
 
@@ -33,7 +34,9 @@ static const struct raft *core_of(const struct ex *ex, raft_id id)
 
 static void fail_bound(struct ex *ex, const char *what)
 {
-    ex->broken = ex->broken == NULL ? what : ex->broken;
+    if (ex->broken == NULL) {
+        ex->broken = what;
+    }
 }
 
 static struct raft_limits small_limits(void)
@@ -227,7 +230,7 @@ static void finish_write(struct ex *ex, struct ex_member *m)
         memcpy(disk->log.terms + w.first, w.terms, w.count);
         disk->log.last = (uint8_t)(w.first + w.count - 1);
     }
-    disk->commit = w.commit > disk->commit ? w.commit : disk->commit;
+    disk->commit = MAX(disk->commit, w.commit);
     memset(disk->log.terms + disk->log.last + 1, 0, (size_t)EX_LOG_MAX - disk->log.last);
     m->done = w.seq;
 }

@@ -53,9 +53,12 @@ static void check_plain(const struct raft_http_reader *reader)
     raft_http_text_add(&plain, head, (size_t)printed);
     for (size_t at = 0, separator = 0; at < reader->headers.bytes; at++) {
         bool is_end = reader->headers.data[at] == '\0';
-        const char *text = !is_end                ? &reader->headers.data[at]
-                           : separator++ % 2 == 0 ? ": "
-                                                  : "\r\n";
+        const char *text = "\r\n";
+        if (!is_end) {
+            text = &reader->headers.data[at];
+        } else if (separator++ % 2 == 0) {
+            text = ": ";
+        }
         raft_http_text_add(&plain, text, is_end ? 2 : 1);
     }
     raft_http_text_add(&plain, "\r\n", 2);

@@ -173,7 +173,9 @@ static struct raft_limits choose_limits(bool tight)
     limits.trail_runs_max = tight ? 4 : 16;
     limits.persists_max = tight ? 1 : 8;
     limits.inflight_max = tight ? 1 : 4;
-    limits.batch_max = tight ? 3 : limits.batch_max;
+    if (tight) {
+        limits.batch_max = 3;
+    }
     limits.configs_max = tight ? 2 : 4;
     limits.reads_max = tight ? 1 : 4;
     return limits;

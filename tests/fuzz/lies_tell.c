@@ -19,7 +19,9 @@ static void lie_of_append(struct liar *liar, struct raft_message *message)
     for (uint32_t i = 0; i < append->count; i++) {
         uint8_t kind = take(liar);
         struct raft_entry *entry = &liar->entries[i];
-        term = (kind & 8) != 0 ? pick_term(liar) : term;
+        if ((kind & 8) != 0) {
+            term = pick_term(liar);
+        }
         *entry = (struct raft_entry){.index = append->prev_index + 1 + i,
                                      .term = term,
                                      .type = (enum raft_entry_type)(1 + kind % 3),

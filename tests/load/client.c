@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum {
     REQUEST_BYTES = 36 * 1024,
@@ -97,7 +98,7 @@ static enum record_outcome send_until_known(struct client *client, const struct 
                   (result == LINK_BROKEN && client->is_plain);
         if (answer->index != 0) {
             outcome = RECORD_OK;
-            client->known = answer->index > client->known ? answer->index : client->known;
+            client->known = MAX(client->known, answer->index);
         } else {
             follow(client, answer->leader);
         }

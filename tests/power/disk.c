@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -59,7 +60,7 @@ void power_disk_free(struct power_disk *disk)
 static void make_size(struct file *file, size_t size)
 {
     file->bytes = raft_array_reserve(file->bytes, &file->room, size, 1);
-    file->size = file->size > size ? file->size : size;
+    file->size = MAX(file->size, size);
 }
 
 /* Applies a write completely, or each of its sectors with a probability of one half. */

@@ -225,9 +225,13 @@ int main(int count, char **arguments)
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     make_directories();
-    bool is_fine = is_short ? run_short()
-                            : run_cuts(strtoull(arguments[2], NULL, 10),
-                                       count > 3 ? strtoull(arguments[3], NULL, 10) : 1) == 0;
+    bool is_fine;
+    if (is_short) {
+        is_fine = run_short();
+    } else {
+        is_fine = run_cuts(strtoull(arguments[2], NULL, 10),
+                           count > 3 ? strtoull(arguments[3], NULL, 10) : 1) == 0;
+    }
     remove_directories();
     return is_fine ? 0 : 1;
 }

@@ -50,7 +50,13 @@ static raft_term read_term(uint32_t mark)
 static uint32_t measure_entry(uint32_t mark)
 {
     uint32_t luck = mark % 64;
-    return luck == 0 ? 20000 : luck < 8 ? 3000 + mark % 5000 : mark % 200;
+    if (luck == 0) {
+        return 20000;
+    }
+    if (luck < 8) {
+        return 3000 + mark % 5000;
+    }
+    return mark % 200;
 }
 
 static void fill_bytes(uint8_t *to, size_t bytes, uint64_t seed)
@@ -223,7 +229,9 @@ struct power_script *power_script_run(const char *directory, uint64_t seed, uint
     raft_random_seed(&random, seed);
     /* With an even seed, the log makes its journal after some writes. */
     enum raft_error error = seed % 2 == 1 ? raft_journal_create(directory, JOURNAL_BYTES) : RAFT_OK;
-    error = error == RAFT_OK ? open_log(directory, true, &log, &state) : error;
+    if (error == RAFT_OK) {
+        error = open_log(directory, true, &log, &state);
+    }
     power_record_acknowledge(0);
     while (error == RAFT_OK && script->steps < steps) {
         struct model *model = &script->models[++script->steps];

@@ -159,7 +159,9 @@ static const char *check_silence(const struct raft_recording *recording)
         memset(left, 0, sizeof left);
         of = recording;
     }
-    left[fact->node] = fact->kind == RAFT_FACT_LEAVE ? ms : left[fact->node];
+    if (fact->kind == RAFT_FACT_LEAVE) {
+        left[fact->node] = ms;
+    }
     REQUIRE(fact->kind != RAFT_FACT_ASK || left[fact->node] == 0 ||
             fact->number <= (ms - left[fact->node] + 1) * 3 / 2);
     return NULL;
@@ -171,8 +173,12 @@ bool check_sentence(const struct raft_recording *recording, const struct raft_de
     const struct raft_scene *scene = &recording->past;
     const struct raft_fact *first = &recording->facts.list[0];
     const char *wrong = check_claim(scene, first, &tell->why);
-    wrong = wrong == NULL ? check_silence(recording) : wrong;
-    wrong = wrong == NULL && world != NULL ? check_commit(first, &tell->why, world) : wrong;
+    if (wrong == NULL) {
+        wrong = check_silence(recording);
+    }
+    if (wrong == NULL && world != NULL) {
+        wrong = check_commit(first, &tell->why, world);
+    }
     for (uint32_t i = 0; i < recording->facts.count && wrong == NULL && first->node != 0; i++) {
         wrong = check_other(scene, first, find(scene, recording->facts.list[i].node), tell);
     }

@@ -48,10 +48,15 @@ static bool compare_node(const struct raft_player *player, const struct raft_sce
     struct raft_node_status is;
     const struct raft_chain *chain = &process->facts->chain;
     raft_node_status(process->node, &is);
-    enum raft_scene_role role = is.core.role == RAFT_ROLE_LEADER      ? RAFT_SCENE_LEADER
-                                : is.core.role == RAFT_ROLE_CANDIDATE ? RAFT_SCENE_CANDIDATE
-                                                                      : RAFT_SCENE_FOLLOWER;
-    role = process->paused ? RAFT_SCENE_PAUSED : role;
+    enum raft_scene_role role = RAFT_SCENE_FOLLOWER;
+    if (is.core.role == RAFT_ROLE_LEADER) {
+        role = RAFT_SCENE_LEADER;
+    } else if (is.core.role == RAFT_ROLE_CANDIDATE) {
+        role = RAFT_SCENE_CANDIDATE;
+    }
+    if (process->paused) {
+        role = RAFT_SCENE_PAUSED;
+    }
     bool is_same = true;
     if (told->role != role) {
         is_same = report(player, told->id, "role", told->role, role);

@@ -48,8 +48,12 @@ static inline int make_http_world(uint32_t voters_count, const struct raft_http_
     http.endpoint = http_place;
     http.peers = &http_place;
     http.peers_count = 1;
-    http.app = http.app != NULL ? http.app : "kv";
-    http.answer_ms = http.answer_ms != 0 ? http.answer_ms : PATIENCE_S * 1000;
+    if (http.app == NULL) {
+        http.app = "kv";
+    }
+    if (http.answer_ms == 0) {
+        http.answer_ms = PATIENCE_S * 1000;
+    }
     return make_world_of(voters_count);
 }
 

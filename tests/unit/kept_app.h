@@ -131,7 +131,9 @@ static inline void kept_stored(struct raft_app *app, raft_index index)
     if (at > 0) {
         memmove(self->results.data, self->results.data + at, self->results.bytes);
     }
-    self->applied = index > self->applied ? index : self->applied;
+    if (index > self->applied) {
+        self->applied = index;
+    }
 }
 
 static inline bool kept_applied(struct raft_app *app, raft_index *index)

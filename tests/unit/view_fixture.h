@@ -89,7 +89,9 @@ static inline void fixture_open(struct fixture *fixture, uint32_t nodes)
         fixture_service(fixture, id, RAFT_SHM_PROCESS_UP, (uint32_t)getpid());
         struct raft_shm_node record = fixture_record(fixture, id);
         record.role = id == 1 ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
-        record.heard = id == 1 ? 0 : record.heard;
+        if (id == 1) {
+            record.heard = 0;
+        }
         raft_shm_node_write(fixture->shm, id - 1, &record);
     }
 }

@@ -93,10 +93,13 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
         key = pick_current_key(answers);
         bool may_cas = key->value != 0 && !answers->lacks_cas &&
                        (has_cas || answers->cas_failed < CHAOS_CAS_MAX);
-        operation.action = (action_dice < cas_share || action_dice == 10) && may_cas
-                               ? RAFT_HISTORY_CAS
-                           : action_dice < 6 ? RAFT_HISTORY_PUT
-                                             : RAFT_HISTORY_GET;
+        if ((action_dice < cas_share || action_dice == 10) && may_cas) {
+            operation.action = RAFT_HISTORY_CAS;
+        } else if (action_dice < 6) {
+            operation.action = RAFT_HISTORY_PUT;
+        } else {
+            operation.action = RAFT_HISTORY_GET;
+        }
     }
     if (answers->app == CHAOS_BANK && !answers->bank.is_known) {
         operation.action = RAFT_HISTORY_GET;
@@ -135,7 +138,9 @@ bool chaos_answers_read(struct chaos_request *request, const struct raft_client_
         word = request->app == CHAOS_QUEUE ? "no message" : "no such key";
     } else if (result.status != RAFT_KV_OK) {
         bool differs = result.status == RAFT_KV_MISMATCH || result.status == RAFT_KV_NOT_FOUND;
-        operation->status = differs ? RAFT_HISTORY_MISMATCH : operation->status;
+        if (differs) {
+            operation->status = RAFT_HISTORY_MISMATCH;
+        }
         bool is_error = answer->outcome == RAFT_CLIENT_OK && !differs;
         request->is_refused = is_read || !is_error || !request->doubts_errors;
         word = "refused";
@@ -167,7 +172,9 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
                          const struct raft_history_operation *operation)
 {
     uint64_t value = operation->argument != 0 ? operation->argument : operation->result;
-    key->value = value != 0 ? value : key->value;
+    if (value != 0) {
+        key->value = value;
+    }
     if (operation->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
         operation->call > key->reread_after) {
         key->reread_after = 0;
@@ -218,10 +225,14 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     request.doubts_errors = answers->trusts_refusals;
     bool is_done = chaos_answers_read(&request, answer) && !chaos_answers_doubt(answers, &request);
     operation->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
-    answers->succeeded[operation->action] += is_done;
+    if (is_done) {
+        answers->succeeded[operation->action]++;
+    }
     /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
     bool is_tried = answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN;
-    answers->cas_failed += operation->action == RAFT_HISTORY_CAS && is_tried && !is_done;
+    if (operation->action == RAFT_HISTORY_CAS && is_tried && !is_done) {
+        answers->cas_failed++;
+    }
     if (answers->app == CHAOS_BANK && answers->bank.wrong[0] == 0) {
         chaos_bank_end(&answers->bank, operation->argument != 0, request.least_balance, answer);
         answers->wrong_ms = ms;
@@ -245,7 +256,9 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
         key->requests[key->count++] = request;
     }
     /* `recorded` chooses the current keys. It stands still while it could evict a due key. */
-    answers->recorded += !request.is_refused && !would_evict_due_key(answers);
+    if (!request.is_refused && !would_evict_due_key(answers)) {
+        answers->recorded++;
+    }
     key->is_changed = true;
     return is_done;
 }
@@ -269,9 +282,13 @@ void chaos_answers_demand(struct chaos_answers *answers)
 uint32_t chaos_answers_missing(const struct chaos_answers *answers)
 {
     uint32_t count = answers->write_after != 0 ? 2 : 0; /* the write, and a read of its key */
-    count += answers->cas_after != 0;
+    if (answers->cas_after != 0) {
+        count++;
+    }
     for (uint32_t i = 0; i < CHAOS_KEYS; i++) {
-        count += answers->keys[i].reread_after != 0;
+        if (answers->keys[i].reread_after != 0) {
+            count++;
+        }
     }
     return count;
 }
@@ -295,10 +312,13 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
            operation->expected);
     append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->argument != 0 ? " " : "",
            operation->argument);
-    append(lines, LINES_BYTES, " at n%u: %s%s", request->node, request->result,
-           operation->expected == CHAOS_NO_VALUE ? " (the key never had the expected value)"
-           : request->is_wrongly_refused         ? " (but no accepted write had changed the value)"
-                                                 : "");
+    const char *objection = "";
+    if (operation->expected == CHAOS_NO_VALUE) {
+        objection = " (the key never had the expected value)";
+    } else if (request->is_wrongly_refused) {
+        objection = " (but no accepted write had changed the value)";
+    }
+    append(lines, LINES_BYTES, " at n%u: %s%s", request->node, request->result, objection);
 }
 
 static uint32_t find_signs(const struct chaos_request *request, raft_id first_node)
@@ -338,8 +358,12 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
         if (is_listed) {
             const struct chaos_request *request = &key->requests[i];
             bool is_answered = request->facts.done != RAFT_HISTORY_NEVER || request->is_refused;
-            answers->wrong_ms = is_answered ? request->end_ms : answers->wrong_ms;
-            first_node = first_node != 0 ? first_node : request->node;
+            if (is_answered) {
+                answers->wrong_ms = request->end_ms;
+            }
+            if (first_node == 0) {
+                first_node = request->node;
+            }
             answers->signs |= find_signs(request, first_node);
             add_request(request, list, lines);
         }

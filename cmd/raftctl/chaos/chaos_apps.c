@@ -13,9 +13,13 @@ enum { WORD_BYTES = 32, COMMAND_BYTES = 256 };
 
 bool chaos_app_find(const char *name, enum chaos_app *app)
 {
-    *app = strcmp(name, "queue") == 0  ? CHAOS_QUEUE
-           : strcmp(name, "bank") == 0 ? CHAOS_BANK
-                                       : CHAOS_KV;
+    if (strcmp(name, "queue") == 0) {
+        *app = CHAOS_QUEUE;
+    } else if (strcmp(name, "bank") == 0) {
+        *app = CHAOS_BANK;
+    } else {
+        *app = CHAOS_KV;
+    }
     return *app != CHAOS_KV || strcmp(name, "kv") == 0;
 }
 
@@ -49,9 +53,13 @@ static size_t encode(enum chaos_app app, const struct raft_history_operation *re
                                                is_get ? 0 : 1};
         return raft_bank_encode(&bank, bytes, COMMAND_BYTES);
     }
-    const struct raft_kv_command kv = {.op = is_get                   ? RAFT_KV_GET
-                                             : request->expected != 0 ? RAFT_KV_CAS
-                                                                      : RAFT_KV_PUT,
+    enum raft_kv_op op = RAFT_KV_PUT;
+    if (is_get) {
+        op = RAFT_KV_GET;
+    } else if (request->expected != 0) {
+        op = RAFT_KV_CAS;
+    }
+    const struct raft_kv_command kv = {.op = op,
                                        .key = write_word(words[0], "", request->object),
                                        .expected = write_word(words[1], "", request->expected),
                                        .value = write_word(words[2], "", request->argument)};
@@ -89,9 +97,13 @@ bool chaos_app_result(enum chaos_app app, struct raft_span bytes, struct raft_kv
         return true;
     }
     bool is_absent = data[0] == RAFT_QUEUE_EMPTY || data[0] == RAFT_QUEUE_NO_TOPIC;
-    result->status = is_absent                  ? RAFT_KV_NOT_FOUND
-                     : data[0] == RAFT_QUEUE_OK ? RAFT_KV_OK
-                                                : RAFT_KV_BAD;
+    if (is_absent) {
+        result->status = RAFT_KV_NOT_FOUND;
+    } else if (data[0] == RAFT_QUEUE_OK) {
+        result->status = RAFT_KV_OK;
+    } else {
+        result->status = RAFT_KV_BAD;
+    }
     result->value = (struct raft_span){data + 1, bytes.bytes - 1};
     return true;
 }

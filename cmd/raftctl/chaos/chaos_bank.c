@@ -10,7 +10,9 @@
 
 uint64_t chaos_bank_begin(struct chaos_bank *bank, bool is_credit)
 {
-    bank->sent += is_credit;
+    if (is_credit) {
+        bank->sent++;
+    }
     return MAX(bank->acked, bank->highest);
 }
 
@@ -19,7 +21,9 @@ void chaos_bank_end(struct chaos_bank *bank, bool is_credit, uint64_t least,
 {
     struct raft_bank_result result;
     if (answer->outcome != RAFT_CLIENT_OK) {
-        bank->sent -= is_credit && answer->outcome != RAFT_CLIENT_UNKNOWN;
+        if (is_credit && answer->outcome != RAFT_CLIENT_UNKNOWN) {
+            bank->sent--;
+        }
         return;
     }
     if (!raft_bank_result(answer->result, &result)) {

@@ -30,7 +30,9 @@ void chaos_choose(struct chaos *chaos)
     uint64_t excluded = given == NULL ? CHAOS_BIT(DUPLICATE) | CHAOS_BIT(CORRUPT) : 0;
     /* On plain TCP streams the only fault of a link is a delay, which counts as REORDER. */
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
-    excluded |= chaos->plan.is_stream ? CHAOS_LINKS & ~CHAOS_BIT(REORDER) : 0;
+    if (chaos->plan.is_stream) {
+        excluded |= CHAOS_LINKS & ~CHAOS_BIT(REORDER);
+    }
     if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
         fatal(call, EXIT_USAGE, "--faults: TCP has no loss, duplicate and corrupt");
     }

@@ -91,7 +91,9 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
         struct raft_link link;
         bool is_shaped = raft_faults_link(&view->faults, view->now, nodes->ids[i / nodes->count],
                                           nodes->ids[i % nodes->count], &link);
-        delay = is_shaped && longest_delay(&link) > delay ? longest_delay(&link) : delay;
+        if (is_shaped && longest_delay(&link) > delay) {
+            delay = longest_delay(&link);
+        }
     }
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *one = &view->breaks.list[i];

@@ -122,7 +122,9 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
         }
     }
     /* If one node led all the time, its data is tested now. */
-    chaos->readers |= fewest_missing == 0 ? sole_leader : 0;
+    if (fewest_missing == 0) {
+        chaos->readers |= sole_leader;
+    }
     return code;
 }
 
@@ -132,7 +134,9 @@ static bool has_several_leaders(const struct chaos *chaos)
     const struct raft_view *view = chaos->call->view;
     uint32_t leaders = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        leaders += raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER) ? 1 : 0;
+        if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER)) {
+            leaders++;
+        }
     }
     return chaos->recipe != NULL && leaders > 1;
 }
@@ -203,12 +207,13 @@ static int await_stable(struct chaos *chaos)
                         chaos_name_cluster(chaos));
     }
     code = chaos_foreign_judge(chaos);
-    return code != EXIT_NOT_LIVE
-               ? code
-               : complain(chaos->call, code, "the %s does not work: it needs %s",
-                          chaos_name_cluster(chaos),
-                          chaos->recipe != NULL ? "a stable leader"
-                                                : "a leader, and must converge or commit an entry");
+    if (code != EXIT_NOT_LIVE) {
+        return code;
+    }
+    return complain(chaos->call, code, "the %s does not work: it needs %s",
+                    chaos_name_cluster(chaos),
+                    chaos->recipe != NULL ? "a stable leader"
+                                          : "a leader, and must converge or commit an entry");
 }
 
 int chaos_demand_work(struct chaos *chaos)
@@ -231,7 +236,9 @@ int chaos_demand_work(struct chaos *chaos)
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
     int code = read_keys(chaos, chaos_patience_ms(chaos));
-    code = code == EXIT_NOT_LIVE ? chaos_foreign_judge(chaos) : code;
+    if (code == EXIT_NOT_LIVE) {
+        code = chaos_foreign_judge(chaos);
+    }
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }
 
@@ -258,9 +265,12 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
 {
     char names[TEXT_BYTES - 32] = "";
     char text[TEXT_BYTES];
-    enum chaos_kind kind = (chaos->faults & CHAOS_BIT(PARTITION)) != 0 ? CHAOS_PARTITION
-                           : (chaos->faults & CHAOS_BIT(PAUSE)) != 0   ? CHAOS_PAUSE
-                                                                       : CHAOS_KILL;
+    enum chaos_kind kind = CHAOS_KILL;
+    if ((chaos->faults & CHAOS_BIT(PARTITION)) != 0) {
+        kind = CHAOS_PARTITION;
+    } else if ((chaos->faults & CHAOS_BIT(PAUSE)) != 0) {
+        kind = CHAOS_PAUSE;
+    }
     chaos_write_nodes(&chaos->before, nodes, names, sizeof names);
     if (kind == CHAOS_PARTITION) {
         call_refresh(chaos->call);
@@ -301,13 +311,17 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     uint64_t behind = fill_minority(chaos, 0, leader | wanted);
     uint64_t absent = fill_minority(chaos, leader, behind | wanted);
     int code = take_out_nodes(chaos, behind, undo);
-    code = can_continue(chaos, code) ? await_leader(chaos, behind, true, stall_ms) : code;
+    if (can_continue(chaos, code)) {
+        code = await_leader(chaos, behind, true, stall_ms);
+    }
     if (!can_continue(chaos, code)) {
         return code;
     }
     (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
     code = take_out_nodes(chaos, absent, undo);
-    code = code == EXIT_DONE ? chaos_act(chaos, undo_behind) : code;
+    if (code == EXIT_DONE) {
+        code = chaos_act(chaos, undo_behind);
+    }
     return can_continue(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
 }
 
@@ -372,7 +386,9 @@ int chaos_try_leaders(struct chaos *chaos)
             end_ms = 0;              /* ends the loop */
             code = EXIT_DONE;
         }
-        code = code == EXIT_DONE && undo[0] != 0 ? chaos_act(chaos, undo) : code;
+        if (code == EXIT_DONE && undo[0] != 0) {
+            code = chaos_act(chaos, undo);
+        }
     }
     chaos->asks_leader = false;
     return can_continue(chaos, code) ? chaos_demand_work(chaos) : code;

@@ -10,6 +10,7 @@
 #include "chaos/chaos_plan.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "common/command.h"
 
@@ -56,7 +57,13 @@ static uint64_t draw_nodes(struct chaos_plan *plan)
     uint64_t nodes = UINT64_C(1) << draw_below(plan, plan->count);
     uint32_t dice = draw_below(plan, 16);
     uint64_t more = raft_random_next(&plan->random) & all;
-    return dice == 0 ? all : dice < 4 ? nodes | more : nodes;
+    if (dice == 0) {
+        return all;
+    }
+    if (dice < 4) {
+        return nodes | more;
+    }
+    return nodes;
 }
 
 static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
@@ -126,7 +133,7 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
 {
     uint64_t unit_ms = for_ms / UNITS > UNIT_MS_MIN ? for_ms / UNITS : UNIT_MS_MIN;
     plan->isolate_ms = ISOLATE_TIMEOUTS * plan->timeout_ms;
-    plan->timeout_ms = unit_ms < plan->timeout_ms ? unit_ms : plan->timeout_ms;
+    plan->timeout_ms = MIN(plan->timeout_ms, unit_ms);
     *fault = (struct chaos_fault){.kind = CHAOS_LINK, .for_ms = for_ms / 2 + 1};
     append(fault->words, sizeof fault->words, "all%s%s",
            (faults & CHAOS_BIT(DUPLICATE)) != 0 ? " dup=20%" : "",
@@ -167,7 +174,7 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
         fault->kind = CHAOS_POWER;
         return (plan->disks & FAULT_POWER) != 0;
     }
-    fault->for_ms = fault->for_ms < DISK_MS_MAX ? fault->for_ms : DISK_MS_MAX;
+    fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
     if (dice < 9) {
         fault->kind = CHAOS_HOLD;
         append(fault->words, sizeof fault->words, "hold");

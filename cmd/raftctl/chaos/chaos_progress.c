@@ -145,7 +145,9 @@ int chaos_await_progress(struct chaos *chaos)
         must_wait = false;
         code = chaos_watch(chaos);
         find_goal(chaos, &check);
-        code = code == EXIT_DONE ? look_at_nodes(chaos, &check, &must_wait) : code;
+        if (code == EXIT_DONE) {
+            code = look_at_nodes(chaos, &check, &must_wait);
+        }
     }
     return code;
 }

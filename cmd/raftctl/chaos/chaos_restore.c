@@ -103,9 +103,14 @@ int chaos_restore(struct call *call, struct script_child *child, const struct ch
         }
     }
     int code = has_new_faults ? chaos_command(call, child, line) : EXIT_DONE;
-    code =
-        code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume") : code;
-    return code == EXIT_DONE ? revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start") : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    code = revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume");
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start");
 }
 
 void chaos_guard_start(struct call *call, const struct chaos_before *before,

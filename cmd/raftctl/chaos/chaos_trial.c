@@ -80,7 +80,9 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     const char *why =
         outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
     int code = outcome == WRONG && !may_be_stale ? EXIT_USAGE : chaos_foreign_judge(chaos);
-    code = outcome == WRONG && code == EXIT_NOT_LIVE ? EXIT_USAGE : code;
+    if (outcome == WRONG && code == EXIT_NOT_LIVE) {
+        code = EXIT_USAGE;
+    }
     complain(chaos->call, code, "no fault was made, because %s%s", why,
              code == EXIT_INCONCLUSIVE
                  ? ""

@@ -32,8 +32,12 @@ int chaos_judge_run(struct chaos *chaos, int code, int signal)
         (chaos->acked.doubted > 0 || may_hide_loss(chaos) || chaos->doubted.node != 0) &&
         signal == 0;
     bool is_in_doubt = worst == RAFT_LIVE_UNKNOWN || chaos->has_surplus || may_have_loss;
-    code = code == EXIT_DONE && is_in_doubt ? EXIT_INCONCLUSIVE : code;
-    code = code == EXIT_DONE && signal != 0 ? EXIT_SIGNAL + signal : code;
+    if (code == EXIT_DONE && is_in_doubt) {
+        code = EXIT_INCONCLUSIVE;
+    }
+    if (code == EXIT_DONE && signal != 0) {
+        code = EXIT_SIGNAL + signal;
+    }
     uint64_t count =
         answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
     bool lacks_answers = code == EXIT_DONE && count < CHAOS_ANSWERS_ENOUGH;
@@ -158,7 +162,9 @@ static void print_passed(const struct chaos *chaos)
     uint32_t unchecked = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const struct raft_live_result result = check_result(&chaos->checks, check);
-        unchecked += result.state == RAFT_LIVE_UNCHECKED && check != RAFT_LIVE_SELF ? 1 : 0;
+        if (result.state == RAFT_LIVE_UNCHECKED && check != RAFT_LIVE_SELF) {
+            unchecked++;
+        }
     }
     bool has_clients = chaos->clients != NULL;
     bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
@@ -176,10 +182,13 @@ static void print_passed(const struct chaos *chaos)
     } else if (judges_reads && !has_few_answers && unchecked > 0) {
         verdict = "PASSED: no wrong answer was found";
     }
-    printf("%s, and the %s %s", verdict, chaos_name_cluster(chaos),
-           has_kept_data ? "accepts writes and still has its data"
-           : has_clients ? "accepts writes"
-                         : "has a leader");
+    const char *proven = "has a leader";
+    if (has_kept_data) {
+        proven = "accepts writes and still has its data";
+    } else if (has_clients) {
+        proven = "accepts writes";
+    }
+    printf("%s, and the %s %s", verdict, chaos_name_cluster(chaos), proven);
     printf("%s", has_clients && !judges_reads ? "; reads were not judged" : "");
     if (chaos->acked.unread > 0) {
         printf("; %" PRIu64 " of the acknowledged writes could not be read", chaos->acked.unread);

@@ -59,7 +59,9 @@ int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text)
     }
     int code = chaos_act(chaos, text);
     chaos_writes_note_fault(chaos->writes);
-    chaos->made[kind] += code == EXIT_DONE;
+    if (code == EXIT_DONE) {
+        chaos->made[kind]++;
+    }
     return code;
 }
 

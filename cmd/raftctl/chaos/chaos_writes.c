@@ -97,7 +97,9 @@ static void write_key(struct writes_thread *self, struct chaos_request *request,
     if (send_request(self, request)) {
         write.ms = request->end_ms - writes->clients->begin_ms;
         raft_acked_add(&writes->acked, &write);
-        writes->calm_count += is_calm;
+        if (is_calm) {
+            writes->calm_count++;
+        }
     }
 }
 
@@ -231,7 +233,9 @@ static void start_readers(struct chaos *chaos)
     writes->settled_ms = raft_clock_ms() + (is_stale ? MIN(settle_ms, READING_MS_MAX / 2) : 0);
     raft_acked_begin(&writes->acked, is_stale ? UINT64_MAX >> (64 - writes->nodes.count) : 0);
     for (uint32_t i = 0; i < writes->nodes.count; i++) {
-        leader = writes->nodes.ids[i] == chaos->call->view->leader ? i : leader;
+        if (writes->nodes.ids[i] == chaos->call->view->leader) {
+            leader = i;
+        }
     }
     for (uint32_t i = 0; i < (chaos->app == CHAOS_QUEUE ? 1 : READERS); i++) {
         start_thread(chaos, leader, chaos->app == CHAOS_QUEUE ? read_topic : read_keys);
@@ -262,7 +266,9 @@ static int await_readers(struct chaos *chaos)
            raft_clock_ms() < MIN(end_ms, progress_ms + STALL_MS)) {
         code = chaos_watch(chaos);
         size_t progress = measure_progress(chaos->writes, &is_open);
-        progress_ms = progress > former ? MAX(progress_ms, raft_clock_ms()) : progress_ms;
+        if (progress > former) {
+            progress_ms = MAX(progress_ms, raft_clock_ms());
+        }
         former = progress;
     }
     return code;
@@ -297,8 +303,9 @@ int chaos_writes_check(struct chaos *chaos)
     chaos->acked.lost = raft_acked_count(acked, RAFT_ACKED_LOST);
     chaos->acked.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
     for (size_t i = 0; i < acked->count; i++) {
-        chaos->acked.doubted +=
-            acked->writes[i].state == RAFT_ACKED_UNREAD && acked->writes[i].missing != 0;
+        if (acked->writes[i].state == RAFT_ACKED_UNREAD && acked->writes[i].missing != 0) {
+            chaos->acked.doubted++;
+        }
     }
     return code != EXIT_VIOLATED && chaos->acked.lost > 0 ? accuse(chaos) : code;
 }

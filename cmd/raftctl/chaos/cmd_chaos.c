@@ -87,7 +87,9 @@ static void count_leader_change(struct chaos *chaos)
     }
     /* The first leader is no change. Nor is the first known term of the same leader. */
     bool is_first = chaos->leader == 0 || (leader->id == chaos->leader && chaos->leader_term == 0);
-    chaos->leader_changes += is_first ? 0 : 1;
+    if (!is_first) {
+        chaos->leader_changes++;
+    }
     chaos->leader_term = leader->node.term;
     chaos->leader = leader->id;
 }
@@ -109,7 +111,9 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
         count_leader_change(chaos);
         /* Ignores a failed command if a node was just removed: the command may have named it. */
         bool is_node_removed = chaos->plan.count < count;
-        code = watch_code != EXIT_DONE || is_node_removed ? watch_code : code;
+        if (watch_code != EXIT_DONE || is_node_removed) {
+            code = watch_code;
+        }
     }
     return code;
 }
@@ -127,8 +131,14 @@ static int test_stored_data(struct chaos *chaos)
     chaos->next =
         (struct chaos_fault){.kind = cuts_power ? CHAOS_POWER : CHAOS_KILL, .nodes = UINT64_MAX};
     code = chaos_make_next(chaos);
-    code = code == EXIT_DONE ? chaos_revive_nodes(chaos, true) : code;
-    return code == EXIT_DONE ? chaos_demand_work(chaos) : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    code = chaos_revive_nodes(chaos, true);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return chaos_demand_work(chaos);
 }
 
 /* The last tests of a run with clients. A restart can free a node that was stuck, and can leave one
@@ -137,7 +147,9 @@ static int test_with_clients(struct chaos *chaos)
 {
     uint64_t faults = chaos_count_faults(chaos);
     int code = chaos_await_progress(chaos);
-    code = code == EXIT_DONE && chaos->child.signal == 0 ? test_stored_data(chaos) : code;
+    if (code == EXIT_DONE && chaos->child.signal == 0) {
+        code = test_stored_data(chaos);
+    }
     if (code == EXIT_DONE && chaos_count_faults(chaos) > faults) {
         code = chaos_await_progress(chaos);
     }
@@ -186,10 +198,16 @@ static int finish(struct chaos *chaos, int code)
         chaos->nodes[i].until_ms = 0;
     }
     chaos->is_healed = true;
-    code = code == EXIT_DONE ? restore_code : code;
+    if (code == EXIT_DONE) {
+        code = restore_code;
+    }
 
-    code = code == EXIT_DONE && signal == 0 ? chaos_demand_work(chaos) : code;
-    signal = signal != 0 ? signal : chaos->child.signal;
+    if (code == EXIT_DONE && signal == 0) {
+        code = chaos_demand_work(chaos);
+    }
+    if (signal == 0) {
+        signal = chaos->child.signal;
+    }
     if (code == EXIT_DONE && signal == 0 && chaos->clients != NULL) {
         code = test_with_clients(chaos);
         signal = chaos->child.signal;
@@ -205,7 +223,9 @@ static int finish(struct chaos *chaos, int code)
 
     if (code == EXIT_FALSE) { /* A start fails if the program dies. */
         call_refresh(chaos->call);
-        code = chaos_look_for_deaths(chaos) != EXIT_DONE ? EXIT_NODE_DIED : code;
+        if (chaos_look_for_deaths(chaos) != EXIT_DONE) {
+            code = EXIT_NODE_DIED;
+        }
     }
     if (is_restored) {
         chaos_guard_end(&chaos->guard);
@@ -233,7 +253,9 @@ static void record_state_before(struct chaos *chaos)
         if (node->process == RAFT_SHM_PROCESS_DOWN && former->process != RAFT_SHM_PROCESS_DOWN) {
             /* No supervisor has seen its end. The next one may restart it: that is expected. */
             former->pid = 0;
-            former->restarts += former->desired_up != 0 && former->exit_asked == 0;
+            if (former->desired_up != 0 && former->exit_asked == 0) {
+                former->restarts++;
+            }
         }
         bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
                         (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&

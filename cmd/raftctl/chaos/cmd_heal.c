@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "common/command.h"
@@ -48,7 +49,7 @@ static uint64_t find_newest(const struct raft_faults *faults)
 {
     uint64_t newest = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        newest = faults->list[i].id > newest ? faults->list[i].id : newest;
+        newest = MAX(newest, faults->list[i].id);
     }
     return newest;
 }

@@ -174,7 +174,9 @@ static void cut_given_links(const struct call *call, struct shape *shape)
     const char *example = is_cut ? "n1-n2" : "n1:n2";
     int links = 0;
     for (int i = 1; i < call->argc; i++) {
-        links += strpbrk(call->argv[i], is_cut ? "-:>" : ":>") != NULL ? 1 : 0;
+        if (strpbrk(call->argv[i], is_cut ? "-:>" : ":>") != NULL) {
+            links++;
+        }
     }
     if (links == 0 && call->argc == 3) {
         cut_between(call, shape, call->argv[1], call->argv[2]);

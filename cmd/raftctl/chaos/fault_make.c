@@ -72,7 +72,15 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
             bool is_affected = (fault->row[view->nodes[i].slot] >> view->nodes[j].slot & 1) != 0;
             bool stays_cut = keeps_cuts && raft_faults_is_cut(&view->faults, view->now,
                                                               view->nodes[i].id, view->nodes[j].id);
-            fprintf(stderr, " %c", i == j ? '\\' : stays_cut ? 'X' : is_affected ? letter : '.');
+            char mark = '.';
+            if (i == j) {
+                mark = '\\';
+            } else if (stays_cut) {
+                mark = 'X';
+            } else if (is_affected) {
+                mark = letter;
+            }
+            fprintf(stderr, " %c", mark);
         }
         fprintf(stderr, "\n");
     }
@@ -208,6 +216,13 @@ void fault_add_links(const struct call *call, const char *text, struct raft_faul
     }
     add_target(&ends, from.words, to.words, fault);
     bool is_short = strpbrk(text, ":>-") == NULL;
-    const char *sign = is_short ? "" : sides.both ? "-" : strchr(text, '>') != NULL ? ">" : ":";
+    const char *sign = ":";
+    if (is_short) {
+        sign = "";
+    } else if (sides.both) {
+        sign = "-";
+    } else if (strchr(text, '>') != NULL) {
+        sign = ">";
+    }
     append(fault->rule, sizeof fault->rule, " %s%s%s", from.words, sign, is_short ? "" : to.words);
 }

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "common/node_program.h"
 
@@ -57,7 +58,7 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->has_record) {
-            committed = node->node.commit > committed ? node->node.commit : committed;
+            committed = MAX(committed, node->node.commit);
         }
         if (node->has_record && node->id != id && !loss->is_unknown &&
             node->node.last >= loss->lost_last) {

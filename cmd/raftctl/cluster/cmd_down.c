@@ -159,7 +159,9 @@ static int down_all(struct call *call)
         if (one_code == EXIT_DONE) {
             one_code = stop_and_wipe(&one);
         }
-        code = code == EXIT_DONE ? one_code : code;
+        if (code == EXIT_DONE) {
+            code = one_code;
+        }
         call_close(&one);
     }
     if (code == EXIT_DONE && clusters.count == 0) {

@@ -59,7 +59,9 @@ static const char *find_client_format(const struct call *call, const struct raft
     static char text[32];
     /* The count is the highest port in a text: 2 for {port2}, 0 for none. */
     uint32_t port = raft_recipe_count_ports(recipe->put.target);
-    port = port != 0 ? port : raft_recipe_count_ports(recipe->get.target);
+    if (port == 0) {
+        port = raft_recipe_count_ports(recipe->get.target);
+    }
     if (recipe->client[0] != 0) {
         return recipe->client;
     }
@@ -84,7 +86,9 @@ static int run_port(struct call *call)
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, message, sizeof message),
                  message);
     const char *format = options_text(&call->options, "format", NULL);
-    format = format != NULL ? format : find_client_format(call, &recipe, &spec);
+    if (format == NULL) {
+        format = find_client_format(call, &recipe, &spec);
+    }
     if (!raft_recipe_check_words(format, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "--format: %s", message);
     }

@@ -303,7 +303,9 @@ static int parse_signal(const char *text)
     if (raft_text_number(text, &number)) {
         return number >= 1 && number < 32 ? (int)number : 0;
     }
-    text += strncasecmp(text, "SIG", 3) == 0 ? 3 : 0;
+    if (strncasecmp(text, "SIG", 3) == 0) {
+        text += 3;
+    }
     for (int i = 1; i < 32; i++) {
         const char *name = signal_name(i);
         if (name != NULL && strcasecmp(name, text) == 0) {

@@ -43,9 +43,12 @@ static int run_supervise(struct call *call)
     must(call_choose(call, options_text(&options, "cluster", "")));
     must(call_spec(call, &spec));
     /* Chooses the program of the nodes: for servers with a recipe, a user's program, or our own. */
-    const char *name = spec.recipe[0] != 0    ? "raftserver"
-                       : spec.program[0] != 0 ? "raftadapter"
-                                              : "raftnode";
+    const char *name = "raftnode";
+    if (spec.recipe[0] != 0) {
+        name = "raftserver";
+    } else if (spec.program[0] != 0) {
+        name = "raftadapter";
+    }
     if (!find_node_program(name, raftnode, sizeof raftnode)) {
         fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
     }

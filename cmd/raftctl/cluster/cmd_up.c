@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -300,7 +301,7 @@ static void warn_of_data_folder(const struct call *call)
 /* Prints the result, and opens the dashboard on a terminal. */
 static int print_result(struct call *call, uint64_t seq, bool was_running)
 {
-    seq = call->view->seq > seq ? call->view->seq : seq;
+    seq = MAX(seq, call->view->seq);
     if (call->json) {
         print_object(status_json(call->view, NULL));
     }

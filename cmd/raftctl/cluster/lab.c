@@ -29,9 +29,11 @@ static int run_script(const struct call *call, const char *mode, const char *fol
     }
     const char *argv[] = {"/bin/sh", script, mode, folder, program, NULL};
     int code = run_for_line((char *const *)argv, output, PATH_MAX);
-    return code == 0 ? EXIT_DONE
-                     : complain(call, code == 2 ? EXIT_USAGE : EXIT_FALSE, "%s",
-                                output[0] != 0 ? output : "cannot build the lab");
+    if (code == 0) {
+        return EXIT_DONE;
+    }
+    return complain(call, code == 2 ? EXIT_USAGE : EXIT_FALSE, "%s",
+                    output[0] != 0 ? output : "cannot build the lab");
 }
 
 /* build.sh also finds a solution beside the given folder, such as raft beside kvraft. */

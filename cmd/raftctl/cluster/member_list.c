@@ -113,7 +113,9 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
 {
     struct table table;
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
-    transport = raft_spec_is_watched(spec) ? "HTTP" : transport;
+    if (raft_spec_is_watched(spec)) {
+        transport = "HTTP";
+    }
     table_begin(&table,
                 (const char *[]){"ID", "NAME", "MEMBER", "PROCESS", "SLOT", transport, NULL});
     table.hidden = has_names(spec) ? 0 : UINT64_C(1) << 1; /* the column NAME */

@@ -43,10 +43,13 @@ int up_read_program(struct up *up)
     }
     if (options_given(options, "lab") &&
         (words > 0 || folder != NULL || options_given(options, "like"))) {
-        fatal(call, EXIT_USAGE, "--lab makes the program itself: leave out %s",
-              words > 0        ? "the words after --"
-              : folder != NULL ? "--folder"
-                               : "--like");
+        const char *surplus = "--like";
+        if (words > 0) {
+            surplus = "the words after --";
+        } else if (folder != NULL) {
+            surplus = "--folder";
+        }
+        fatal(call, EXIT_USAGE, "--lab makes the program itself: leave out %s", surplus);
     }
     char *const *given = (char *const *)(options->argv + options->plain);
     if (words > 0 && given[0][0] == '-' && options_given(options, "like")) {

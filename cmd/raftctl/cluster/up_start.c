@@ -245,7 +245,9 @@ int up_start(struct up *up, uint64_t *seq)
     } else {
         up_start_supervisor(up, options_given(&call->options, "frozen"));
         *seq = call->view->seq;
-        start_seq = start_seq <= *seq ? start_seq : 0; /* A new status table counts from 0. */
+        if (start_seq > *seq) {
+            start_seq = 0; /* A new status table counts from 0. */
+        }
     }
     if (up->runs) {
         lab_restart_old(call);

@@ -97,12 +97,22 @@ void print_object(struct raft_json *json)
 
 int exit_of(enum raft_error error)
 {
-    return error == RAFT_OK                                   ? EXIT_DONE
-           : error == RAFT_INVALID || error == RAFT_TOO_LARGE ? EXIT_USAGE
-           : error == RAFT_NOT_FOUND                          ? EXIT_NO_SUCH
-           : error == RAFT_PERMISSION                         ? EXIT_NOT_PERMITTED
-           : error == RAFT_TIMEOUT                            ? EXIT_TIMEOUT
-                                                              : EXIT_FALSE;
+    if (error == RAFT_OK) {
+        return EXIT_DONE;
+    }
+    if (error == RAFT_INVALID || error == RAFT_TOO_LARGE) {
+        return EXIT_USAGE;
+    }
+    if (error == RAFT_NOT_FOUND) {
+        return EXIT_NO_SUCH;
+    }
+    if (error == RAFT_PERMISSION) {
+        return EXIT_NOT_PERMITTED;
+    }
+    if (error == RAFT_TIMEOUT) {
+        return EXIT_TIMEOUT;
+    }
+    return EXIT_FALSE;
 }
 
 void end_without_memory(const char *text)

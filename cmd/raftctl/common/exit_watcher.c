@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -149,7 +150,7 @@ bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm,
         return !atomic_load(&watcher->reader_left);
     }
     struct pollfd reader = output_reader();
-    limit_ns = limit_ns < RECHECK_NS ? limit_ns : RECHECK_NS;
+    limit_ns = MIN(limit_ns, RECHECK_NS);
     (void)raft_shm_bell_wait(shm, bell, limit_ns); /* A timeout is no error. */
     return poll(&reader, 1, 0) <= 0;
 }

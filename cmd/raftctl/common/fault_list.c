@@ -22,11 +22,19 @@ void fault_list_read(const char *text, uint32_t known, struct fault_list *list)
         const char *name = at + is_minus;
         int bytes = (int)strcspn(at, ",");
         uint32_t all = is_word(name, "all") ? known : 0;
-        uint32_t fault = known & (is_word(name, "power")   ? FAULT_POWER
-                                  : is_word(name, "hold")  ? FAULT_HOLD
-                                  : is_word(name, "delay") ? FAULT_DELAY
-                                                           : 0U);
-        uint32_t removed = is_minus ? all | (is_word(name, "crash") ? FAULT_POWER : fault) : 0;
+        uint32_t named = 0U;
+        if (is_word(name, "power")) {
+            named = FAULT_POWER;
+        } else if (is_word(name, "hold")) {
+            named = FAULT_HOLD;
+        } else if (is_word(name, "delay")) {
+            named = FAULT_DELAY;
+        }
+        uint32_t fault = known & named;
+        uint32_t removed = 0;
+        if (is_minus) {
+            removed = all | (is_word(name, "crash") ? FAULT_POWER : fault);
+        }
         list->named = (list->named | fault) & ~removed;
         list->by_default = (list->by_default | all) & ~removed;
         raft_text_append(list->others, sizeof list->others, "%s%.*s", at != text ? "," : "",

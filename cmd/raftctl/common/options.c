@@ -86,7 +86,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
         options->argv[options->argc++] = argv[i - 1];
     }
     bool has_dashes = optind >= 2 && optind - 2 < argc && strcmp(argv[optind - 2], "--") == 0;
-    options->plain = has_dashes ? options->plain : options->argc;
+    if (!has_dashes) {
+        options->plain = options->argc;
+    }
     free(words);
     return ok;
 }
@@ -155,8 +157,9 @@ bool arguments_join(int argc, const char *const *argv, char *text, size_t bytes)
     for (int i = 0; i < argc && used < bytes; i++) {
         size_t length = strlen(argv[i]);
         bool has_comma = i + 1 < argc && length > 1 && argv[i][length - 1] == ',';
+        size_t kept = has_comma ? length - 1 : length;
         int n = snprintf(text + used, bytes - used, "%s%.*s", i == 0 ? "" : ",",
-                         (int)(length < bytes ? length - (has_comma ? 1 : 0) : bytes), argv[i]);
+                         (int)(length < bytes ? kept : bytes), argv[i]);
         used += n < 0 ? bytes : (size_t)n;
     }
     return used < bytes;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -121,7 +122,9 @@ static void hide_spare_columns(struct table *table, const int *widths, FILE *fil
         return;
     }
     for (uint32_t c = 0; c < table->columns; c++) {
-        total += (table->hidden >> c & 1) != 0 ? 0 : widths[c] + GAP;
+        if ((table->hidden >> c & 1) == 0) {
+            total += widths[c] + GAP;
+        }
     }
     for (uint32_t c = table->columns; c-- > 0 && total > width;) {
         uint64_t bit = UINT64_C(1) << c;
@@ -139,7 +142,7 @@ void table_print(struct table *table, FILE *file, bool colour)
     for (uint32_t i = 0; i < table->count; i++) {
         int *width = &widths[i % table->columns];
         int bytes = (int)strlen(table->cells[i].text);
-        *width = bytes > *width ? bytes : *width;
+        *width = MAX(*width, bytes);
     }
     hide_spare_columns(table, widths, file);
     for (uint32_t i = 0; i < table->count; i++) {

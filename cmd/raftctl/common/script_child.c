@@ -60,7 +60,9 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
     }
     if (has_ended) {
         raft_file_close(&process->pidfd);
-        *code = signal_number != 0 ? EXIT_SIGNAL + signal_number : *code;
+        if (signal_number != 0) {
+            *code = EXIT_SIGNAL + signal_number;
+        }
     }
     return has_ended;
 }

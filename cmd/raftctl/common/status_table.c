@@ -42,7 +42,9 @@ static void print_modes(const struct call *call)
     }
     uint32_t breaks = 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        breaks += view->breaks.list[i].id != 0 ? 1 : 0;
+        if (view->breaks.list[i].id != 0) {
+            breaks++;
+        }
     }
     if (breaks > 0) {
         printf(", %u breakpoint%s", breaks, breaks == 1 ? "" : "s");
@@ -53,10 +55,14 @@ static void print_modes(const struct call *call)
 static void print_headline(const struct call *call, bool is_unsafe)
 {
     const struct raft_view *view = call->view;
-    enum colour colour = is_unsafe                              ? RED
-                         : view->health == RAFT_HEALTH_HEALTHY  ? GREEN
-                         : view->health == RAFT_HEALTH_DEGRADED ? YELLOW
-                                                                : RED;
+    enum colour colour = RED;
+    if (is_unsafe) {
+        colour = RED;
+    } else if (view->health == RAFT_HEALTH_HEALTHY) {
+        colour = GREEN;
+    } else if (view->health == RAFT_HEALTH_DEGRADED) {
+        colour = YELLOW;
+    }
     printf("%s: %s%s%s", view->name, print_colour(call->colour, colour),
            is_unsafe ? "UNSAFE" : raft_health_text(view->health),
            print_colour(call->colour, PLAIN));
@@ -106,8 +112,12 @@ static void add_headings(struct table *table, const struct raft_view *view, bool
         if (is_shown(field, view, is_wide)) {
             /* `right` marks columns that align right, `spare` those that a narrow screen omits. */
             uint64_t bit = UINT64_C(1) << table->columns++;
-            table->right |= raft_field_is_number(field) ? bit : 0;
-            table->spare |= !is_wide && field->shown == RAFT_FIELD_SPARE ? bit : 0;
+            if (raft_field_is_number(field)) {
+                table->right |= bit;
+            }
+            if (!is_wide && field->shown == RAFT_FIELD_SPARE) {
+                table->spare |= bit;
+            }
             table_add(table, BOLD, "%s", field->heading);
         }
     }

@@ -136,8 +136,9 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
 {
     struct raft_archive_item item;
     while (record != NULL && raft_archive_next(record, &item)) {
-        cursor->lost +=
-            item.kind == RAFT_ARCHIVE_GAP && item.gap.last > after ? item.gap.missing : 0;
+        if (item.kind == RAFT_ARCHIVE_GAP && item.gap.last > after) {
+            cursor->lost += item.gap.missing;
+        }
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             *event = item.event;
             cursor->next = event->seq + 1;
@@ -145,7 +146,9 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
         }
     }
     bool has_event = record == NULL && raft_shm_event_next(call->shm, cursor, event);
-    cursor->lost = has_event && event->seq - 1 <= after ? 0 : cursor->lost;
+    if (has_event && event->seq - 1 <= after) {
+        cursor->lost = 0;
+    }
     return has_event;
 }
 
@@ -274,7 +277,9 @@ static bool lost_quorum(const struct wait_run *run)
         const struct raft_view_node *node = &view->nodes[i];
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
         bool has_died = (run->died_slots >> node->slot & 1) != 0;
-        left -= votes && has_died && node->process == RAFT_SHM_PROCESS_DOWN;
+        if (votes && has_died && node->process == RAFT_SHM_PROCESS_DOWN) {
+            left--;
+        }
     }
     return left < view->quorum;
 }

@@ -196,9 +196,14 @@ void ask_check_recipe(struct call *call, const char *verb)
     }
     must(call_spec(call, &spec));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-    const struct raft_recipe_step *step = strcmp(verb, "put") == 0   ? &recipe.put
-                                          : strcmp(verb, "get") == 0 ? &recipe.get
-                                                                     : &recipe.cas;
+    const struct raft_recipe_step *step;
+    if (strcmp(verb, "put") == 0) {
+        step = &recipe.put;
+    } else if (strcmp(verb, "get") == 0) {
+        step = &recipe.get;
+    } else {
+        step = &recipe.cas;
+    }
     if (step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
               recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
@@ -250,7 +255,9 @@ static raft_id guess_leader(const struct raft_view *view)
          i < view->nodes_count && view->leader == 0 && raft_view_has_unknown_voters(view); i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool is_first = id == 0 && node->process == RAFT_SHM_PROCESS_UP;
-        id = is_first || raft_view_has_role(node, RAFT_ROLE_LEADER) ? node->id : id;
+        if (is_first || raft_view_has_role(node, RAFT_ROLE_LEADER)) {
+            id = node->id;
+        }
     }
     return id;
 }
@@ -326,7 +333,12 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
                          (answer->status == RAFT_REPLY_BUSY && call->view->leader == 0) ||
                          answer->status == RAFT_REPLY_NOT_LEADER ||
                          answer->status == RAFT_REPLY_NO_LEADER;
-    int code = is_unknown ? EXIT_UNKNOWN : is_leaderless ? EXIT_NO_LEADER : EXIT_FALSE;
+    int code = EXIT_FALSE;
+    if (is_unknown) {
+        code = EXIT_UNKNOWN;
+    } else if (is_leaderless) {
+        code = EXIT_NO_LEADER;
+    }
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
              prefers_node_text(answer) ? answer->said : answer->why);
@@ -356,7 +368,9 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
 {
     struct raft_client_target target = asking->target;
     struct history_record record;
-    target.hint = target.hint != 0 ? target.hint : guess_leader(call->view);
+    if (target.hint == 0) {
+        target.hint = guess_leader(call->view);
+    }
     target.timeout_ms = call_timeout(call, TIMEOUT_MS);
     history_begin(call, asking, command, &record);
     ask_send(asking->client, command, asking->kind, &target, answer);

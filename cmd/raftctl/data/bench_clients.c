@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
@@ -252,7 +253,7 @@ uint64_t bench_stop(struct bench *bench)
 {
     uint64_t now = workload_now_us();
     uint64_t end_us = atomic_load(&bench->end_us);
-    end_us = now < end_us ? now : end_us;
+    end_us = MIN(end_us, now);
     atomic_store(&bench->end_us, end_us);
     (void)eventfd_write(bench->stop, 1); /* The counter cannot overflow. */
     join_threads(bench, bench->count);

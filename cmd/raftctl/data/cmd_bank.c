@@ -110,7 +110,9 @@ static int run_bank(struct call *call)
     struct raft_span encoded = {bytes, raft_bank_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, &command, &answer);
-    code = verb->reads ? code : ask_check_output(call, &asking, code);
+    if (!verb->reads) {
+        code = ask_check_output(call, &asking, code);
+    }
     ask_close(&asking);
     return code;
 }

@@ -182,7 +182,9 @@ static int run_kv(struct call *call)
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
     int code = print_result(call, command.op, &answer);
-    code = asking.is_never_false ? code : ask_check_output(call, &asking, code);
+    if (!asking.is_never_false) {
+        code = ask_check_output(call, &asking, code);
+    }
     ask_close(&asking);
     return code;
 }

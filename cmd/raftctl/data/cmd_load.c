@@ -92,7 +92,9 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     uint64_t begun = workload_now_us();
     workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
     uint64_t duration_us = workload_now_us() - begun;
-    tally->stalled_us = tally->stalled_us != 0 ? tally->stalled_us : begun;
+    if (tally->stalled_us == 0) {
+        tally->stalled_us = begun;
+    }
     tally->longest_stall_us = MAX(tally->longest_stall_us, begun + duration_us - tally->stalled_us);
     if (answer.outcome == RAFT_CLIENT_OK) {
         tally->written++;
@@ -103,8 +105,10 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
         tally->failed++;
         ask_describe_failure(&answer, tally->why);
     }
-    tally->unknown += answer.outcome == RAFT_CLIENT_UNKNOWN ? 1 : 0;
-    tally->slowest_us = duration_us > tally->slowest_us ? duration_us : tally->slowest_us;
+    if (answer.outcome == RAFT_CLIENT_UNKNOWN) {
+        tally->unknown++;
+    }
+    tally->slowest_us = MAX(tally->slowest_us, duration_us);
 }
 
 static void print_tally(const struct call *call, const struct load_tally *tally)

@@ -114,7 +114,9 @@ static int print_result(const struct call *call, enum raft_queue_op op,
 static void add_json(struct queue_listing *listing, const struct raft_queue_record *record)
 {
     struct raft_span bytes = record->bytes;
-    listing->inexact_count += ask_is_text(bytes) ? 0 : 1;
+    if (!ask_is_text(bytes)) {
+        listing->inexact_count++;
+    }
     if (!record->is_topic) {
         raft_json_add_bytes(listing->messages, NULL, bytes.data, bytes.bytes);
     } else if (!listing->is_view) {

@@ -20,6 +20,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -219,7 +220,9 @@ static bool may_have_had_value(const struct history_part *part)
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = facts->call < replaced ? named_value(facts) : 0;
         for (uint32_t earlier = 0; earlier < i && value != 0; earlier++) { /* Skips a repeat. */
-            value = named_value(&part->operations[earlier]->facts) == value ? 0 : value;
+            if (named_value(&part->operations[earlier]->facts) == value) {
+                value = 0;
+            }
         }
         is_possible = value != 0 && may_start_with(*part, value);
         if (facts->action != RAFT_HISTORY_GET && facts->status == RAFT_HISTORY_OK &&
@@ -245,10 +248,14 @@ static int64_t count_old_max(const struct history_part *part)
         for (uint32_t i = 0; i < part->count && part->operations[i]->facts.call < empty->done;
              i++) {
             const struct raft_history_operation *facts = &part->operations[i]->facts;
-            old += facts->action == RAFT_HISTORY_POP && facts->status == RAFT_HISTORY_OK;
-            old -= facts->action == RAFT_HISTORY_PUSH && facts->done < empty->call;
+            if (facts->action == RAFT_HISTORY_POP && facts->status == RAFT_HISTORY_OK) {
+                old++;
+            }
+            if (facts->action == RAFT_HISTORY_PUSH && facts->done < empty->call) {
+                old--;
+            }
         }
-        old_max = old < old_max ? old : old_max;
+        old_max = MIN(old_max, old);
     }
     return old_max;
 }
@@ -360,9 +367,12 @@ static int print_verdict(const struct call *call, struct totals totals)
     uint32_t undecided = totals.objects[RAFT_HISTORY_UNDECIDED];
     uint32_t all = totals.objects[RAFT_HISTORY_LINEARIZABLE] + illegal + undecided;
     bool is_unknown = undecided > 0 || totals.unknown == totals.operations;
-    const char *verdict = illegal > 0  ? "not linearizable"
-                          : is_unknown ? "unknown"
-                                       : "linearizable";
+    const char *verdict = "linearizable";
+    if (illegal > 0) {
+        verdict = "not linearizable";
+    } else if (is_unknown) {
+        verdict = "unknown";
+    }
     if (call->json) {
         struct raft_json *json = new_object("raftctl.history/1", NULL);
         raft_json_add_bool(json, "ok", illegal == 0 && !is_unknown);
@@ -406,7 +416,13 @@ static int print_verdict(const struct call *call, struct totals totals)
         print_caveat(call, &totals);
         raft_json_free(&totals.conflict);
     }
-    return illegal > 0 ? EXIT_VIOLATED : is_unknown ? EXIT_INCONCLUSIVE : EXIT_DONE;
+    if (illegal > 0) {
+        return EXIT_VIOLATED;
+    }
+    if (is_unknown) {
+        return EXIT_INCONCLUSIVE;
+    }
+    return EXIT_DONE;
 }
 
 static struct totals judge_objects(const struct history *record)
@@ -418,10 +434,14 @@ static struct totals judge_objects(const struct history *record)
         const struct history_operation *operation = &record->operations[i];
         if (!operation->is_dropped) {
             sorted[totals.operations++] = operation;
-            totals.observed += operation->facts.done != RAFT_HISTORY_NEVER &&
-                               operation->facts.action != RAFT_HISTORY_PUT &&
-                               operation->facts.action != RAFT_HISTORY_PUSH;
-            totals.unknown += operation->facts.done == RAFT_HISTORY_NEVER ? 1 : 0;
+            if (operation->facts.done != RAFT_HISTORY_NEVER &&
+                operation->facts.action != RAFT_HISTORY_PUT &&
+                operation->facts.action != RAFT_HISTORY_PUSH) {
+                totals.observed++;
+            }
+            if (operation->facts.done == RAFT_HISTORY_NEVER) {
+                totals.unknown++;
+            }
         }
     }
     qsort(sorted, totals.operations, sizeof *sorted, compare_objects);

@@ -164,10 +164,15 @@ static const char *read_answer(struct history *record, const struct raft_json *j
     facts->done = record->line;
     facts->order = (uint64_t)raft_json_integer(json, "index", 0);
     facts->reads = facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_QUERY;
-    facts->status = strcmp(status, "not_found") == 0  ? RAFT_HISTORY_ABSENT
-                    : strcmp(status, "mismatch") == 0 ? RAFT_HISTORY_MISMATCH
-                    : strcmp(status, "refused") == 0  ? RAFT_HISTORY_REFUSED
-                                                      : RAFT_HISTORY_OK;
+    if (strcmp(status, "not_found") == 0) {
+        facts->status = RAFT_HISTORY_ABSENT;
+    } else if (strcmp(status, "mismatch") == 0) {
+        facts->status = RAFT_HISTORY_MISMATCH;
+    } else if (strcmp(status, "refused") == 0) {
+        facts->status = RAFT_HISTORY_REFUSED;
+    } else {
+        facts->status = RAFT_HISTORY_OK;
+    }
     if (!read_result(facts, json, status)) {
         return "this answer needs a value, a text in quotes";
     }
@@ -196,9 +201,14 @@ static const char *read_line(struct history *record, const char *text, char *mes
     }
     const char *call = raft_json_string(json, "call", NULL);
     const char *answer = raft_json_string(json, "answer", NULL);
-    const char *wrong = call != NULL     ? read_call(record, json, call)
-                        : answer != NULL ? read_answer(record, json, answer)
-                                         : "neither \"call\" nor \"answer\" is a text here";
+    const char *wrong;
+    if (call != NULL) {
+        wrong = read_call(record, json, call);
+    } else if (answer != NULL) {
+        wrong = read_answer(record, json, answer);
+    } else {
+        wrong = "neither \"call\" nor \"answer\" is a text here";
+    }
     raft_json_free(&json);
     return wrong;
 }
@@ -250,12 +260,16 @@ static void add_clusters(const struct call *call, const char *path, struct histo
     bool has_several = false;
     for (const struct history_operation *at = record->operations; at < end; at++) {
         has_several |= at->cluster != 0 && last != 0 && at->cluster != last;
-        last = at->cluster != 0 ? at->cluster : last;
+        if (at->cluster != 0) {
+            last = at->cluster;
+        }
     }
     for (const struct history_operation *at = record->operations; has_several && at < end; at++) {
         if (at->cluster == 0 && !at->is_ambiguous && is_key_of_cluster(record, at->facts.object)) {
             mark_ambiguous(record, at->facts.object);
-            line = line != 0 ? line : at->facts.call;
+            if (line == 0) {
+                line = at->facts.call;
+            }
         }
     }
     if (line != 0) {

@@ -54,7 +54,12 @@ static bool add_command(struct raft_json *json, struct raft_span command)
     raft_json_add_string(json, "verb", words.verb);
     if (!raft_bank_decode(command, &bank)) {
         for (size_t i = 0; i < words.count; i++) { /* Only cas has three arguments. */
-            const char *field = i == 0 ? "key" : i + 1 == words.count ? "value" : "expected";
+            const char *field = "expected";
+            if (i == 0) {
+                field = "key";
+            } else if (i + 1 == words.count) {
+                field = "value";
+            }
             add_bytes(json, field, words.arguments[i]);
         }
     } else if (bank.op != RAFT_BANK_QUERY) {
@@ -72,7 +77,9 @@ static bool write_line(const struct history_record *record, struct raft_json **j
     ssize_t written = write(record->fd, text, bytes);
     free(text);
     raft_json_free(json);
-    errno = written >= 0 && written < (ssize_t)bytes ? ENOSPC : errno; /* a short write */
+    if (written >= 0 && written < (ssize_t)bytes) {
+        errno = ENOSPC; /* a short write */
+    }
     return written == (ssize_t)bytes;
 }
 
@@ -118,7 +125,13 @@ static void add_bank_result(struct raft_json *json, struct raft_span result)
     struct raft_bank_result bank;
     bool is_known = raft_bank_result(result, &bank);
     bool is_done = is_known && bank.status == RAFT_BANK_OK;
-    raft_json_add_string(json, "status", is_done ? "ok" : is_known ? "refused" : "unknown");
+    const char *status = "unknown";
+    if (is_done) {
+        status = "ok";
+    } else if (is_known) {
+        status = "refused";
+    }
+    raft_json_add_string(json, "status", status);
     if (is_known) {
         raft_json_add_integer(json, "balance", bank.balance);
     }
@@ -142,10 +155,14 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
         return;
     }
     if (raft_kv_decode(command, &kv)) {
-        word = status <= RAFT_KV_BAD ? kv_words[status] : word;
+        if (status <= RAFT_KV_BAD) {
+            word = kv_words[status];
+        }
         has_value = status == RAFT_KV_MISMATCH || (status == RAFT_KV_OK && kv.op == RAFT_KV_GET);
     } else if (raft_queue_decode(command, &queue)) {
-        word = status <= RAFT_QUEUE_BAD ? queue_words[status] : word;
+        if (status <= RAFT_QUEUE_BAD) {
+            word = queue_words[status];
+        }
         has_value = status == RAFT_QUEUE_OK && queue.op == RAFT_QUEUE_GET;
     }
     raft_json_add_string(json, "status", word);

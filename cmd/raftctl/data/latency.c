@@ -2,6 +2,8 @@
 /* Counts latencies in a histogram and computes percentiles. */
 #include "data/latency.h"
 
+#include <sys/param.h>
+
 /* A value below 2^(LATENCY_BITS + 1) has its own bucket. A larger value is shifted right until it
  * is below that limit; each shift moves it 2^LATENCY_BITS buckets further. */
 static uint32_t find_bucket(uint64_t us)
@@ -26,14 +28,14 @@ static uint64_t find_value(uint32_t bucket)
 void latency_add(struct latency *latency, uint64_t us)
 {
     latency->count++;
-    latency->max_us = us > latency->max_us ? us : latency->max_us;
+    latency->max_us = MAX(latency->max_us, us);
     latency->buckets[find_bucket(us)]++;
 }
 
 void latency_merge(struct latency *latency, const struct latency *other)
 {
     latency->count += other->count;
-    latency->max_us = other->max_us > latency->max_us ? other->max_us : latency->max_us;
+    latency->max_us = MAX(latency->max_us, other->max_us);
     for (uint32_t i = 0; i < LATENCY_BUCKETS; i++) {
         latency->buckets[i] += other->buckets[i];
     }

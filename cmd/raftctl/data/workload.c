@@ -23,10 +23,14 @@ static size_t encode(const struct workload *workload, uint64_t number, void *buf
         return raft_bank_encode(&bank, buffer, bytes);
     }
     if (strcmp(workload->app, "queue") == 0) {
-        enum raft_queue_op op = reads             ? RAFT_QUEUE_TOPICS
-                                : number == 1     ? RAFT_QUEUE_CREATE
-                                : number % 2 == 0 ? RAFT_QUEUE_PUT
-                                                  : RAFT_QUEUE_GET;
+        enum raft_queue_op op = RAFT_QUEUE_GET;
+        if (reads) {
+            op = RAFT_QUEUE_TOPICS;
+        } else if (number == 1) {
+            op = RAFT_QUEUE_CREATE;
+        } else if (number % 2 == 0) {
+            op = RAFT_QUEUE_PUT;
+        }
         const struct raft_queue_command queue = {.op = op,
                                                  .topic = reads ? none : ask_span(workload->name),
                                                  .message =

@@ -407,7 +407,9 @@ int failover_run(struct call *call, const struct failover_plan *plan,
         failover_writer_stop(&run.writer);
         int code = chaos_restore(call, &run.child, &run.before);
         is_whole = code == EXIT_DONE && run.child.signal == 0;
-        run.code = run.code != EXIT_DONE ? run.code : code;
+        if (run.code == EXIT_DONE) {
+            run.code = code;
+        }
         if (run.spoiled == SPOILED_MAX && run.code == EXIT_DONE) {
             fail(&run, EXIT_NOT_LIVE,
                  "elections begin without a fault (raftctl timeline shows them)");

@@ -52,8 +52,12 @@ static bool choose_axis(const struct failover_result *results, uint32_t count,
     for (const struct failover_result *result = results; result < results + count; result++) {
         for (uint32_t i = 0; i < result->count; i++) {
             double ms = result->rounds[i].ms[phase];
-            least = isfinite(ms) ? fmin(least, ms) : least;
-            most = isfinite(ms) ? fmax(most, ms) : most;
+            if (isfinite(ms)) {
+                least = fmin(least, ms);
+            }
+            if (isfinite(ms)) {
+                most = fmax(most, ms);
+            }
         }
     }
     if (most > LOGARITHMIC_RATIO * least) {

@@ -73,7 +73,9 @@ static bool read_time(const struct raft_json *round, enum failover_phase phase, 
     *ms = NAN;
     for (size_t i = 0; i < raft_json_count(unreached); i++) {
         const char *name = raft_json_string_at(unreached, i);
-        *ms = name != NULL && strcmp(name, keys[phase].name) == 0 ? INFINITY : *ms;
+        if (name != NULL && strcmp(name, keys[phase].name) == 0) {
+            *ms = INFINITY;
+        }
     }
     return kind == RAFT_JSON_NULL;
 }

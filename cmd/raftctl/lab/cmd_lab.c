@@ -242,7 +242,9 @@ static int set_up(struct lab *lab, const char *folder)
         int code = run_line(lab, line);
         failed = code == EXIT_DONE || code == EXIT_NO_SUCH ? NULL : line;
     }
-    failed = failed != NULL ? failed : run_lines(lab, get_items(lab->exercise, "setup"));
+    if (failed == NULL) {
+        failed = run_lines(lab, get_items(lab->exercise, "setup"));
+    }
     if (failed == NULL) {
         (void)snprintf(line, sizeof line, "use %s", lab->cluster);
         failed = run_line(lab, line) == EXIT_DONE ? NULL : line;

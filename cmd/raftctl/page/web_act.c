@@ -169,9 +169,13 @@ static struct web_act *find_free_act(struct web *web, bool is_write)
     struct web_act *oldest = NULL;
     uint32_t writes = 0;
     for (struct web_act *act = web->acts; act < web->acts + WEB_ACTS_MAX; act++) {
-        writes += act->is_running && act->is_write ? 1 : 0;
+        if (act->is_running && act->is_write) {
+            writes++;
+        }
         bool is_older = oldest == NULL || act->number < oldest->number;
-        oldest = !act->is_running && is_older ? act : oldest;
+        if (!act->is_running && is_older) {
+            oldest = act;
+        }
     }
     return is_write && writes >= WEB_ACTS_MAX / 2 ? NULL : oldest;
 }
@@ -191,7 +195,9 @@ void web_act_begin(struct web *web, struct web_connection *connection)
     struct web_act *place = find_free_act(web, act.is_write);
     act.client = raft_json_bool(request, "wait", true) ? connection : NULL;
     raft_json_free(&request);
-    error = error == NULL && place == NULL ? "too many commands wait already" : error;
+    if (error == NULL && place == NULL) {
+        error = "too many commands wait already";
+    }
     if (error != NULL || !spawn_command(web, &act, message, sizeof message)) {
         web_refuse(connection, "400 Bad Request", error != NULL ? error : message);
         return;
@@ -252,6 +258,8 @@ void web_act_end(struct web *web)
 void web_act_leave(struct web *web, const struct web_connection *client)
 {
     for (uint32_t i = 0; i < WEB_ACTS_MAX; i++) {
-        web->acts[i].client = web->acts[i].client == client ? NULL : web->acts[i].client;
+        if (web->acts[i].client == client) {
+            web->acts[i].client = NULL;
+        }
     }
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/command.h"
@@ -188,7 +189,7 @@ static int run_timeline(struct call *call)
         int name_columns = NAME_COLUMNS;
         for (uint32_t i = 0; i < timeline.nodes_count; i++) {
             int columns = snprintf(NULL, 0, "n%u ", timeline.nodes[i].id);
-            name_columns = columns > name_columns ? columns : name_columns;
+            name_columns = MAX(name_columns, columns);
         }
         print_clocks(&timeline, name_columns);
         for (uint32_t i = 0; i < timeline.nodes_count; i++) {

@@ -183,7 +183,9 @@ static void show_election_flow(void *context, const struct raft_message_flow *fl
                            message->from == election->leader && (trace->reached & to) == 0;
     bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
                         message->to == election->leader && message->term <= election->term;
-    trace->reached |= is_first_append ? to : 0;
+    if (is_first_append) {
+        trace->reached |= to;
+    }
     if (is_before_win || is_first_append || is_late_vote) {
         show_flow(trace, flow);
     }

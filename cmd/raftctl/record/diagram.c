@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -148,7 +149,9 @@ void diagram_add_commit(struct diagram *diagram, uint64_t time, raft_id id, raft
 void diagram_add_comment(struct diagram *diagram, uint64_t time, const char *text)
 {
     size_t room = diagram->lanes * LANE / LETTER; /* characters in a row */
-    room = room < TEXT ? room : TEXT - 1;
+    if (room >= TEXT) {
+        room = TEXT - 1;
+    }
     while (*text != '\0') {
         size_t bytes = raft_text_wrap(text, room);
         snprintf(add_item(diagram, time, COMMENT, diagram->lanes)->text, TEXT, "%.*s", (int)bytes,
@@ -211,8 +214,8 @@ void diagram_add_roles_of_messages(struct diagram *diagram, const struct raft_ti
     uint64_t last = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
         uint64_t time = diagram->items[i].time;
-        first = time < first ? time : first;
-        last = time > last ? time : last;
+        first = MIN(first, time);
+        last = MAX(last, time);
     }
     diagram_add_roles(diagram, timeline, first, last + 1);
 }

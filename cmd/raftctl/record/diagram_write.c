@@ -207,7 +207,12 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
                    arrow->type == RAFT_MESSAGE_TIMEOUT_NOW;
     bool is_reply =
         arrow->type == RAFT_MESSAGE_APPEND_REPLY || arrow->type == RAFT_MESSAGE_READ_REPLY;
-    const char *class = is_vote ? "vote" : is_reply ? "reply" : "append";
+    const char *class = "append";
+    if (is_vote) {
+        class = "vote";
+    } else if (is_reply) {
+        class = "reply";
+    }
     int x1 = (int)lane_x(arrow->from);
     int x2 = (int)lane_x(arrow->to);
     int direction = x2 > x1 ? 1 : -1;

@@ -85,7 +85,9 @@ static void write_title(const struct raft_round *round, raft_id leader, char *te
 {
     bool is_undecided = false;
     for (uint32_t i = 0; i < round->count; i++) {
-        leader = round->list[i]->is_elected ? round->list[i]->id : leader;
+        if (round->list[i]->is_elected) {
+            leader = round->list[i]->id;
+        }
         is_undecided |= round->list[i]->end == 0;
     }
     if (leader != 0) {

@@ -61,7 +61,16 @@ static const char *name_disk_trouble(const struct raft_sim_disk *disk, bool *is_
 {
     raft_time usual = disk->sim->options.disk_max;
     *is_slow = disk->latency_max > usual || (*is_slow && disk->busy_until > disk->sim->now + usual);
-    return disk->held ? "hangs" : disk->full ? "is full" : *is_slow ? "is slow" : NULL;
+    if (disk->held) {
+        return "hangs";
+    }
+    if (disk->full) {
+        return "is full";
+    }
+    if (*is_slow) {
+        return "is slow";
+    }
+    return NULL;
 }
 
 /* Records whether a link holds messages, and whether a wipe or a poke may have removed entries. */
@@ -258,7 +267,9 @@ static void record_failure(struct record_sim *sim)
     }
     if (world != NULL && world->rule != NULL) {
         failure.rule = world->rule;
-        sim->verdict = strcmp(check, "program") == 0 ? "crashed" : sim->verdict;
+        if (strcmp(check, "program") == 0) {
+            sim->verdict = "crashed";
+        }
     }
     raft_recording_fail(sim->recording, &failure);
 }
@@ -275,7 +286,9 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
     struct raft_json *list = raft_json_array();
     uint32_t count = 0;
     for (uint32_t i = 0; i < sim->count; i++) {
-        count += raft_recording_steps(sim->recordings[i]) > 0 ? 1 : 0;
+        if (raft_recording_steps(sim->recordings[i]) > 0) {
+            count++;
+        }
     }
     size_t share = count > 0 ? bytes_max / count : bytes_max;
     for (uint32_t i = 0; i < sim->count; i++) {
@@ -326,7 +339,9 @@ static void record_lost_and_held(struct record_sim *sim)
             raft_recording_set_fate(sim->recording, i,
                                     is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_HELD, now);
         }
-        i += is_lost ? 0 : 1; /* A lost message has left the list. */
+        if (!is_lost) {
+            i++; /* A lost message has left the list. */
+        }
     }
 }
 

@@ -62,7 +62,9 @@ void report_fault(struct report *report, const struct raft_shm_event *event, uin
             fault->end = event->b == 1 ? 0 : time;
             return;
         }
-        fault->end = fault->id == event->a && fault->end == 0 ? time : fault->end;
+        if (fault->id == event->a && fault->end == 0) {
+            fault->end = time;
+        }
     }
     /* Skips a simulated fault without a description: it cuts only spare nodes that never ran. */
     if (event->b == 1 && (!report->is_simulated || event->data.detail[0] != '\0')) {
@@ -258,8 +260,12 @@ static const struct report_event *next_event(const struct report *report, size_t
     const struct report_event *other =
         *routine < report->routine.count ? &report->routine.list[*routine % REPORT_EVENTS] : NULL;
     bool is_notable = one != NULL && (other == NULL || one->seq < other->seq);
-    *notable += is_notable ? 1 : 0;
-    *routine += is_notable ? 0 : 1;
+    if (is_notable) {
+        (*notable)++;
+    }
+    if (!is_notable) {
+        (*routine)++;
+    }
     return is_notable ? one : other;
 }
 

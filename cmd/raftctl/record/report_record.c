@@ -20,7 +20,9 @@ void report_commit(struct report *report, uint64_t time, raft_index commit)
 static void end_open_faults(struct report *report, uint64_t time)
 {
     for (size_t i = 0; i < report->faults_count; i++) {
-        report->faults[i].end = report->faults[i].end == 0 ? time : report->faults[i].end;
+        if (report->faults[i].end == 0) {
+            report->faults[i].end = time;
+        }
     }
 }
 
@@ -37,7 +39,9 @@ static void add_gap(struct report *report, const struct raft_archive_gap *gap)
 static void resume(struct report *report, const struct raft_archive_state *state, uint64_t time)
 {
     raft_timeline_resume(&report->timeline, &state->view, time);
-    report->elections.changes += state->view.config_index > 0; /* It may be of the gap. */
+    if (state->view.config_index > 0) {
+        report->elections.changes++; /* It may be of the gap. */
+    }
     for (uint32_t i = 0; i < state->faults_count; i++) {
         report_fault(report, &state->faults[i], report->timeline.end);
     }

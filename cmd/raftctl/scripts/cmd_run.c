@@ -99,7 +99,9 @@ static void print_output(const struct script_run *run)
     }
     while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
-        stop = stop != NULL ? stop : end;
+        if (stop == NULL) {
+            stop = end;
+        }
         raft_text_escape((struct raft_span){at, (size_t)(stop - at)}, line, sizeof line);
         fprintf(stderr, "    %s\n", line);
         at = stop + 1;

@@ -113,10 +113,16 @@ static bool parse_command(struct parsing *parsing)
                    !is_name(parsing->words.words[1]))) {
         return fail(parsing, "let is written: let NAME = COMMAND ..");
     }
-    at += is_let ? 3 : 0;
+    if (is_let) {
+        at += 3;
+    }
     parsing->line.shall_fail = is_word(parsing, at, "!");
-    at += parsing->line.shall_fail ? 1 : 0;
-    at += is_word(parsing, at, "raftctl") ? 1 : 0;
+    if (parsing->line.shall_fail) {
+        at++;
+    }
+    if (is_word(parsing, at, "raftctl")) {
+        at++;
+    }
     parsing->line.first = at;
     if (!check_command(parsing)) {
         return false;

@@ -90,7 +90,9 @@ static char *copy_output(const struct script_seen *seen)
         text[i] = seen->output[i] == 0 ? ' ' : seen->output[i];
     }
     size_t bytes = seen->bytes;
-    bytes -= bytes > 0 && text[bytes - 1] == '\n' ? 1 : 0;
+    if (bytes > 0 && text[bytes - 1] == '\n') {
+        bytes--;
+    }
     text[bytes] = 0;
     return text;
 }
@@ -99,7 +101,9 @@ static uint64_t count_lines(const struct pattern *pattern, char *text)
 {
     uint64_t count = 0;
     while (text != NULL) {
-        count += matches(pattern, strsep(&text, "\n")) ? 1 : 0;
+        if (matches(pattern, strsep(&text, "\n"))) {
+            count++;
+        }
     }
     return count;
 }
@@ -109,7 +113,13 @@ static const char *name_relation(char kind, bool is_singular)
 {
     static const char *const verbs[][2] = {
         {"match", "matches"}, {"equal", "equals"}, {"contain", "contains"}};
-    return verbs[kind == '~' ? 0 : kind == '=' ? 1 : 2][is_singular];
+    size_t row = 2;
+    if (kind == '~') {
+        row = 0;
+    } else if (kind == '=') {
+        row = 1;
+    }
+    return verbs[row][is_singular];
 }
 
 /* Returns whether the expectation holds. Always writes the message, for the case that it fails. */

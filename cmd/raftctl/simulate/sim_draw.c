@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -126,7 +127,7 @@ static void add_event(void *context, const struct raft_shm_event *event)
 {
     struct drawing *drawing = context;
     raft_timeline_event(&drawing->timeline, event, next_time(drawing));
-    drawing->last_id = event->node > drawing->last_id ? event->node : drawing->last_id;
+    drawing->last_id = MAX(drawing->last_id, event->node);
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->a == RAFT_SHM_PROCESS_DOWN) {
         drawing->commits[event->node - 1] = 0;
     }
@@ -151,7 +152,7 @@ static void add_message(void *context, bool outgoing, const struct raft_message 
     struct drawing *drawing = context;
     struct raft_message_flow *flow =
         raft_flows_add(&drawing->flows, outgoing, message, next_time(drawing));
-    drawing->last_id = message->to > drawing->last_id ? message->to : drawing->last_id;
+    drawing->last_id = MAX(drawing->last_id, message->to);
     if (!outgoing) {
         flow->is_hidden |= flow->sent == 0; /* It was sent before the drawing begins. */
         drawing->arrived = flow->sent != 0 ? 1 + (size_t)(flow - drawing->flows.list) : 0;
@@ -209,7 +210,9 @@ static void run_until_idle(struct drawing *drawing)
     raft_time idle_limit = find_idle_limit(player);
     size_t shown = 0;
     size_t flow = 0;
-    drawing->wanted = drawing->wanted == SIZE_MAX ? MESSAGES_DEFAULT : drawing->wanted;
+    if (drawing->wanted == SIZE_MAX) {
+        drawing->wanted = MESSAGES_DEFAULT;
+    }
     while (raft_player_time(player) - last_shown_at <= idle_limit && play_step(drawing)) {
         for (; flow < drawing->flows.count && shown < drawing->wanted; flow++) {
             if (!drawing->flows.list[flow].is_hidden) {
@@ -263,11 +266,17 @@ static struct drawn_part choose_part(const struct drawing *drawing, bool from_en
     size_t shown = 0;
     for (size_t i = 0; i < drawing->flows.count; i++) {
         size_t place = from_end ? drawing->flows.count - 1 - i : i;
-        shown += drawing->flows.list[place].is_hidden ? 0 : 1;
+        if (!drawing->flows.list[place].is_hidden) {
+            shown++;
+        }
         if (shown > drawing->wanted) {
             part.first = from_end ? place + 1 : 0;
-            part.end = from_end ? part.end : place;
-            part.until = from_end ? part.until : drawing->flows.list[place].sent;
+            if (!from_end) {
+                part.end = place;
+            }
+            if (!from_end) {
+                part.until = drawing->flows.list[place].sent;
+            }
             break;
         }
     }
@@ -295,11 +304,13 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
         size_t first = flow;
         size_t shown = 0;
         for (; flow < drawing->flows.count && drawing->flows.list[flow].sent < time; flow++) {
-            shown += drawing->flows.list[flow].is_hidden ? 0 : 1;
+            if (!drawing->flows.list[flow].is_hidden) {
+                shown++;
+            }
         }
         if (previous < drawing->notes_count && shown > 0) {
             uint64_t begin = drawing->notes[previous].time;
-            begin = begin < 1000 ? 1000 : begin; /* After 1 us the nodes have started. */
+            begin = MAX(begin, 1000); /* After 1 us the nodes have started. */
             parts++;
             *part = (struct drawn_part){
                 .first = first, .end = flow, .begin = begin, .until = time, .title = previous + 1};
@@ -316,7 +327,7 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
     uint64_t unused_life;
     raft_view_read(raft_player_table(drawing->player, &unused_life), &view);
     (void)snprintf(view.name, sizeof view.name, "%s", title);
-    view.nodes_count = drawing->last_id < view.nodes_count ? drawing->last_id : view.nodes_count;
+    view.nodes_count = MIN(view.nodes_count, drawing->last_id);
     struct diagram *diagram = diagram_create(&view);
     diagram_set_begin(diagram, 0);
     diagram_add_commit(diagram, 0, 0, 0); /* Node 0: only stops guessing commits from appends. */

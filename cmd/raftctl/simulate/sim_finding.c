@@ -105,7 +105,9 @@ static bool still_fails(void *context, const char *story)
     sim_play(search, story, NULL, &run);
     run.seed = search->worst.seed;
     bool is_same = is_same_rule(&run, &search->worst);
-    search->worst = is_same ? run : search->worst;
+    if (is_same) {
+        search->worst = run;
+    }
     return is_same;
 }
 
@@ -353,7 +355,9 @@ static void shrink_and_save(struct finding *finding, const char *story)
     char *seed_story = story == NULL ? sim_play_seed(search, worst->seed, NULL, &unused) : NULL;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
     bool may_be_cut = search->time != 0 && raft_guest_is_interrupted;
-    story = seed_story != NULL && !may_be_cut ? seed_story : story;
+    if (seed_story != NULL && !may_be_cut) {
+        story = seed_story;
+    }
     bool has_story = story != NULL && story[0] != '\0';
     if (has_story && shrink(finding, story)) {
         save(finding);

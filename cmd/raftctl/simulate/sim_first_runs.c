@@ -151,13 +151,17 @@ static bool run_without_faults(struct sim_search *search, int *code)
         *code = sim_conclude(search, story);
         return false;
     }
-    plan->heartbeat = report->heartbeat >= MS ? report->heartbeat / MS * MS : plan->heartbeat;
+    if (report->heartbeat >= MS) {
+        plan->heartbeat = report->heartbeat / MS * MS;
+    }
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         raft_guest_unchecked(search->guest, check, search->unchecked[check],
                              sizeof search->unchecked[check]);
     }
     bool has_votes = report->silences != 0;
-    plan->election_timeout = has_votes ? measure_timeout(search) : plan->election_timeout;
+    if (has_votes) {
+        plan->election_timeout = measure_timeout(search);
+    }
     if (search->call->verbose) {
         say(search->call, "%s: election timeout %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
             has_votes ? "measured" : "assumed", plan->election_timeout / MS, plan->heartbeat / MS);

@@ -92,7 +92,7 @@ static void read_logs(struct call *call, struct node_logs *logs)
     logs->common = view->commit;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
-        logs->common = node->commit < logs->common ? node->commit : logs->common;
+        logs->common = MIN(logs->common, node->commit);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         read_log(call, i, logs);
@@ -178,7 +178,9 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
         }
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             raft_term *term = &logs->nodes[i].terms[at];
-            *term = *term == 0 && index <= logs->nodes[i].last ? committed_term : *term;
+            if (*term == 0 && index <= logs->nodes[i].last) {
+                *term = committed_term;
+            }
             matches[i] |= *term == committed_term && committed_term != 0;
         }
     }
@@ -188,7 +190,7 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
         raft_term previous = logs->common_term > 0 ? logs->common_term : 1;
         for (raft_index at = 0; logs->common + at < logs->nodes[i].last; at++) {
             raft_term *term = &logs->nodes[i].terms[at];
-            *term = *term < previous ? previous : *term;
+            *term = MAX(*term, previous);
             previous = *term;
         }
     }

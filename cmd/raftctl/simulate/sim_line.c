@@ -88,7 +88,9 @@ int sim_line_run(struct sim_line *line, const char *text)
     int code = EXIT_DONE;
     char **step = words;
     while (*step != NULL && code == EXIT_DONE) {
-        step += strcmp(step[0], "raftctl") == 0 && step[1] != NULL ? 1 : 0;
+        if (strcmp(step[0], "raftctl") == 0 && step[1] != NULL) {
+            step++;
+        }
         long at = ftell(line->out);
         code = run_words(line, step);
         line->failure_at = code != EXIT_DONE && at > 0 ? at : 0; /* where its message begins */

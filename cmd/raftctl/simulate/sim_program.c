@@ -354,8 +354,12 @@ int sim_search_run(struct call *call)
     }
     sim_name_program(search);
     int code = check_options(call);
-    code = code == EXIT_DONE ? read_plan(search) : code;
-    code = code == EXIT_DONE && has_program(call) ? open_program(search) : code;
+    if (code == EXIT_DONE) {
+        code = read_plan(search);
+    }
+    if (code == EXIT_DONE && has_program(call)) {
+        code = open_program(search);
+    }
     search->begin = sim_report_clock();
     if (code == EXIT_DONE) {
         code = story != NULL ? run_story(search, story) : run_seeds(search);

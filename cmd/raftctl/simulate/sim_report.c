@@ -66,9 +66,15 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
                  const struct raft_sim_result *result)
 {
     sum->seeds++;
-    sum->ok += result->verdict == RAFT_SIM_OK;
-    sum->unsafe += result->verdict == RAFT_SIM_UNSAFE;
-    sum->not_live += result->verdict == RAFT_SIM_NOT_LIVE;
+    if (result->verdict == RAFT_SIM_OK) {
+        sum->ok++;
+    }
+    if (result->verdict == RAFT_SIM_UNSAFE) {
+        sum->unsafe++;
+    }
+    if (result->verdict == RAFT_SIM_NOT_LIVE) {
+        sum->not_live++;
+    }
     sum->virtual_s += (double)result->at / 1e6;
     sum->hash = raft_hash_u64(sum->hash, result->hash);
     sum->counts.steps += result->counts.steps;

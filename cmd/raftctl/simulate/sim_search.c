@@ -12,6 +12,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -35,7 +36,9 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     story.guest = raft_guest_nodes(search->guest);
     story.out = out;
     story.seed_offset = search->seed_offset;
-    story.options.topics = out == NULL ? 0 : story.options.topics;
+    if (out == NULL) {
+        story.options.topics = 0;
+    }
     if (out != NULL && options_given(&search->call->options, "trace")) {
         story.options.topics |= RAFT_SIM_MESSAGES;
     }
@@ -300,7 +303,7 @@ static bool start_workers(struct sim_search *search, struct workers *workers)
     const cpu_set_t cores = search->cores;
     uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     uint64_t most = memory / WORKER_BYTES < WORKERS_MAX ? 1 + memory / WORKER_BYTES : WORKERS_MAX;
-    most = most < workers->seeds ? most : workers->seeds;
+    most = MIN(most, workers->seeds);
     workers->count =
         (uint32_t)((uint64_t)CPU_COUNT(&cores) < most ? (uint64_t)CPU_COUNT(&cores) : most);
     (void)fflush(NULL); /* Else a worker could print the buffered output again. */

@@ -126,7 +126,13 @@ static void print_checked(const struct sim_search *search)
     for (size_t i = 0; i < count; i++) {
         (void)fputs(i == 0 || is_verbose ? "Not checked: " : "; ", stdout);
         raft_text_print(stdout, raft_json_string_at(unchecked, i));
-        (void)fputs(is_verbose ? ".\n" : i + 1 == count ? ". -v says more.\n" : "", stdout);
+        const char *ending = "";
+        if (is_verbose) {
+            ending = ".\n";
+        } else if (i + 1 == count) {
+            ending = ". -v says more.\n";
+        }
+        (void)fputs(ending, stdout);
     }
     raft_json_free(&unchecked);
 }

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "common/print.h"
@@ -17,7 +18,7 @@ enum raft_live_state check_worst(const struct raft_view_checks *checks)
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
-        worst = result.state > worst ? result.state : worst; /* The enum rises in severity. */
+        worst = MAX(worst, result.state); /* The enum rises in severity. */
     }
     return worst;
 }
@@ -28,7 +29,9 @@ uint32_t check_count_failed(const struct raft_view_checks *checks)
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
-        count += result.state == RAFT_LIVE_BROKEN ? 1 : 0;
+        if (result.state == RAFT_LIVE_BROKEN) {
+            count++;
+        }
     }
     return count;
 }

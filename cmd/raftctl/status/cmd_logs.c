@@ -286,7 +286,9 @@ static int print_all(const struct call *call, struct sources *sources)
         uint64_t first = 0;
         if (limited) { /* Counts the lines without printing any, then begins again. */
             read_lines(call, source, UINT64_MAX);
-            source->lines += !follows && source->partial > 0 ? 1 : 0;
+            if (!follows && source->partial > 0) {
+                source->lines++;
+            }
             first = source->lines > limit ? source->lines - limit : 0;
             close_source(source);
         }
@@ -357,7 +359,9 @@ static int run_logs(struct call *call)
     must(call_open(call, true));
     choose_sources(call, &sources);
     int code = print_all(call, &sources);
-    code = options_given(&call->options, "follow") ? follow(call, &sources) : code;
+    if (options_given(&call->options, "follow")) {
+        code = follow(call, &sources);
+    }
     for (uint32_t i = 0; i < sources.count; i++) {
         close_source(&sources.list[i]);
         free(sources.list[i].kept);

@@ -120,7 +120,9 @@ static void print_status(const struct call *call, struct status_request *request
     uint32_t failed = 0; /* The first so many results are the failed ones. */
     for (enum raft_live_check check = 0; has_checks && check < RAFT_LIVE_COUNT; check++) {
         raft_live_result(request->checks.live, check, &results[failed]);
-        failed += results[failed].state == RAFT_LIVE_BROKEN ? 1 : 0;
+        if (results[failed].state == RAFT_LIVE_BROKEN) {
+            failed++;
+        }
     }
     status_print(call, only, request->format == FORMAT_WIDE, failed > 0);
     explain_status(call, only);
@@ -194,7 +196,9 @@ static uint64_t find_sleep_ns(const struct call *call)
 {
     enum { SLEEP_NS_MIN = 50000000, UNSUPERVISED_NS = 500000000 };
     uint64_t ns = raft_shm_real_until(call->shm, call->view->changes_at);
-    ns = !call->view->supervised && ns > UNSUPERVISED_NS ? UNSUPERVISED_NS : ns;
+    if (!call->view->supervised && ns > UNSUPERVISED_NS) {
+        ns = UNSUPERVISED_NS;
+    }
     return ns > SLEEP_NS_MIN ? ns : SLEEP_NS_MIN;
 }
 

@@ -5,6 +5,8 @@
  */
 #include "status/log_fetch.h"
 
+#include <sys/param.h>
+
 #include "common/node_program.h"
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
@@ -60,7 +62,7 @@ static bool had_entries(const struct raft_json *answer, int64_t first, int64_t l
     int64_t end = raft_json_integer(answer, "last", 0);
     int64_t from = first < 0 ? end + 1 + first : first;
     int64_t to = last < 0 ? end + 1 + last : last;
-    to = to < end ? to : end;
+    to = MIN(to, end);
     return to > 0 && to >= from && to >= raft_json_integer(answer, "first", 0);
 }
 

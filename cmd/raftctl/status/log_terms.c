@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/print.h"
 #include "status/log_fetch.h"
@@ -40,15 +41,17 @@ static int fetch_logs(struct call *call, struct logs *logs)
     for (uint32_t i = 0; i < logs->count; i++) {
         if (can_answer(call, logs->ids[i])) {
             int code = log_try_fetch(call, logs->ids[i], &range, &logs->entries[i]);
-            result = result != EXIT_DONE ? result : code;
+            if (result == EXIT_DONE) {
+                result = code;
+            }
         }
         size_t count = raft_json_count(logs->entries[i]);
         for (size_t j = 0; j < count; j++) {
             const struct raft_json *entry = raft_json_at(logs->entries[i], j);
             int64_t index = raft_json_integer(entry, "index", 0);
             int64_t term = raft_json_integer(entry, "term", 0);
-            last = index > last ? index : last;
-            highest_term = term > highest_term ? term : highest_term;
+            last = MAX(last, index);
+            highest_term = MAX(highest_term, term);
         }
     }
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;

@@ -257,7 +257,9 @@ static int remove_breaks(struct call *call)
     }
     int64_t removed = is_all ? send_removal(call, 0) : 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && !is_all; i++) {
-        removed += ids[i] != 0 ? send_removal(call, ids[i]) : 0;
+        if (ids[i] != 0) {
+            removed += send_removal(call, ids[i]);
+        }
     }
     raft_json_add_integer(call->answer, "removed", removed); /* the sum of all answers */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,

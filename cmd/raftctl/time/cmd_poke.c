@@ -81,10 +81,14 @@ static int run_poke(struct call *call)
 
 static void read_field(const struct call *call, const char *text, struct edit *edit)
 {
-    int64_t *field = strncmp(text, "term=", 5) == 0   ? &edit->term
-                     : strncmp(text, "vote=", 5) == 0 ? &edit->vote
-                     : strncmp(text, "log=", 4) == 0  ? &edit->first
-                                                      : NULL;
+    int64_t *field = NULL;
+    if (strncmp(text, "term=", 5) == 0) {
+        field = &edit->term;
+    } else if (strncmp(text, "vote=", 5) == 0) {
+        field = &edit->vote;
+    } else if (strncmp(text, "log=", 4) == 0) {
+        field = &edit->first;
+    }
     if (field == NULL) {
         fatal(call, EXIT_USAGE, "\"%s\": there is term=5, vote=n3, log=1,1,2 (raftctl help poke)",
               text);

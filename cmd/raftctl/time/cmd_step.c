@@ -75,7 +75,9 @@ static struct next_step find_next(struct call *call, const struct raft_target *n
         choice.next.arrived = (uint64_t)raft_json_integer(next, "arrived", 0);
         choice.next.due = (raft_time)raft_json_integer(next, "due", 0);
         choice.is_client = raft_json_bool(next, "client", false);
-        best = best.id == 0 || raft_gate_is_before(&choice.next, &best.next) ? choice : best;
+        if (best.id == 0 || raft_gate_is_before(&choice.next, &best.next)) {
+            best = choice;
+        }
     }
     return best;
 }
@@ -98,7 +100,9 @@ static void step_client_input(struct call *call, const struct next_step *choice,
         append(passed->text, sizeof passed->text, "%s %.60s at n%u",
                passed->text[0] != '\0' ? "," : ":", command, choice->id);
     }
-    passed->count += choice->is_client ? 1 : 0;
+    if (choice->is_client) {
+        passed->count++;
+    }
 }
 
 /* Advances to the next input that is not from a client. Does not fire timers while inputs of

@@ -49,9 +49,14 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     char name[64];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(line, " "), line);
     const struct command *command = command_find(name);
-    const char *kind = command == NULL     ? NULL
-                       : is_first_argument ? command->completes
-                                           : command->completes_rest;
+    const char *kind;
+    if (command == NULL) {
+        kind = NULL;
+    } else if (is_first_argument) {
+        kind = command->completes;
+    } else {
+        kind = command->completes_rest;
+    }
     if (kind == NULL) {
         return;
     }

@@ -41,7 +41,9 @@ raft_index top_log_end(const struct raft_view *view)
     raft_index end = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        end = node->has_record && node->node.last > end ? node->node.last : end;
+        if (node->has_record && node->node.last > end) {
+            end = node->node.last;
+        }
     }
     return end;
 }

@@ -47,7 +47,9 @@ static bool update_set(raft_id *set, raft_id id, bool add)
             set[i] = add ? id : 0;
             return true;
         }
-        free_slot = !free_slot && set[i] == 0 ? &set[i] : free_slot;
+        if (!free_slot && set[i] == 0) {
+            free_slot = &set[i];
+        }
     }
     if (free_slot && add) {
         *free_slot = id;
@@ -165,8 +167,12 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
         }
         bool take_notable = notable && (!routine || notable->order > routine->order);
         events[count++] = take_notable ? notable : routine;
-        notable_back += take_notable ? 1 : 0;
-        routine_back += take_notable ? 0 : 1;
+        if (take_notable) {
+            notable_back++;
+        }
+        if (!take_notable) {
+            routine_back++;
+        }
     }
     return count;
 }

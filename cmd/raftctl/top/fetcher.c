@@ -320,8 +320,12 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool shows_held = node->frozen && raft_view_is_up(node);
-        details->held_others += shows_held ? fetcher->remotes[node->slot].held_others : 0;
-        details->held_more += shows_held ? fetcher->remotes[node->slot].held_more : 0;
+        if (shows_held) {
+            details->held_others += fetcher->remotes[node->slot].held_others;
+        }
+        if (shows_held) {
+            details->held_more += fetcher->remotes[node->slot].held_more;
+        }
     }
     for (;;) {
         const struct top_held *first = NULL;

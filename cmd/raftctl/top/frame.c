@@ -15,7 +15,13 @@
 
 static int clamp_size(int value, int max)
 {
-    return value < 1 ? 1 : value > max ? max : value;
+    if (value < 1) {
+        return 1;
+    }
+    if (value > max) {
+        return max;
+    }
+    return value;
 }
 
 void top_frame_reset(struct top_frame *frame, int width, int height)
@@ -152,7 +158,9 @@ void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count
 static void add_accent(const struct top_pen *pen, uint32_t rune)
 {
     struct top_cell *cell = top_frame_at(pen->frame, pen->x - 1, pen->y);
-    cell = cell != NULL && cell->rune == 0 ? top_frame_at(pen->frame, pen->x - 2, pen->y) : cell;
+    if (cell != NULL && cell->rune == 0) {
+        cell = top_frame_at(pen->frame, pen->x - 2, pen->y);
+    }
     for (size_t i = 0; cell != NULL && i < TOP_CELL_ACCENTS; i++) {
         if (cell->accents[i] == 0) {
             cell->accents[i] = rune;

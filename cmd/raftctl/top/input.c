@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "top/edit.h"
 #include "top/requests.h"
@@ -61,7 +62,7 @@ static void move_selection(struct top_model *model, raft_id *id, int step)
         return;
     }
     int64_t place = (int64_t)top_model_place(model, *id) + step;
-    *id = model->view.nodes[place < 0 ? 0 : place < count ? place : count - 1].id;
+    *id = model->view.nodes[MAX(0, MIN(place, count - 1))].id;
 }
 
 /* The digits 1 to 9 select n1 to n9, 0 selects n10. */
@@ -135,20 +136,26 @@ static void open_held(struct top_model *model)
     if (top_model_can_choose(model)) {
         model->mode = TOP_MODE_HELD;
     } else {
-        snprintf(model->notice, sizeof model->notice, "%s",
-                 !top_model_is_frozen(model) ? "messages wait only while time stands: f stops it"
-                 : model->details.held_others > 0
-                     ? "no message waits, but writes or requests do; . "
-                       "processes one"
-                     : "no message waits; . goes on to the next timer");
+        const char *notice = "no message waits; . goes on to the next timer";
+        if (!top_model_is_frozen(model)) {
+            notice = "messages wait only while time stands: f stops it";
+        } else if (model->details.held_others > 0) {
+            notice = "no message waits, but writes or requests do; . "
+                     "processes one";
+        }
+        snprintf(model->notice, sizeof model->notice, "%s", notice);
     }
 }
 
 static void open_page(struct top_model *model, enum top_act act)
 {
-    model->mode = act == TOP_ACT_HELP   ? TOP_MODE_HELP
-                  : act == TOP_ACT_MORE ? TOP_MODE_MORE
-                                        : TOP_MODE_INSPECT;
+    if (act == TOP_ACT_HELP) {
+        model->mode = TOP_MODE_HELP;
+    } else if (act == TOP_ACT_MORE) {
+        model->mode = TOP_MODE_MORE;
+    } else {
+        model->mode = TOP_MODE_INSPECT;
+    }
     model->text.scroll = 0;
 }
 
@@ -242,7 +249,9 @@ static void say_key_is_unused(struct top_model *model, uint32_t key, const char 
 static void press_nodes(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_key_find(key);
-    row = row && row->simulated && !model->simulated ? NULL : row; /* a key only for simulations */
+    if (row && row->simulated && !model->simulated) {
+        row = NULL; /* a key only for simulations */
+    }
     if (row && model->prompt.state != TOP_RUN_RUNNING) { /* Hides the last command's result. */
         model->prompt.state = TOP_RUN_NONE;
     }
@@ -385,7 +394,9 @@ static void move_cut(struct top_model *model, int step)
     if (id == model->selected) {
         move_selection(model, &id, step);
     }
-    model->cut_to = id == model->selected ? model->cut_to : id;
+    if (id != model->selected) {
+        model->cut_to = id;
+    }
 }
 
 static void press_cut(struct top_model *model, uint32_t key, struct top_request *request)

@@ -249,7 +249,13 @@ static uint32_t key_of_number(uint32_t number)
 static uint32_t key_without_parameters(const struct top_keyboard *keyboard, uint8_t byte)
 {
     if (!keyboard->is_ss3) {
-        return byte == 'I' ? TOP_KEY_FOCUS_IN : byte == 'O' ? TOP_KEY_FOCUS_OUT : 0;
+        if (byte == 'I') {
+            return TOP_KEY_FOCUS_IN;
+        }
+        if (byte == 'O') {
+            return TOP_KEY_FOCUS_OUT;
+        }
+        return 0;
     }
     /* The keypad in application mode sends its characters plus 0x40. */
     bool is_keypad = byte == 'M' || (byte >= 'j' && byte <= 'y');
@@ -282,7 +288,9 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         return false;
     }
     *key = is_csi && byte == '~' ? key_of_number(keyboard->number) : key_of_final_byte(byte);
-    *key = *key == 0 && is_bare ? key_without_parameters(keyboard, byte) : *key;
+    if (*key == 0 && is_bare) {
+        *key = key_without_parameters(keyboard, byte);
+    }
     return *key != 0;
 }
 
@@ -315,7 +323,9 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
         memset(keyboard->report, 0, sizeof keyboard->report);
     } else if (byte >= '0' && byte <= '9') {
         bool extends_number = !keyboard->has_separator && keyboard->number < 1000;
-        keyboard->number = extends_number ? keyboard->number * 10 + byte - '0' : keyboard->number;
+        if (extends_number) {
+            keyboard->number = keyboard->number * 10 + byte - '0';
+        }
     } else if (byte == ';' || byte == ':') {
         keyboard->has_separator = true;
     } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
@@ -349,7 +359,9 @@ static bool parse_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     if (byte == ESC || (keyboard->skip == 0 && !is_continuation)) {
         return parse_typed(keyboard, byte, key);
     }
-    keyboard->skip -= is_continuation ? 0 : 1;
+    if (!is_continuation) {
+        keyboard->skip--;
+    }
     keyboard->last = byte;
     return false;
 }
@@ -407,13 +419,17 @@ static void add_pasted(struct top_paste *paste, uint8_t byte)
 {
     if (byte == '\r' || byte == '\n') {
         paste->is_line_over = true;
-        paste->length = paste->lines == 0 ? 0 : paste->length; /* Removes leading blank lines. */
+        if (paste->lines == 0) {
+            paste->length = 0; /* Removes leading blank lines. */
+        }
         paste->text[paste->length] = '\0';
         return;
     }
     bool is_blank = byte <= ' ' || byte == DEL;
     if (!is_blank && (paste->lines == 0 || paste->is_line_over)) {
-        paste->lines += paste->lines < UINT32_MAX ? 1 : 0;
+        if (paste->lines < UINT32_MAX) {
+            paste->lines++;
+        }
         paste->is_line_over = false;
     }
     bool is_kept = paste->lines == 0 || (paste->lines == 1 && !paste->is_line_over);

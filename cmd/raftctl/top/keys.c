@@ -87,11 +87,19 @@ const char *top_key_label(uint32_t key, char letter[2])
 {
     letter[0] = (char)key;
     letter[1] = '\0';
-    return key == TOP_KEY_ENTER ? "Enter"
-           : key == TOP_KEY_TAB ? "Tab"
-           : key == ' '         ? "Space"
-           : key == '0'         ? "0-9"
-                                : letter;
+    if (key == TOP_KEY_ENTER) {
+        return "Enter";
+    }
+    if (key == TOP_KEY_TAB) {
+        return "Tab";
+    }
+    if (key == ' ') {
+        return "Space";
+    }
+    if (key == '0') {
+        return "0-9";
+    }
+    return letter;
 }
 
 /* Maps keys that do the same to one of them. */

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/command.h"
 #include "top/edit.h"
@@ -46,9 +47,12 @@ static void add_health(const struct top_model *model, struct top_pen *pen)
     if (has_failed_check) {
         add_piece(pen, TOP_RED | TOP_BOLD | TOP_REVERSE, " NOT SAFE ");
     } else if (view->health != RAFT_HEALTH_NO_LEADER && !is_unknown) {
-        uint8_t colour = view->health == RAFT_HEALTH_HEALTHY    ? TOP_GREEN
-                         : view->health == RAFT_HEALTH_DEGRADED ? TOP_YELLOW
-                                                                : TOP_RED;
+        uint8_t colour = TOP_RED;
+        if (view->health == RAFT_HEALTH_HEALTHY) {
+            colour = TOP_GREEN;
+        } else if (view->health == RAFT_HEALTH_DEGRADED) {
+            colour = TOP_YELLOW;
+        }
         add_piece(pen, colour | TOP_BOLD, "%s", raft_health_text(view->health));
     }
     add_piece(pen, TOP_RED | TOP_BOLD, "%s", view->supervised ? "" : "no supervisor");
@@ -74,7 +78,9 @@ static void add_modes(const struct top_model *model, struct top_pen *pen)
     const struct raft_view *view = &model->view;
     uint32_t breaks = 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
-        breaks += view->breaks.list[i].id != 0 ? 1 : 0;
+        if (view->breaks.list[i].id != 0) {
+            breaks++;
+        }
     }
     add_piece(pen, TOP_CYAN, "%s", model->readonly ? "readonly" : "");
     add_piece(pen, TOP_CYAN, "%s", model->has_load ? "load on" : "");
@@ -104,7 +110,9 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     write_failover(model, failover, sizeof failover);
     struct top_pen pen = top_pen_at(frame, 1, 0);
     int room = frame->width - STATE_WIDTH - (int)strlen("raftctl:");
-    room -= failover[0] != '\0' ? FAILOVER_WIDTH : 0;
+    if (failover[0] != '\0') {
+        room -= FAILOVER_WIDTH;
+    }
     if (room >= NAME_MIN) {
         add_piece(&pen, TOP_BOLD, "raftctl:%.*s", room, model->name);
     }
@@ -118,7 +126,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     add_modes(model, &pen);
     top_words_clock(model, model->real, false, clock, sizeof clock);
     int x = frame->width - 1 - (int)strlen(clock);
-    pen.x = x > pen.x ? x : pen.x; /* The clock is aligned to the right. */
+    pen.x = MAX(pen.x, x); /* The clock is aligned to the right. */
     add_piece(&pen, TOP_DIM, "%s", clock);
 }
 
@@ -218,11 +226,19 @@ static const struct hint *choose_hints(const struct top_model *model)
         {TOP_KEY_TAB, "nodes"},     {0, NULL}};
     static const struct hint watched[] = {
         {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
-    return model->mode == TOP_MODE_HELD                     ? held
-           : model->simulated                               ? simulated
-           : !raft_view_can(&model->view, RAFT_CAN_CONTROL) ? watched
-           : model->view.frozen                             ? frozen
-                                                            : running;
+    if (model->mode == TOP_MODE_HELD) {
+        return held;
+    }
+    if (model->simulated) {
+        return simulated;
+    }
+    if (!raft_view_can(&model->view, RAFT_CAN_CONTROL)) {
+        return watched;
+    }
+    if (model->view.frozen) {
+        return frozen;
+    }
+    return running;
 }
 
 static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
@@ -244,7 +260,9 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     pen.end = right.x - 2;
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
-        key = key != NULL ? key : top_key_find(hint->key);
+        if (key == NULL) {
+            key = top_key_find(hint->key);
+        }
         if (!model->readonly || !key->changes) { /* readonly hides keys that change the cluster. */
             draw_hint(&pen, hint->key, hint->name);
         }

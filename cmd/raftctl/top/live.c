@@ -102,7 +102,9 @@ static bool is_client_command(const char *line)
 {
     static const char *const verbs[] = {"put", "get", "del", "cas", "bank", "queue"};
     line += strspn(line, " \t");
-    line += strncmp(line, "raftctl ", 8) == 0 ? 8 : 0;
+    if (strncmp(line, "raftctl ", 8) == 0) {
+        line += 8;
+    }
     size_t length = strcspn(line, " \t");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strlen(verbs[i]) == length && strncmp(line, verbs[i], length) == 0) {
@@ -163,7 +165,9 @@ static bool work(void *context, struct top_outcome *outcome)
     poll_load(live);
     live->has_news |= top_fetcher_work(live->fetcher);
     if (top_actions_work(live->clients, outcome)) {
-        live->was_frozen = outcome->has_ended ? live->was_frozen : live->is_frozen;
+        if (!outcome->has_ended) {
+            live->was_frozen = live->is_frozen;
+        }
         outcome->is_beside = true; /* It has run beside the main queue. */
         outcome->is_unfrozen = !live->was_frozen;
     } else if (!top_actions_work(live->actions, outcome)) {
@@ -183,7 +187,9 @@ static size_t fill_fds(void *context, struct pollfd fds[TOP_SOURCE_FDS])
     const struct top_live *live = context;
     size_t count = top_actions_fds(live->actions, fds);
     count += top_actions_fds(live->clients, fds + count);
-    count += live->load != NULL ? top_actions_fds(live->load, fds + count) : 0;
+    if (live->load != NULL) {
+        count += top_actions_fds(live->load, fds + count);
+    }
     return count + top_fetcher_fds(live->fetcher, fds + count);
 }
 

@@ -48,7 +48,9 @@ static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
     if (is_frozen && model->frozen_since == 0) {
         model->frozen_since = real;
     } else if (!is_frozen && model->frozen_since != 0) {
-        model->frozen_total += real > model->frozen_since ? real - model->frozen_since : 0;
+        if (real > model->frozen_since) {
+            model->frozen_total += real - model->frozen_since;
+        }
         model->frozen_since = 0;
     }
 }
@@ -417,7 +419,11 @@ static void copy_plain(struct top_text *text, const char *bytes, size_t length)
         memset(plain + used, bytes[at] == '\t' ? ' ' : bytes[at], count);
         used += count;
         bool is_continuation = ((uint8_t)bytes[at] & 0xc0) == 0x80; /* of a UTF-8 character */
-        column = bytes[at] == '\n' ? 0 : column + (is_continuation ? 0 : count);
+        if (bytes[at] == '\n') {
+            column = 0;
+        } else {
+            column = column + (is_continuation ? 0 : count);
+        }
     }
     size_t kept = used < sizeof text->bytes ? used : sizeof text->bytes - 1;
     memcpy(text->bytes, plain + used - kept, kept);

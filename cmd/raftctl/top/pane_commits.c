@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "top/panes.h"
 
@@ -23,7 +24,7 @@ static uint64_t find_highest(const struct top_model *model, const struct top_box
     uint64_t highest = 0;
     for (int age = 1; age < box->width - 2 * TOP_PANE_MARGIN - top_pane_name_width(model); age++) {
         uint64_t rate = top_rates_at(&model->rates, (uint32_t)age);
-        highest = rate > highest ? rate : highest;
+        highest = MAX(highest, rate);
     }
     uint64_t peak = top_rates_peak(&model->rates);
     return highest < peak ? highest : peak;
@@ -39,7 +40,14 @@ static void draw_row(const struct top_model *model, uint64_t top, int row, int r
         uint64_t rate = age > 0 ? top_rates_at(&model->rates, age) : 0;
         int height = (int)((rate * (uint64_t)rows * LEVELS + top - 1) / top) - row * LEVELS;
         int level = (height < LEVELS ? height : LEVELS) - 1;
-        int rune = level < 0 ? ' ' : pen->frame->utf8 ? LOWEST_BLOCK + level : ascii[level];
+        int rune;
+        if (level < 0) {
+            rune = ' ';
+        } else if (pen->frame->utf8) {
+            rune = LOWEST_BLOCK + level;
+        } else {
+            rune = ascii[level];
+        }
         top_pen_rune(pen, TOP_CYAN, (uint32_t)rune);
     }
 }

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "top/panes.h"
@@ -74,7 +75,9 @@ static int measure_names(const struct raft_view *view, const struct top_box *box
     int width = 0;
     for (uint32_t i = 0; i < view->nodes_count && box->width >= NAMES_PANE_WIDTH_MIN; i++) {
         int length = (int)strlen(view->nodes[i].service.name);
-        width = length > 0 && length + GAP > width ? length + GAP : width;
+        if (length > 0 && length + GAP > width) {
+            width = length + GAP;
+        }
     }
     return width;
 }
@@ -85,7 +88,13 @@ static void draw_marks(const struct top_model *model, const struct raft_view_nod
 {
     bool is_other_end = model->mode == TOP_MODE_CUT && node->id == model->cut_to;
     bool is_selected = node->id == model->selected;
-    top_pen_rune(pen, TOP_CYAN | TOP_BOLD, is_other_end ? 'X' : is_selected ? '>' : ' ');
+    uint32_t marker = ' ';
+    if (is_other_end) {
+        marker = 'X';
+    } else if (is_selected) {
+        marker = '>';
+    }
+    top_pen_rune(pen, TOP_CYAN | TOP_BOLD, marker);
     top_pen_rune(pen, TOP_CYAN | TOP_BOLD, top_model_is_tagged(model, node) ? '*' : ' ');
     top_pane_name(model, node->id, pen);
 }
@@ -128,7 +137,7 @@ static int measure_substates(const struct top_model *model, const struct top_box
     int width = SUBSTATE_WIDTH;
     for (uint32_t i = 0; i < model->view.nodes_count && box->width >= NOTES_PANE_WIDTH_MIN; i++) {
         int length = (int)strlen(top_words_substate(model, &model->view.nodes[i]));
-        width = length > width ? length : width;
+        width = MAX(width, length);
     }
     return box->width >= TOP_NODES_WIDTH ? GAP + width : 0;
 }
@@ -143,11 +152,14 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
     bool is_replaced = width > 0 && note[0] != '\0' && box->width < NOTES_PANE_WIDTH_MIN;
     if (width > 0) {
         pen->x += GAP;
-        top_pen_field(pen,
-                      is_replaced             ? style
-                      : raft_view_is_up(node) ? TOP_PLAIN
-                                              : TOP_DIM,
-                      is_replaced ? note : top_words_substate(model, node), width - GAP);
+        uint8_t note_style = TOP_DIM;
+        if (is_replaced) {
+            note_style = style;
+        } else if (raft_view_is_up(node)) {
+            note_style = TOP_PLAIN;
+        }
+        top_pen_field(pen, note_style, is_replaced ? note : top_words_substate(model, node),
+                      width - GAP);
     }
     draw_values(model, node, box, pen);
     if (!is_replaced) {

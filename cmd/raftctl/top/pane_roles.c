@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "top/panes.h"
 #include "top/words.h"
@@ -32,7 +33,7 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
     uint64_t to = from + length;
     /* The time before a node's first start is not shown as "down". */
     if (node->count > 1 && node->spans[0].state == RAFT_TIMELINE_DOWN && !node->has_forgotten) {
-        from = from > node->spans[1].begin ? from : node->spans[1].begin;
+        from = MAX(from, node->spans[1].begin);
     }
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
 }
@@ -68,7 +69,9 @@ static void draw_node_row(const struct top_model *model, raft_id id, struct top_
             columns++;
         }
         shown->drawn |= 1U << state;
-        shown->named |= draw_stretch(state, columns, pen) ? 1U << state : 0;
+        if (draw_stretch(state, columns, pen)) {
+            shown->named |= 1U << state;
+        }
         columns_left -= columns;
     }
 }

@@ -48,7 +48,9 @@ static size_t insert(struct top_model *model, const struct top_paste *paste)
         size_t before = model->edit.length;
         struct top_request request;
         if (length == 0 || code < ' ' || (code >= 0x7f && code < 0xa0)) {
-            length = length > 0 ? length : 1; /* Skips malformed bytes and control characters. */
+            if (length <= 0) {
+                length = 1; /* Skips malformed bytes and control characters. */
+            }
             inserted += length;
         } else {
             top_input(model, code, &request);

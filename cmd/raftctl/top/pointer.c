@@ -33,5 +33,11 @@ uint32_t top_pointer_press(struct top_model *model, const struct top_layout *lay
             click(model, (enum top_pane)i, box, row);
         }
     }
-    return mouse->button == WHEEL_UP ? TOP_KEY_UP : mouse->button == WHEEL_DOWN ? TOP_KEY_DOWN : 0;
+    if (mouse->button == WHEEL_UP) {
+        return TOP_KEY_UP;
+    }
+    if (mouse->button == WHEEL_DOWN) {
+        return TOP_KEY_DOWN;
+    }
+    return 0;
 }

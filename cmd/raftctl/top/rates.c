@@ -5,6 +5,8 @@
  */
 #include "top/rates.h"
 
+#include <sys/param.h>
+
 enum { COLUMNS_PER_SECOND = 1000 / TOP_RATES_MS };
 enum { GAP_COLUMNS = 4 }; /* more columns without a call of top_rates_add() are a long gap */
 
@@ -68,7 +70,7 @@ uint64_t top_rates_peak(const struct top_rates *rates)
     uint64_t peak = 0;
     for (uint32_t age = 0; age + COLUMNS_PER_SECOND <= TOP_RATES_COLUMNS; age++) {
         uint64_t second = sum_second(rates, age);
-        peak = second > peak ? second : peak;
+        peak = MAX(peak, second);
     }
     return peak;
 }

@@ -251,9 +251,13 @@ void top_request_key(struct top_model *model, const struct top_key *key,
         top_request_command(model, key->command, request);
         request->want = TOP_WANT_LOAD;
     } else { /* The main loop does these itself. */
-        request->want = key->act == TOP_ACT_LOGS   ? TOP_WANT_LOGS
-                        : key->act == TOP_ACT_COPY ? TOP_WANT_COPY
-                                                   : TOP_WANT_DETACH;
+        if (key->act == TOP_ACT_LOGS) {
+            request->want = TOP_WANT_LOGS;
+        } else if (key->act == TOP_ACT_COPY) {
+            request->want = TOP_WANT_COPY;
+        } else {
+            request->want = TOP_WANT_DETACH;
+        }
     }
 }
 

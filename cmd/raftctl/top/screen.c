@@ -260,7 +260,9 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
         text[1 + i] = (wchar_t)cell->accents[i];
     }
     short pair = screen->colour ? (short)(cell->style & TOP_COLOUR_MASK) : 0;
-    pair = pair == 0 && screen->has_grey && (cell->style & TOP_DIM) ? GREY_PAIR : pair;
+    if (pair == 0 && screen->has_grey && (cell->style & TOP_DIM)) {
+        pair = GREY_PAIR;
+    }
     cchar_t wide;
     setcchar(&wide, text, choose_attributes(screen, cell->style), pair, NULL);
     mvadd_wch(y, x, &wide);

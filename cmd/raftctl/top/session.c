@@ -85,7 +85,9 @@ static const struct fault_verb *find_fault(const char *line, raft_id id)
 {
     const char *step = line;
     for (const char *at = line; *at != '\0'; at++) {
-        step = ends_step(at) || (at == step && *at == ' ') ? at + 1 : step;
+        if (ends_step(at) || (at == step && *at == ' ')) {
+            step = at + 1;
+        }
         bool is_named = at > step && match_node(step, at, id) > 0;
         for (size_t i = 0; is_named && i < sizeof fault_verbs / sizeof fault_verbs[0]; i++) {
             if (begins_with(step, fault_verbs[i].words)) {
@@ -194,13 +196,17 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
     } else {
         bool is_interrupted = outcome->exit_code >= EXIT_SIGNAL; /* Esc has ended the last step. */
         size_t count = top_actions_count_steps(line) - outcome->steps_skipped;
-        count -= is_interrupted && count > 0;
+        if (is_interrupted && count > 0) {
+            count--;
+        }
         if (outcome->exit_code != EXIT_DONE) {
             add_steps(session, line, count, !is_interrupted);
         } else if (!add_if_topic_creation(session, line)) {
             add_steps(session, replace_fault_id(outcome, model), count, false);
         }
-        session->count += count > 0;
+        if (count > 0) {
+            session->count++;
+        }
     }
 }
 

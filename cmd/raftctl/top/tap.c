@@ -16,7 +16,13 @@ static int compare_times(const void *a, const void *b)
 {
     const struct raft_shm_message *one = a;
     const struct raft_shm_message *other = b;
-    return one->real == other->real ? 0 : one->real < other->real ? -1 : 1;
+    if (one->real == other->real) {
+        return 0;
+    }
+    if (one->real < other->real) {
+        return -1;
+    }
+    return 1;
 }
 
 /* Copies the newest messages that the nodes have sent, in the order of time. */

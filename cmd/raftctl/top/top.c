@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -75,10 +76,13 @@ int raft_top_run(const struct raft_top_options *options)
     if (exit_code == EXIT_DONE) {
         top_model_init(&top->model, top->source.name, options->readonly);
         top->model.simulated = top->source.is_simulated;
-        exit_code = isatty(STDOUT_FILENO) ? run_screen(top)
-                                          : top_plain_run(&top->source, &top->model, &top->frame,
-                                                          options->frames ? options->frames : 1,
-                                                          choose_interval_ms(top));
+        if (isatty(STDOUT_FILENO)) {
+            exit_code = run_screen(top);
+        } else {
+            exit_code =
+                top_plain_run(&top->source, &top->model, &top->frame,
+                              options->frames ? options->frames : 1, choose_interval_ms(top));
+        }
     }
     top_live_close(&top->live);
     top_frame_finish(&top->frame);
@@ -213,7 +217,9 @@ static void press_key(struct top *top, uint32_t key)
         top_input_paste(&top->model, &top->keyboard.paste);
         return;
     }
-    key = key == TOP_KEY_MOUSE ? press_mouse(top) : key;
+    if (key == TOP_KEY_MOUSE) {
+        key = press_mouse(top);
+    }
     if (key == 0) {
         return;
     }
@@ -293,7 +299,9 @@ static void work_source(struct top *top)
     while (top->source.work(top->source.context, &outcome)) {
         top_results_take(&top->model, read_clock(top), &outcome);
         /* Updates at once after a command, so that the key u (undo) sees what it has changed. */
-        top->update_ms = outcome.has_ended ? 0 : top->update_ms;
+        if (outcome.has_ended) {
+            top->update_ms = 0;
+        }
         if (outcome.has_ended && top->live) { /* The session records the command with its events. */
             top->source.read(top->source.context, &top->needs, &top->model);
         }
@@ -362,8 +370,8 @@ static int choose_timeout(const struct top *top)
     uint64_t now_ms = raft_clock_ms();
     uint64_t until = now_ms + DRAW_GAP_MS;
     uint64_t escape_ms = escape_deadline_ms(top);
-    until = top->update_ms < until ? top->update_ms : until;
-    until = escape_ms < until ? escape_ms : until;
+    until = MIN(until, top->update_ms);
+    until = MIN(until, escape_ms);
     return until > now_ms ? (int)(until - now_ms) : 0;
 }
 
@@ -375,7 +383,9 @@ static void wait_for_input(struct top *top)
         [SIGNALS] = {.fd = top->signals, .events = POLLIN},
     };
     size_t count = SOURCE;
-    count += top->source.fds ? top->source.fds(top->source.context, fds + SOURCE) : 0;
+    if (top->source.fds) {
+        count += top->source.fds(top->source.context, fds + SOURCE);
+    }
     uint32_t key = 0;
     if (poll(fds, count, choose_timeout(top)) < 0) {
         ASSERT(errno == EINTR);

@@ -60,7 +60,9 @@ static void draw_notation(struct top_frame *frame, const struct top_layout *layo
 {
     static const char text[] = " N after I^T: N entries after index I, term T ";
     const struct top_box *box = &layout->boxes[TOP_PANE_EVENTS];
-    box = box->rows > 0 ? box : &layout->boxes[TOP_PANE_MESSAGES];
+    if (box->rows <= 0) {
+        box = &layout->boxes[TOP_PANE_MESSAGES];
+    }
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
     top_pen_text(&pen, TOP_DIM, box->rows > 0 && frame->width >= NOTATION_WIDTH_MIN ? text : "");
 }

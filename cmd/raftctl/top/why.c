@@ -34,10 +34,15 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
     scene_node->unknown = node->node.unknown;
     scene_node->term = node->node.term;
     scene_node->commit = node->node.commit;
-    scene_node->role = node->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED
-                       : !raft_view_is_up(node)                 ? RAFT_SCENE_DOWN
-                       : node->id == model->view.leader         ? RAFT_SCENE_LEADER
-                                                                : RAFT_SCENE_FOLLOWER;
+    if (node->process == RAFT_SHM_PROCESS_PAUSED) {
+        scene_node->role = RAFT_SCENE_PAUSED;
+    } else if (!raft_view_is_up(node)) {
+        scene_node->role = RAFT_SCENE_DOWN;
+    } else if (node->id == model->view.leader) {
+        scene_node->role = RAFT_SCENE_LEADER;
+    } else {
+        scene_node->role = RAFT_SCENE_FOLLOWER;
+    }
     for (uint32_t i = 0; i < log->count && model->view.frozen; i++) {
         if (log->terms[i] != 0) {
             raft_scene_append(scene_node, log->first + i, log->terms[i], 1);

@@ -87,9 +87,14 @@ static void add_exit(const struct raft_view_node *node, char *text, size_t bytes
 static void add_peers(const struct raft_view *view, raft_id id, bool out, bool in, char *text,
                       size_t bytes)
 {
-    const char *words = !in    ? COMMA "cannot send to"
-                        : !out ? COMMA "cannot hear"
-                               : COMMA "cut from";
+    const char *words;
+    if (!in) {
+        words = COMMA "cannot send to";
+    } else if (!out) {
+        words = COMMA "cannot hear";
+    } else {
+        words = COMMA "cut from";
+    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_id other = view->nodes[i].id;
         if (other != id && raft_faults_is_cut(&view->faults, view->now, id, other) == out &&
@@ -251,7 +256,9 @@ const char *top_words_failover(const struct top_model *model, uint64_t us,
 {
     const char *about = "";
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        about = raft_view_is_polled(&model->view.nodes[i]) ? "~" : about;
+        if (raft_view_is_polled(&model->view.nodes[i])) {
+            about = "~";
+        }
     }
     double ms = (double)us / 1000;
     if (ms < 10000) {

@@ -174,9 +174,13 @@ static int append_bytes(void *context, const char *data, size_t bytes)
 static uint64_t load_number(const struct stored_field *field, const char *object, size_t i)
 {
     const void *at = object + field->offset + i * field->stride;
-    return field->bytes == 1   ? *(const uint8_t *)at
-           : field->bytes == 4 ? *(const uint32_t *)at
-                               : *(const uint64_t *)at;
+    if (field->bytes == 1) {
+        return *(const uint8_t *)at;
+    }
+    if (field->bytes == 4) {
+        return *(const uint32_t *)at;
+    }
+    return *(const uint64_t *)at;
 }
 
 /* Returns the bytes of a text, or the count of numbers up to the last one that is not 0. */
@@ -216,7 +220,9 @@ static void put_map(msgpack_packer *packer, const struct stored_field *fields, c
     size_t count = 0;
     for (size_t i = 0; fields[i].name != NULL; i++) {
         lengths[i] = measure_field(&fields[i], object);
-        count += lengths[i] > 0;
+        if (lengths[i] > 0) {
+            count++;
+        }
     }
     msgpack_pack_map(packer, count);
     for (size_t i = 0; fields[i].name != NULL; i++) {

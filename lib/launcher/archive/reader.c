@@ -8,6 +8,7 @@
  */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "archive/segments.h"
 #include "archive/tail.h"
@@ -106,7 +107,7 @@ static bool accept_gap(struct raft_archive_position *position, struct raft_archi
     }
     item->kind = RAFT_ARCHIVE_GAP;
     gap->first = covered + 1;
-    gap->missing = gap->missing < gap->last - covered ? gap->missing : gap->last - covered;
+    gap->missing = MIN(gap->missing, gap->last - covered);
     gap->end = item->real;
     position->gap_last = gap->last;
     return true;

@@ -70,7 +70,9 @@ uint64_t raft_archive_find_previous(const char *data, const struct raft_shm *run
     uint64_t run = 0;
     raft_archive_list(data, 0, &all);
     for (size_t i = 0; i < all.count; i++) {
-        run = running != NULL && all.list[i].run == raft_shm_run(running) ? run : all.list[i].run;
+        if (running == NULL || all.list[i].run != raft_shm_run(running)) {
+            run = all.list[i].run;
+        }
     }
     free(all.list);
     return run;
@@ -142,7 +144,9 @@ static void shrink(const char *data, struct raft_archive_segments *all, size_t b
     size_t total = 0;
     size_t old_count = 0;
     for (size_t i = all->count; i > 0; i--) {
-        old_count += total > bytes_max / 4;
+        if (total > bytes_max / 4) {
+            old_count++;
+        }
         total += measure(data, &all->list[i - 1]);
     }
     for (size_t i = 0; i < old_count && total > bytes_max; i++) {

@@ -76,7 +76,9 @@ bool raft_archive_tail_commit(const struct raft_shm *shm, struct raft_archive_po
         bool was_flat = position->commit_real != 0 && begin > position->commit_real &&
                         seen + (RAFT_SHM_HISTORY - 1) * COLUMN_NS > now;
         position->commit_real = was_flat ? begin : end;
-        position->commit = was_flat ? position->commit : samples[i].commit;
+        if (!was_flat) {
+            position->commit = samples[i].commit;
+        }
         item->kind = RAFT_ARCHIVE_COMMIT;
         item->real = position->commit_real < now ? position->commit_real : now;
         item->commit = position->commit;

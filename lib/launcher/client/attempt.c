@@ -143,7 +143,7 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
 {
     struct pollfd watched[RAFT_NODES_MAX];
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
-    end_ms = end_ms < client->deadline_ms ? end_ms : client->deadline_ms;
+    end_ms = MIN(end_ms, client->deadline_ms);
     while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0) {
         if (!poll_members(client, watched, raft_clock_left_ms(end_ms))) {
             continue; /* EINTR or a timeout: the loop checks the clock */

@@ -138,8 +138,12 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
     }
     switch (reply->status) {
     case RAFT_REPLY_OK:
-        client->leader = leader < client->wire.members.count ? leader : client->leader;
-        client->known_ms = call->read == RAFT_READ_LOCAL ? client->known_ms : raft_clock_ms();
+        if (leader < client->wire.members.count) {
+            client->leader = leader;
+        }
+        if (call->read != RAFT_READ_LOCAL) {
+            client->known_ms = raft_clock_ms();
+        }
         answer->outcome = RAFT_CLIENT_OK;
         answer->index = reply->index;
         answer->term = reply->term;

@@ -172,7 +172,9 @@ static bool restore_page(int record, int data, long page, long least, uint64_t *
         return false;
     }
     for (long i = 0; i < bytes; i++) {
-        *lost += present[i] != slot.page[i];
+        if (present[i] != slot.page[i]) {
+            (*lost)++;
+        }
     }
     return pwrite(data, slot.page, (size_t)bytes, at) == bytes;
 }

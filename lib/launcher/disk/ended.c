@@ -33,7 +33,9 @@ static uint64_t hash_folder(const char *folder, bool is_server, struct timespec 
         uint64_t hash = raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name));
         bool has_facts = is_server || !S_ISDIR(file->st_mode);
         sum += raft_hash_bytes(hash, facts, has_facts ? sizeof facts : 0);
-        *newest = is_later(file->st_ctim, *newest) ? file->st_ctim : *newest;
+        if (is_later(file->st_ctim, *newest)) {
+            *newest = file->st_ctim;
+        }
     }
     if (walk != NULL) {
         fts_close(walk);

@@ -166,8 +166,12 @@ static bool find_file(const struct raft_disk_call *call, struct disk_file *file)
     file->position = next_number(&text, 10);
     file->flags = next_number(&text, 8);
     long more = call->number == SYS_pwritev2 ? call->arguments[5] : 0;
-    file->flags |= (more & (RWF_DSYNC | RWF_SYNC)) != 0 ? O_DSYNC : 0;
-    file->flags |= (more & RWF_APPEND) != 0 ? O_APPEND : 0;
+    if ((more & (RWF_DSYNC | RWF_SYNC)) != 0) {
+        file->flags |= O_DSYNC;
+    }
+    if ((more & RWF_APPEND) != 0) {
+        file->flags |= O_APPEND;
+    }
     return is_read;
 }
 

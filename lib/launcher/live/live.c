@@ -145,7 +145,9 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
 static bool count_if_known(struct raft_live *live, enum raft_live_check check, uint32_t unknown)
 {
     bool is_known = (unknown & needed_fields[check]) == 0;
-    live->results[check].judged += is_known ? 1 : 0;
+    if (is_known) {
+        live->results[check].judged++;
+    }
     return is_known;
 }
 
@@ -296,7 +298,9 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
         return;
     }
     if (known->index != applied->index) {
-        *known = applied->index > known->index ? *applied : *known;
+        if (applied->index > known->index) {
+            *known = *applied;
+        }
         return;
     }
     count_pair(&live->results[RAFT_LIVE_STATE_MACHINE], known->index, known->term, applied->term);
@@ -322,7 +326,9 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
 {
     live->results[check].state = RAFT_LIVE_OK; /* Else fail() would keep an earlier text. */
     live->results[check].index = 0;
-    live->results[check].judged += live->results[check].judged == 0 ? 1 : 0;
+    if (live->results[check].judged == 0) {
+        live->results[check].judged++;
+    }
     fail(live, check, "%s", text);
 }
 
@@ -334,7 +340,9 @@ void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check,
 
 void raft_live_program(struct raft_live *live, bool has_applied)
 {
-    live->results[RAFT_LIVE_STATE_MACHINE].judged += has_applied && !live->adapters_compare ? 1 : 0;
+    if (has_applied && !live->adapters_compare) {
+        live->results[RAFT_LIVE_STATE_MACHINE].judged++;
+    }
     live->adapters_compare |= has_applied;
     live->is_inferred = true;
 }

@@ -96,7 +96,9 @@ static uint64_t find_down(const struct raft_scene *scene, bool skips_members)
         const struct raft_scene_node *node = &scene->nodes[i];
         bool counts =
             node->role == RAFT_SCENE_DOWN && !(skips_members && (node->votes || node->learns));
-        places |= counts ? UINT64_C(1) << i : 0;
+        if (counts) {
+            places |= UINT64_C(1) << i;
+        }
     }
     return places;
 }
@@ -107,7 +109,9 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     const struct raft_fact *split = NULL;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        split = fact->text[0] == '\0' ? fact : split;
+        if (fact->text[0] == '\0') {
+            split = fact;
+        }
         if (fact->disk == RAFT_FACT_DISK_LOSS) {
             SAY("%sOn n%u %s.", out->text[0] != '\0' ? " " : "", fact->node, fact->text);
         } else if (fact->disk == RAFT_FACT_DISK_FAULT) {
@@ -158,10 +162,14 @@ static void describe_each_member(const struct raft_recording *recording, struct 
         const struct raft_fact *fact = &recording->facts.list[i];
         /* fact->member is the enum plus 1; its 0 stands for a whole configuration. */
         enum raft_recording_member member = (enum raft_recording_member)(fact->member - 1);
+        const char *standing = "has left the cluster";
+        if (member == RAFT_RECORDING_VOTER) {
+            standing = "is a voter";
+        } else if (member == RAFT_RECORDING_LEARNER) {
+            standing = "is a learner, which gets the log and has no vote";
+        }
         SAY("%sn%u %s.", i > 0 ? " " : "A change of the members is committed: ", fact->node,
-            member == RAFT_RECORDING_VOTER     ? "is a voter"
-            : member == RAFT_RECORDING_LEARNER ? "is a learner, which gets the log and has no vote"
-                                               : "has left the cluster");
+            standing);
     }
 }
 
@@ -171,8 +179,12 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     uint64_t voting = 0;
     uint64_t learning = 0;
     for (uint32_t i = 0; i < recording->past.count; i++) {
-        voting |= recording->past.nodes[i].votes ? UINT64_C(1) << i : 0;
-        learning |= recording->past.nodes[i].learns ? UINT64_C(1) << i : 0;
+        if (recording->past.nodes[i].votes) {
+            voting |= UINT64_C(1) << i;
+        }
+        if (recording->past.nodes[i].learns) {
+            learning |= UINT64_C(1) << i;
+        }
     }
     struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
     struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
@@ -226,9 +238,12 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
         WHY("Breakpoint b%" PRIu64 " has stopped it. ", fact->breakpoint);
     }
     if (fact->is_frozen) {
-        WHY("%s, and messages wait until somebody lets them pass.",
-            is_all   ? "No timer runs"
-            : is_one ? "Its timer does not fire"
-                     : "Their timers do not fire");
+        const char *timers = "Their timers do not fire";
+        if (is_all) {
+            timers = "No timer runs";
+        } else if (is_one) {
+            timers = "Its timer does not fire";
+        }
+        WHY("%s, and messages wait until somebody lets them pass.", timers);
     }
 }

@@ -183,7 +183,9 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
         uint32_t votes = 0;
         for (uint32_t j = 0; j < scene->count; j++) {
             const struct raft_scene_node *voter = &scene->nodes[j];
-            votes += voter->votes && voter->term == term && voter->vote == candidate->id ? 1 : 0;
+            if (voter->votes && voter->term == term && voter->vote == candidate->id) {
+                votes++;
+            }
         }
         if (votes > 0) {
             SAY("%sn%u gets %u vote%s", count++ > 0 ? ", " : "", candidate->id, votes,

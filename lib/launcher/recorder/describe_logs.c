@@ -4,6 +4,7 @@
  * reason. A step is a list of "facts" (fact.h), and recording->past is the cluster after it.
  */
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "recorder/describe.h"
 
@@ -133,7 +134,7 @@ static raft_index find_lowest_last(const struct raft_recording *recording)
 {
     raft_index last = RAFT_INDEX_MAX;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
-        last = recording->facts.list[i].last < last ? recording->facts.list[i].last : last;
+        last = MIN(last, recording->facts.list[i].last);
     }
     return last;
 }

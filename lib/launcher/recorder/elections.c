@@ -318,7 +318,9 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     struct raft_answered answer = {.voter = event->node, .is_pre = raft_shm_is_pre_vote(event)};
     if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
-        voter->term = answer.is_pre ? voter->term : raft_shm_term_of(event);
+        if (!answer.is_pre) {
+            voter->term = raft_shm_term_of(event);
+        }
         store_answer_in_term(elections, raft_shm_peer_of(event), (uint32_t)raft_shm_term_of(event),
                              &answer);
         note_full_disk(elections, voter);
@@ -351,8 +353,12 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
     struct raft_candidacy *own = begin_candidacy(elections, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
-    own->tries += is_pre ? 1 : 0;
-    own->answers_count = is_pre ? 0 : own->answers_count; /* Each pre-vote round starts empty. */
+    if (is_pre) {
+        own->tries++;
+    }
+    if (is_pre) {
+        own->answers_count = 0; /* Each pre-vote round starts empty. */
+    }
     own->has_requested_votes |= !is_pre;
     store_answer(own, &self);
 }
@@ -387,7 +393,9 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
 {
     uint64_t votes = event->c;
     uint32_t voters = (uint32_t)event->d;
-    elections->voters = elections->has_changed ? elections->voters : voters;
+    if (!elections->has_changed) {
+        elections->voters = voters;
+    }
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
     /* A win names a peer only if a program acts as leader without an election that was seen. */
@@ -435,7 +443,9 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        elections->changes += raft_shm_index_of(event) > 0;
+        if (raft_shm_index_of(event) > 0) {
+            elections->changes++;
+        }
         for (uint32_t i = 0; i < event->data.nodes.nodes_count; i++) { /* sides: member flags */
             node = find_or_add_node(elections, event->data.nodes.ids[i]);
             if (node->listed_since == 0 && (event->data.nodes.sides[i] & RAFT_MEMBER_VOTER) != 0) {
@@ -469,12 +479,16 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
-    elections->changes += event->data.change == RAFT_SHM_CHANGE_MEMBER ||
-                          event->data.change == RAFT_SHM_CHANGE_VOTERS;
+    if (event->data.change == RAFT_SHM_CHANGE_MEMBER ||
+        event->data.change == RAFT_SHM_CHANGE_VOTERS) {
+        elections->changes++;
+    }
     if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
         node->was_voter |= (event->data.member_was & RAFT_MEMBER_VOTER) != 0;
         uint32_t since = node->listed_since != 0 ? node->listed_since : elections->changes;
-        node->voter_since = node->was_voter ? node->voter_since : since;
+        if (!node->was_voter) {
+            node->voter_since = since;
+        }
     }
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */

@@ -4,6 +4,8 @@
  */
 #include "recorder/elections.h"
 
+#include <sys/param.h>
+
 /* GRANTED: the voter gave its vote. COUNTED: the vote has also reached the candidate. The voter's
  * record (its present state) names its only vote of the term, even if no event has shown it. So the
  * record overrides each answer except COUNTED, which says more. */
@@ -25,8 +27,10 @@ uint32_t raft_elections_votes(const struct raft_candidacy *candidacy, bool is_pr
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
-        count += candidacy->answers[i].is_pre == is_pre &&
-                 candidacy->answers[i].answer == RAFT_ANSWER_COUNTED;
+        if (candidacy->answers[i].is_pre == is_pre &&
+            candidacy->answers[i].answer == RAFT_ANSWER_COUNTED) {
+            count++;
+        }
     }
     /* Prefers the count that the candidate has reported: `count` always includes its own vote,
      * which is invalid if it removes itself. Pre-votes have no reported count. */
@@ -86,7 +90,9 @@ static uint32_t count_withheld(const struct raft_round *round,
                 raft_elections_answer(round->list[i], answer->voter, false);
             is_withheld &= vote == NULL || vote->answer == RAFT_ANSWER_REFUSED;
         }
-        count += is_withheld ? 1 : 0;
+        if (is_withheld) {
+            count++;
+        }
     }
     return count;
 }
@@ -110,23 +116,32 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
             candidacy->has_requested_votes ? raft_elections_votes(candidacy, false) : 0;
         is_elected |= candidacy->is_elected;
         knows_voters &= !candidacy->is_after_change;
-        candidates += candidacy->has_requested_votes ? 1 : 0;
+        if (candidacy->has_requested_votes) {
+            candidates++;
+        }
         if (raft_elections_has_rival(elections, candidacy)) {
             rivals++;
             rival_votes += own_votes;
         }
         own_votes += count_withheld(round, candidacy);
-        most = own_votes > most ? own_votes : most;
+        most = MAX(most, own_votes);
     }
-    voters = knows_voters && elections->voters != 0 ? elections->voters : voters;
+    if (knows_voters && elections->voters != 0) {
+        voters = elections->voters;
+    }
     /* A split vote: the rivals together got a majority, but no candidate would have had one, even
      * with its withheld votes. Otherwise refusals or missing votes explain the loss. */
     bool is_split = rivals > 1 && rival_votes > voters / 2 && most <= voters / 2;
     round->voters = knows_voters ? voters : 0;
-    round->result = is_elected       ? RAFT_RESULT_ELECTED
-                    : is_split       ? RAFT_RESULT_SPLIT
-                    : candidates > 0 ? RAFT_RESULT_LOST
-                                     : RAFT_RESULT_NOT_STARTED;
+    if (is_elected) {
+        round->result = RAFT_RESULT_ELECTED;
+    } else if (is_split) {
+        round->result = RAFT_RESULT_SPLIT;
+    } else if (candidates > 0) {
+        round->result = RAFT_RESULT_LOST;
+    } else {
+        round->result = RAFT_RESULT_NOT_STARTED;
+    }
 }
 
 raft_term raft_elections_next_term(const struct raft_elections *elections, raft_term term,
@@ -149,7 +164,9 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
     const struct raft_candidacy *newest = NULL;
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
-        newest = newest == NULL || candidacy->asked >= newest->asked ? candidacy : newest;
+        if (newest == NULL || candidacy->asked >= newest->asked) {
+            newest = candidacy;
+        }
     }
     uint32_t count = newest != NULL ? list_term(elections, newest->term, list) : 0;
     for (uint32_t i = 1; i < count; i++) { /* insertion sort by `asked`, descending */

@@ -17,6 +17,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "recorder/recording_internal.h"
@@ -89,7 +90,9 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     if (facts->count == 0 && begins_write && recording->routine_left == 0) {
         facts->list[0].kind = RAFT_FACT_BUSY;
     }
-    recording->facts_begin = facts->count == 0 ? recording->now : recording->facts_begin;
+    if (facts->count == 0) {
+        recording->facts_begin = recording->now;
+    }
     facts->count++;
 }
 
@@ -111,7 +114,9 @@ void raft_recording_fail(struct raft_recording *recording,
     }
     raft_facts_add(recording, &fact);
     bool ends_with_punctuation = length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
-    length -= ends_with_punctuation ? 1 : 0;
+    if (ends_with_punctuation) {
+        length--;
+    }
     (void)snprintf(out->text, sizeof out->text, "%.*s.", length, failure->text);
     const int capital = toupper((unsigned char)out->text[0]);
     if (!isdigit((unsigned char)out->text[1])) { /* A name like "n1" gets no capital. */
@@ -304,7 +309,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     uint64_t time = place > 0 ? recording->changes[place - 1].time : recording->now;
     const struct raft_fact *fact = &recording->facts.list[0];
     /* A step without changes gets the time of its first fact. */
-    time = time > recording->facts_begin ? time : recording->facts_begin;
+    time = MAX(time, recording->facts_begin);
     const struct raft_scene_focus *focus = &out.why.focus;
     bool has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND;
     bool is_broken = fact->kind == RAFT_FACT_BROKEN;

@@ -77,19 +77,27 @@ static enum raft_failover_cause check_quorum(const struct raft_timeline *timelin
     uint32_t voters = timeline->failovers.voters;
     uint32_t running = 0;
     uint32_t reached = 0;
-    voters = voters == 0 && !timeline->has_voters ? timeline->nodes_count : voters;
+    if (voters == 0 && !timeline->has_voters) {
+        voters = timeline->nodes_count;
+    }
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         enum raft_timeline_state state = last_span(node).state;
         if (state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
             running++;
-            reached += network->count == 0 || !raft_sides_has(network, node->id) ||
-                       raft_sides_side(network, node->id) == raft_sides_side(network, leader);
+            if (network->count == 0 || !raft_sides_has(network, node->id) ||
+                raft_sides_side(network, node->id) == raft_sides_side(network, leader)) {
+                reached++;
+            }
         }
     }
-    return reached > voters / 2   ? RAFT_FAILOVER_UNKNOWN
-           : running > voters / 2 ? RAFT_FAILOVER_CUT_OFF
-                                  : RAFT_FAILOVER_NO_QUORUM;
+    if (reached > voters / 2) {
+        return RAFT_FAILOVER_UNKNOWN;
+    }
+    if (running > voters / 2) {
+        return RAFT_FAILOVER_CUT_OFF;
+    }
+    return RAFT_FAILOVER_NO_QUORUM;
 }
 
 /* Returns what keeps a leader whose process exists from its work; UNKNOWN = nothing is seen. */
@@ -100,10 +108,16 @@ static enum raft_failover_cause find_cause(const struct raft_timeline *timeline)
     if (last_span(raft_timeline_find(timeline, leader)).state == RAFT_TIMELINE_PAUSED) {
         return RAFT_FAILOVER_PAUSED;
     }
-    return watch->is_frozen         ? RAFT_FAILOVER_FROZEN
-           : watch->hung_us > 0     ? RAFT_FAILOVER_DISK
-           : watch->is_transferring ? RAFT_FAILOVER_TRANSFER
-                                    : check_quorum(timeline, leader);
+    if (watch->is_frozen) {
+        return RAFT_FAILOVER_FROZEN;
+    }
+    if (watch->hung_us > 0) {
+        return RAFT_FAILOVER_DISK;
+    }
+    if (watch->is_transferring) {
+        return RAFT_FAILOVER_TRANSFER;
+    }
+    return check_quorum(timeline, leader);
 }
 
 /* Begins the next failover at its first cause, and cancels it when no cause is left. */

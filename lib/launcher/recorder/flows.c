@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "faults/split.h"
@@ -64,7 +65,9 @@ static struct raft_message_flow *find_flow(const struct raft_flows *flows,
             if (flow->received == 0) {
                 return flow;
             }
-            found = found != NULL ? found : flow;
+            if (found == NULL) {
+                found = flow;
+            }
         }
     }
     return found;
@@ -201,7 +204,7 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
         view->rate != 0) {
         uint64_t us = (uint64_t)link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
         uint64_t delay = us * NS_PER_US * REAL_RATE / view->rate;
-        wait->delay = delay > wait->delay ? delay : wait->delay;
+        wait->delay = MAX(wait->delay, delay);
     }
     bool is_held = is_holding(raft_view_find(view, message->from)) ||
                    is_holding(raft_view_find(view, message->to)) ||
@@ -283,7 +286,9 @@ static void mark_by_events(struct raft_flows *flows, const struct raft_shm *shm)
             mark_split(flows, &sides, begin, &event);
             sides = event.data.network;
         }
-        begin = is_fault || event.data.change == RAFT_SHM_CHANGE_HIT ? event.real : begin;
+        if (is_fault || event.data.change == RAFT_SHM_CHANGE_HIT) {
+            begin = event.real;
+        }
         for (size_t i = flows->count; i > 0 && event.data.change == RAFT_SHM_CHANGE_DROPPED; i--) {
             struct raft_message_flow *flow = &flows->list[i - 1];
             const struct raft_message *one = &flow->message;

@@ -90,7 +90,9 @@ static void keep_longest(struct interval *gaps, size_t *count, struct interval g
     size_t moved = (*count < RAFT_LEADERLESS_MAX ? *count : RAFT_LEADERLESS_MAX - 1) - place;
     memmove(&gaps[place + 1], &gaps[place], moved * sizeof *gaps);
     gaps[place] = gap;
-    *count += *count < RAFT_LEADERLESS_MAX ? 1 : 0;
+    if (*count < RAFT_LEADERLESS_MAX) {
+        (*count)++;
+    }
 }
 
 /* Fills `gaps` with the longest times in which no node may have led. Returns their number. */
@@ -105,7 +107,9 @@ static size_t find_gaps(const struct raft_timeline *timeline, struct interval *g
         if (begin > led_until) {
             keep_longest(gaps, &count, (struct interval){.begin = led_until, .end = begin});
         }
-        led_until = i < leads_count && leads[i].end > led_until ? leads[i].end : led_until;
+        if (i < leads_count && leads[i].end > led_until) {
+            led_until = leads[i].end;
+        }
     }
     free(leads);
     return count;
@@ -129,15 +133,21 @@ static const char *find_ending(const struct raft_elections *elections, raft_id i
                                const struct raft_timeline_span *led)
 {
     const struct raft_timeline_span *next = led + 1;
-    const char *text = next->state == RAFT_TIMELINE_DOWN     ? "it went down"
-                       : next->state == RAFT_TIMELINE_PAUSED ? "it was paused"
-                       : next->state == RAFT_TIMELINE_STALE  ? "no majority was seen to follow it"
-                                                             : "";
+    const char *text = "";
+    if (next->state == RAFT_TIMELINE_DOWN) {
+        text = "it went down";
+    } else if (next->state == RAFT_TIMELINE_PAUSED) {
+        text = "it was paused";
+    } else if (next->state == RAFT_TIMELINE_STALE) {
+        text = "no majority was seen to follow it";
+    }
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
         bool ends_here =
             candidacy->id == id && candidacy->until > led->begin && candidacy->until <= next->begin;
-        text = ends_here ? raft_reasons_end(&candidacy->ending) : text;
+        if (ends_here) {
+            text = raft_reasons_end(&candidacy->ending);
+        }
     }
     return text;
 }
@@ -179,7 +189,9 @@ static uint32_t count_running(const struct raft_timeline *timeline, const struct
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
         bool has_no_vote = seen != NULL && !raft_view_is_voter(seen);
-        count += !has_no_vote && runs_at(node, time) ? 1 : 0;
+        if (!has_no_vote && runs_at(node, time)) {
+            count++;
+        }
     }
     return count;
 }
@@ -193,7 +205,9 @@ static uint64_t find_start_or_stop(const struct raft_timeline *timeline,
         const struct raft_timeline_node *node = &timeline->nodes[i];
         for (uint32_t s = 0; s < node->count && node->spans[s].begin < next; s++) {
             uint64_t begin = node->spans[s].begin;
-            next = begin > from && runs_at(node, begin) != runs_at(node, begin - 1) ? begin : next;
+            if (begin > from && runs_at(node, begin) != runs_at(node, begin - 1)) {
+                next = begin;
+            }
         }
     }
     return next;
@@ -213,7 +227,9 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
         if (running <= voters / 2) {
             sum += next - at;
             times[running] += next - at;
-            usual = times[running] > times[usual] ? running : usual;
+            if (times[running] > times[usual]) {
+                usual = running;
+            }
         }
         had_no_node |= running == 0;
         at = next;
@@ -306,7 +322,9 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
         limit_to_gap(&round, gap);
         bool is_pre_vote = round.result == RAFT_RESULT_NOT_STARTED;
         char *place = is_pre_vote ? pre_vote_text : text;
-        count += is_pre_vote ? 0 : 1;
+        if (!is_pre_vote) {
+            count++;
+        }
         if (place[0] == '\0') {
             raft_reasons_round(elections, &round, place, RAFT_LEADERLESS_TEXT / 2);
         }

@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "view/contact.h"
@@ -93,9 +94,13 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     bool names_other = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        answering += raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT ? 1 : 0;
+        if (raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT) {
+            answering++;
+        }
         names_other |= node->names_other;
-        leaders += raft_view_has_role(node, RAFT_ROLE_LEADER) ? 1 : 0;
+        if (raft_view_has_role(node, RAFT_ROLE_LEADER)) {
+            leaders++;
+        }
     }
     bool lacks_voters = leaders > 0 && raft_view_has_unknown_voters(view);
     if (answering > 0 && answering < view->quorum && !lacks_voters) {
@@ -106,12 +111,18 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     if (raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE)) { /* There are no probes. */
         return false;
     }
-    const char *why = names_other                 ? "the named leader matches no node"
-                      : leaders > 1               ? "several nodes say that they lead"
-                      : names_silent_leader(view) ? "the named leader does not answer"
-                      : answering == 0            ? "no node gives a usable answer"
-                      : lacks_voters              ? "the voters are not known"
-                                                  : "no probe shows it";
+    const char *why = "no probe shows it";
+    if (names_other) {
+        why = "the named leader matches no node";
+    } else if (leaders > 1) {
+        why = "several nodes say that they lead";
+    } else if (names_silent_leader(view)) {
+        why = "the named leader does not answer";
+    } else if (answering == 0) {
+        why = "no node gives a usable answer";
+    } else if (lacks_voters) {
+        why = "the voters are not known";
+    }
     SAY("It is not known who leads: %s.", why);
     MORE("%s", raft_view_can(view, RAFT_CAN_SHOW_ROLE)
                    ? "raftctl config shows what the probes read."
@@ -160,7 +171,9 @@ static uint32_t count_granted(const struct raft_view *view, const struct raft_ca
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         enum raft_answer answer = raft_elections_vote(candidacy, &view->nodes[i]);
-        count += answer == RAFT_ANSWER_GRANTED || answer == RAFT_ANSWER_COUNTED ? 1 : 0;
+        if (answer == RAFT_ANSWER_GRANTED || answer == RAFT_ANSWER_COUNTED) {
+            count++;
+        }
     }
     return count;
 }
@@ -176,7 +189,9 @@ static uint32_t count_undecided(const struct present *present)
             enum raft_answer answer = raft_elections_vote(present->list[c], node);
             has_voted |= answer == RAFT_ANSWER_GRANTED || answer == RAFT_ANSWER_COUNTED;
         }
-        left += raft_view_is_up(node) && raft_view_is_voter(node) && !has_voted ? 1 : 0;
+        if (raft_view_is_up(node) && raft_view_is_voter(node) && !has_voted) {
+            left++;
+        }
     }
     return left;
 }
@@ -194,7 +209,7 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
             candidacy->term != view->term) {
             return false;
         }
-        most = votes[i] > most ? votes[i] : most;
+        most = MAX(most, votes[i]);
     }
     if (present->count < 2 || most + count_undecided(present) >= view->quorum) {
         return false;
@@ -233,7 +248,9 @@ static uint32_t count_in_flight(const struct raft_view *view,
         bool is_missing =
             is_refusal ? !answer->has_arrived
                        : raft_elections_vote(candidacy, &view->nodes[i]) == RAFT_ANSWER_GRANTED;
-        count += id != candidacy->id && is_missing ? 1 : 0;
+        if (id != candidacy->id && is_missing) {
+            count++;
+        }
     }
     return count;
 }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "recorder/reasons.h"
@@ -149,8 +150,10 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         if (candidacy->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
             candidates[count] = candidacy;
             votes[count] = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
-            best = best == NULL || votes[count] > most_votes ? candidacy : best;
-            most_votes = votes[count] > most_votes ? votes[count] : most_votes;
+            if (best == NULL || votes[count] > most_votes) {
+                best = candidacy;
+            }
+            most_votes = MAX(most_votes, votes[count]);
             count++;
         }
     }

@@ -63,8 +63,12 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
-            voteless_id = voteless_id == 0 && raft_view_lacks_vote(node) ? node->id : voteless_id;
-            working_voters += raft_view_is_up(node) && !raft_view_lacks_vote(node) ? 1 : 0;
+            if (voteless_id == 0 && raft_view_lacks_vote(node)) {
+                voteless_id = node->id;
+            }
+            if (raft_view_is_up(node) && !raft_view_lacks_vote(node)) {
+                working_voters++;
+            }
             has_silent |= node->is_silent;
             can_return |=
                 !raft_view_is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
@@ -183,8 +187,9 @@ static bool explain_unable_majority(const struct raft_view *view, struct raft_re
     uint32_t working_voters = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        working_voters +=
-            raft_view_is_up(node) && raft_view_is_voter(node) && !is_unable(view, node) ? 1 : 0;
+        if (raft_view_is_up(node) && raft_view_is_voter(node) && !is_unable(view, node)) {
+            working_voters++;
+        }
     }
     return working_voters < view->quorum && describe_worst_cause(view, RAFT_REASON_NODES, reason);
 }
@@ -237,7 +242,9 @@ uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_vi
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *other = &view->nodes[i];
         bool votes = (other->member & half) != 0 && !raft_view_lacks_vote(other);
-        count += votes && is_linked(view, node, other) ? 1 : 0;
+        if (votes && is_linked(view, node, other)) {
+            count++;
+        }
     }
     return count;
 }
@@ -299,7 +306,9 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
         }
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
         bool runs = raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node);
-        running += votes && runs ? 1 : 0;
+        if (votes && runs) {
+            running++;
+        }
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
         if (can_lead && reaches_majority(view, node)) {
             return false;

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -103,7 +104,9 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
         break;
     case RAFT_RECORDING_VOTES: {
         const struct raft_scene_node *voter = raft_scene_find(scene, (raft_id)change->a);
-        node->counted_votes |= voter != NULL ? UINT64_C(1) << raft_scene_place(scene, voter) : 0;
+        if (voter != NULL) {
+            node->counted_votes |= UINT64_C(1) << raft_scene_place(scene, voter);
+        }
         break;
     }
     case RAFT_RECORDING_LOG:
@@ -162,9 +165,13 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
     recording->count++;
     /* The stored indexes after this place move up by one. */
     bool is_last = place + 1 == recording->count;
-    recording->facts_end += recording->facts_end > place ? 1 : 0;
+    if (recording->facts_end > place) {
+        recording->facts_end++;
+    }
     for (uint32_t i = 0; i < recording->present.count && !is_last; i++) {
-        recording->infos[i].input += recording->infos[i].input >= place ? 1 : 0;
+        if (recording->infos[i].input >= place) {
+            recording->infos[i].input++;
+        }
     }
 }
 
@@ -263,9 +270,11 @@ static void drop_steps(struct raft_recording *recording, size_t count)
 
 void raft_recording_advance(struct raft_recording *recording, uint64_t time)
 {
-    recording->begin = recording->begin == 0 ? time : recording->begin;
+    if (recording->begin == 0) {
+        recording->begin = time;
+    }
     raft_facts_expire(recording, time);
-    recording->now = time > recording->now ? time : recording->now;
+    recording->now = MAX(recording->now, time);
     if (recording->steps > STEPS_MAX || (recording->count > CHANGES_MAX && recording->steps > 1)) {
         drop_steps(recording, recording->steps / 2);
         recording->is_cut = true;
@@ -375,8 +384,12 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
         const struct raft_recording_info *info = raft_recording_info(recording, id);
         /* Events overrule the record about the role. Probes show neither the vote nor the log. */
         unknown &= info->was_role_seen ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
-        unknown |= info->lacks_role ? RAFT_KNOWN_ROLE : 0;
-        unknown |= info->is_probed ? RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG : 0;
+        if (info->lacks_role) {
+            unknown |= RAFT_KNOWN_ROLE;
+        }
+        if (info->is_probed) {
+            unknown |= RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG;
+        }
     }
     if (unknown != (node != NULL ? node->unknown : 0) &&
         raft_recording_info(recording, id) != NULL) {

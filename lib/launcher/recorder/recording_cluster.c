@@ -40,7 +40,9 @@ void raft_recording_update_sides(struct raft_recording *recording)
         is_split |= sides[i] != sides[0];
     }
     for (uint32_t i = 0; i < scene->count; i++) {
-        sides[i] = is_split ? sides[i] : 0;
+        if (!is_split) {
+            sides[i] = 0;
+        }
         has_changed |= scene->nodes[i].side != sides[i];
     }
     if (!has_changed) {
@@ -76,8 +78,12 @@ void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool
 {
     uint64_t *unused = NULL;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        recording->sideless[i] = recording->sideless[i] == id ? 0 : recording->sideless[i];
-        unused = recording->sideless[i] == 0 ? &recording->sideless[i] : unused;
+        if (recording->sideless[i] == id) {
+            recording->sideless[i] = 0;
+        }
+        if (recording->sideless[i] == 0) {
+            unused = &recording->sideless[i];
+        }
     }
     if (is_present && unused != NULL) {
         *unused = id;
@@ -176,7 +182,9 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
         return;
     }
     raft_recording_advance(recording, time);
-    recording->hit = is_frozen ? recording->hit : 0;
+    if (!is_frozen) {
+        recording->hit = 0;
+    }
     raft_recording_info(recording, id)->was_stopped = true;
     if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
         raft_facts_are_starts(recording)) {
@@ -267,9 +275,13 @@ static void record_hit(struct raft_recording *recording, const struct raft_shm_e
 
 static enum raft_recording_member member_of(uint32_t flags)
 {
-    return (flags & RAFT_MEMBER_VOTER) != 0     ? RAFT_RECORDING_VOTER
-           : (flags & RAFT_MEMBER_LEARNER) != 0 ? RAFT_RECORDING_LEARNER
-                                                : RAFT_RECORDING_NO_MEMBER;
+    if ((flags & RAFT_MEMBER_VOTER) != 0) {
+        return RAFT_RECORDING_VOTER;
+    }
+    if ((flags & RAFT_MEMBER_LEARNER) != 0) {
+        return RAFT_RECORDING_LEARNER;
+    }
+    return RAFT_RECORDING_NO_MEMBER;
 }
 
 /* Without a known configuration, every node counts as a voter. */

@@ -147,9 +147,13 @@ static void show_whether_role_is_known(struct raft_recording *recording,
 
 static enum raft_scene_role role_of(uint64_t role)
 {
-    return role == RAFT_ROLE_LEADER      ? RAFT_SCENE_LEADER
-           : role == RAFT_ROLE_CANDIDATE ? RAFT_SCENE_CANDIDATE
-                                         : RAFT_SCENE_FOLLOWER;
+    if (role == RAFT_ROLE_LEADER) {
+        return RAFT_SCENE_LEADER;
+    }
+    if (role == RAFT_ROLE_CANDIDATE) {
+        return RAFT_SCENE_CANDIDATE;
+    }
+    return RAFT_SCENE_FOLLOWER;
 }
 
 /* Is it a LEADER event that says that the node's role has become unknown, or is known again? Other
@@ -277,7 +281,9 @@ static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact
     uint64_t signal = event->d;
     int64_t code = (int64_t)event->c;
     fact->process = signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
-    fact->process = raft_shm_is_found_dead(event) ? RAFT_FACT_FOUND_DOWN : fact->process;
+    if (raft_shm_is_found_dead(event)) {
+        fact->process = RAFT_FACT_FOUND_DOWN;
+    }
     bool is_error = signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0;
     if (is_error) {
         raft_shm_event_text(event, fact->text, sizeof fact->text);
@@ -298,7 +304,9 @@ static void record_process(struct raft_recording *recording, const struct raft_s
     bool is_up = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
     if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* The process only probes the node. */
         bool begins = is_up && role == RAFT_SCENE_DOWN;
-        role = begins ? RAFT_SCENE_FOLLOWER : role;
+        if (begins) {
+            role = RAFT_SCENE_FOLLOWER;
+        }
         info->lacks_role |= begins;
         show_whether_role_is_known(recording, node);
         fact = (struct raft_fact){.kind = RAFT_FACT_START, .node = event->node, .is_watched = 1};
@@ -311,12 +319,18 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         role = RAFT_SCENE_FOLLOWER;
         info->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
         show_whether_role_is_known(recording, node);
-        fact.kind = is_first ? RAFT_FACT_START : fact.kind;
+        if (is_first) {
+            fact.kind = RAFT_FACT_START;
+        }
         fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
         /* In a simulation, c = 1 marks a restart without an event for the former process's end. */
-        fact.process = recording->is_simulated && event->c != 0 ? RAFT_FACT_REBOOTS : fact.process;
+        if (recording->is_simulated && event->c != 0) {
+            fact.process = RAFT_FACT_REBOOTS;
+        }
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
-        info->paused = role != RAFT_SCENE_PAUSED ? role : info->paused;
+        if (role != RAFT_SCENE_PAUSED) {
+            info->paused = role;
+        }
         role = RAFT_SCENE_PAUSED;
         fact.process = RAFT_FACT_PAUSED;
         info->was_stopped = true;

@@ -17,7 +17,9 @@ static void load_node(struct raft_recording *recording, struct raft_recording_in
                                                  [RAFT_ROLE_CANDIDATE] = RAFT_SCENE_CANDIDATE,
                                                  [RAFT_ROLE_LEADER] = RAFT_SCENE_LEADER};
     static const struct raft_view_node removed = {.process = RAFT_SHM_PROCESS_DOWN};
-    seen = seen != NULL ? seen : &removed;
+    if (seen == NULL) {
+        seen = &removed;
+    }
     bool has_role = raft_view_is_current(seen) && raft_view_knows(seen, RAFT_KNOWN_ROLE);
     enum raft_scene_role role = has_role ? roles[seen->node.role] : RAFT_SCENE_FOLLOWER;
     *info =
@@ -29,7 +31,9 @@ static void load_node(struct raft_recording *recording, struct raft_recording_in
                                      .lacks_role = !has_role && raft_view_is_polled(seen),
                                      .is_pre_voting = seen->node.substate == RAFT_SUBSTATE_PRE_VOTE,
                                      .paused = role};
-    role = seen->process == RAFT_SHM_PROCESS_PAUSED ? RAFT_SCENE_PAUSED : role;
+    if (seen->process == RAFT_SHM_PROCESS_PAUSED) {
+        role = RAFT_SCENE_PAUSED;
+    }
     raft_recording_set_node(recording, info->id, raft_view_is_down(seen) ? RAFT_SCENE_DOWN : role,
                             raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0,
                             raft_view_knows(seen, RAFT_KNOWN_VOTE) ? seen->node.vote : 0);

@@ -55,9 +55,15 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
         bytes +=
             CHANGE_BYTES +
             2 * (entries < RAFT_RECORDING_ENTRIES_SHOWN ? entries : RAFT_RECORDING_ENTRIES_SHOWN);
-        bytes += change->text != NULL ? CHANGE_BYTES + strlen(change->text) : 0;
-        bytes += change->why != NULL ? strlen(change->why) : 0;
-        begin = i == 1 ? 0 : begin; /* All changes fit. */
+        if (change->text != NULL) {
+            bytes += CHANGE_BYTES + strlen(change->text);
+        }
+        if (change->why != NULL) {
+            bytes += strlen(change->why);
+        }
+        if (i == 1) {
+            begin = 0; /* All changes fit. */
+        }
     }
     return begin;
 }
@@ -158,7 +164,9 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
-    begins = begins == NULL && !is_whole ? lost : begins;
+    if (begins == NULL && !is_whole) {
+        begins = lost;
+    }
     char note[320];
     if (recording->lacks_nodes) {
         (void)snprintf(

@@ -11,6 +11,8 @@
  */
 #include "recorder/recording_internal.h"
 
+#include <sys/param.h>
+
 /* Returns fact.entry_type for a leader's new entries: 1 + their type, or 0 if it is not known. A
  * real cluster does not publish types. But the index of a configuration is known, and the first
  * entry of a term is a NOOP, if it comes alone and the election was seen. */
@@ -141,7 +143,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
 
 void raft_recording_doubt(struct raft_recording *recording, raft_index last)
 {
-    recording->present.lost = last > recording->present.lost ? last : recording->present.lost;
+    recording->present.lost = MAX(recording->present.lost, last);
     recording->past.lost = recording->present.lost;
 }
 

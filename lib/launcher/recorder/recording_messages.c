@@ -165,8 +165,12 @@ static bool remember_append(struct raft_recording_peer *peer, const struct raft_
     raft_index last = append->prev_index + append->count;
     bool has_news = append->count > 0 && (first != peer->first || last != peer->last);
     has_news |= append->commit > peer->commit;
-    peer->first = append->count > 0 ? first : peer->first;
-    peer->last = append->count > 0 ? last : peer->last;
+    if (append->count > 0) {
+        peer->first = first;
+    }
+    if (append->count > 0) {
+        peer->last = last;
+    }
     peer->commit = append->commit;
     return has_news;
 }
@@ -179,7 +183,9 @@ static bool remember_sent(struct raft_recording_info *from, const struct raft_me
     bool is_new = false;
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
-        request += message->vote.pre ? 1 : 0;
+        if (message->vote.pre) {
+            request++;
+        }
         is_new = peer->asked != request;
         peer->asked = request;
         return is_new;
@@ -211,8 +217,16 @@ static enum raft_recording_load write_label(const struct raft_message *message, 
         word = message->vote.pre ? "would you?" : "vote?";
         break;
     case RAFT_MESSAGE_VOTE_REPLY:
-        word = !message->vote_reply.granted ? "no" : message->vote_reply.pre ? "would" : "yes";
-        word = is_unread ? "?" : word;
+        if (!message->vote_reply.granted) {
+            word = "no";
+        } else if (message->vote_reply.pre) {
+            word = "would";
+        } else {
+            word = "yes";
+        }
+        if (is_unread) {
+            word = "?";
+        }
         bool is_grant = message->vote_reply.granted && !message->vote_reply.pre && !is_unread;
         load = is_grant ? RAFT_RECORDING_GRANT : RAFT_RECORDING_REPLY;
         break;

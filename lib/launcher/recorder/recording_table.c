@@ -15,6 +15,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -307,7 +308,9 @@ static void update_masks(struct raft_recording_table *table, const struct raft_v
             raft_scene_find(&table->recording->present, node->id) != NULL) {
             raft_recording_info(table->recording, node->id)->may_lack_vote = true;
         }
-        any_mask |= is_unreported && raft_view_can(view, RAFT_CAN_REPORT) ? 0 : unknown;
+        if (!is_unreported || !raft_view_can(view, RAFT_CAN_REPORT)) {
+            any_mask |= unknown;
+        }
     }
     /* A node that has left the cluster has no record. Assumes that it was like the others. */
     for (size_t i = 0; i < table->events_count && any_mask != 0; i++) {
@@ -369,7 +372,7 @@ static void move_early(struct raft_recording_table *table, const struct raft_vie
 {
     uint64_t last = 0;
     for (size_t i = 0; i < table->events_count; i++) {
-        last = table->events[i].real > last ? table->events[i].real : last;
+        last = MAX(last, table->events[i].real);
     }
     if (last == 0) {
         return;

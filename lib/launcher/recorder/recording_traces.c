@@ -9,6 +9,8 @@
  * Some traces only store their reason in the info, because the act itself comes in a later event:
  * TIMEOUT comes before the request for votes, and STEPPED_DOWN before the change of role.
  */
+#include <sys/param.h>
+
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "recorder/reasons.h"
@@ -186,7 +188,9 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     bool is_as_before = !is_new_vote && is_same_answer(&info->answer, &fact);
     info->answer = fact;
     info->may_lack_vote &= !is_vote;
-    info->voted = is_vote ? fact.term : info->voted;
+    if (is_vote) {
+        info->voted = fact.term;
+    }
     *to_request = fact;
     if (!is_any_recorded(recording, &fact) && is_as_before) {
         return; /* It is held back. */
@@ -210,13 +214,19 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool has_voted = node->term == term && node->vote != 0; /* A later term hides the vote. */
-        left += node->votes && !has_voted ? 1 : 0;
+        if (node->votes && !has_voted) {
+            left++;
+        }
         for (uint32_t v = 0; v < scene->count && node->votes && node->term == term; v++) {
-            votes[v] += scene->nodes[v].id == node->vote ? 1 : 0;
-            most = votes[v] > most ? votes[v] : most;
+            if (scene->nodes[v].id == node->vote) {
+                votes[v]++;
+            }
+            most = MAX(most, votes[v]);
         }
         bool has_own_vote = node->term == term && node->vote == node->id;
-        candidates += has_own_vote && node->role == RAFT_SCENE_CANDIDATE ? 1 : 0;
+        if (has_own_vote && node->role == RAFT_SCENE_CANDIDATE) {
+            candidates++;
+        }
     }
     return candidates > 1 && most + left < raft_scene_quorum(scene) && !scene->is_joint;
 }

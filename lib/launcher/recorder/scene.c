@@ -7,6 +7,7 @@
 #include "recorder/scene.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 const char *raft_scene_role_name(enum raft_scene_role role)
 {
@@ -152,7 +153,7 @@ void raft_scene_install(struct raft_scene_node *node, const struct raft_snapshot
         forget_all_terms(&node->stored_in, snapshot->index);
     }
     raft_terms_set_base(&node->log, snapshot);
-    node->commit = node->commit > snapshot->index ? node->commit : snapshot->index;
+    node->commit = MAX(node->commit, snapshot->index);
 }
 
 /* -- counting -----------------------------------------------------------------------------------*/
@@ -161,7 +162,9 @@ uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place)
 {
     uint64_t side = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
-        side |= scene->nodes[i].side == scene->nodes[place].side ? UINT64_C(1) << i : 0;
+        if (scene->nodes[i].side == scene->nodes[place].side) {
+            side |= UINT64_C(1) << i;
+        }
     }
     bool is_first_of_side = (side & ((UINT64_C(1) << place) - 1)) == 0;
     return is_first_of_side ? side : 0;
@@ -171,7 +174,9 @@ uint32_t raft_scene_voters(const struct raft_scene *scene)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
-        count += scene->nodes[i].votes ? 1 : 0;
+        if (scene->nodes[i].votes) {
+            count++;
+        }
     }
     return count;
 }
@@ -203,7 +208,9 @@ uint64_t raft_scene_holders(const struct raft_scene *scene, raft_index index, ra
     uint64_t holders = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         bool counts = scene->nodes[i].votes && has_entry(&scene->nodes[i], index, term);
-        holders |= counts ? UINT64_C(1) << i : 0;
+        if (counts) {
+            holders |= UINT64_C(1) << i;
+        }
     }
     return holders;
 }
@@ -223,8 +230,8 @@ bool raft_scene_can_count(const struct raft_scene *scene, raft_index index)
 raft_index raft_scene_common(const struct raft_terms *one, const struct raft_terms *other,
                              raft_index index)
 {
-    index = index < one->last ? index : one->last;
-    index = index < other->last ? index : other->last;
+    index = MIN(index, one->last);
+    index = MIN(index, other->last);
     raft_term term = raft_terms_at(one, index);
     raft_term other_term = raft_terms_at(other, index);
     /* Goes back in the log with the higher term, to its last entry of at most the other term. */
@@ -276,14 +283,19 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
                                                const struct raft_scene_node *node, raft_index index)
 {
     bool is_in_snapshot = index <= node->log.base;
-    enum raft_scene_answer answer = is_in_snapshot         ? RAFT_SCENE_YES
-                                    : index <= scene->lost ? RAFT_SCENE_UNKNOWN
-                                                           : RAFT_SCENE_NO;
+    enum raft_scene_answer answer = RAFT_SCENE_NO;
+    if (is_in_snapshot) {
+        answer = RAFT_SCENE_YES;
+    } else if (index <= scene->lost) {
+        answer = RAFT_SCENE_UNKNOWN;
+    }
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
         bool other_has_committed =
             raft_scene_common(&node->log, &other->log, other->commit) >= index;
-        answer = other_has_committed ? RAFT_SCENE_YES : answer;
+        if (other_has_committed) {
+            answer = RAFT_SCENE_YES;
+        }
     }
     for (uint32_t i = 0; i < node->log.count && answer != RAFT_SCENE_YES; i++) {
         raft_term term = node->log.runs[i].term;

@@ -70,11 +70,12 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
     if (low != 0 && high != 0) {
         raft_index before_high = raft_terms_find(log, last, high - 1); /* last of an older term */
         bool are_two = raft_terms_at(log, before_high) == low;
-        raft_text_append(text, RAFT_SCENE_ENTRIES,
-                         low == high ? " (term %" PRIu64 ")"
-                         : are_two   ? " (terms %" PRIu64 " and %" PRIu64 ")"
-                                     : " (terms %" PRIu64 " to %" PRIu64 ")",
-                         low, high);
+        if (low == high) {
+            raft_text_append(text, RAFT_SCENE_ENTRIES, " (term %" PRIu64 ")", low);
+        } else {
+            raft_text_append(text, RAFT_SCENE_ENTRIES, " (terms %" PRIu64 " %s %" PRIu64 ")", low,
+                             are_two ? "and" : "to", high);
+        }
     }
     return text;
 }
@@ -87,8 +88,12 @@ static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool runs = node->votes && raft_scene_runs(node) && node->side == side;
-        running |= runs ? UINT64_C(1) << i : 0;
-        frozen |= node->is_frozen ? UINT64_C(1) << i : 0;
+        if (runs) {
+            running |= UINT64_C(1) << i;
+        }
+        if (node->is_frozen) {
+            frozen |= UINT64_C(1) << i;
+        }
     }
     return count_places(frozen) == scene->count ? running : running & ~frozen;
 }
@@ -104,7 +109,9 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     }
     for (uint32_t i = 0; i < scene->count; i++) {
         uint64_t side = find_running(scene, scene->nodes[i].side);
-        sentence->places = count_places(side) >= quorum ? side : sentence->places;
+        if (count_places(side) >= quorum) {
+            sentence->places = side;
+        }
         running |= side;
     }
     sentence->claim = sentence->places != 0 ? RAFT_CLAIM_MAJORITY : RAFT_CLAIM_NO_MAJORITY;
@@ -194,7 +201,9 @@ static raft_index find_conflict(const struct raft_scene_node *leader,
         raft_term term = node->log.runs[i].term;
         /* A run is the entries of one term. Finds the last of them that the leader has too. */
         raft_index same = raft_terms_find(&leader->log, last, term);
-        same = raft_terms_at(&leader->log, same) == term ? same : first - 1;
+        if (raft_terms_at(&leader->log, same) != term) {
+            same = first - 1;
+        }
         raft_index conflict = same + 1 > first ? same + 1 : first;
         if (conflict <= last && conflict <= leader->log.last &&
             raft_terms_knows(&leader->log, conflict)) {
@@ -261,13 +270,25 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
     uint64_t behind = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        uint64_t *group = !reaches(leader, node)            ? &cut_off
-                          : node->log.last < leader->commit ? &lacking
-                                                            : &behind;
+        uint64_t *group;
+        if (!reaches(leader, node)) {
+            group = &cut_off;
+        } else if (node->log.last < leader->commit) {
+            group = &lacking;
+        } else {
+            group = &behind;
+        }
         bool gets_log = raft_scene_runs(node) && (node->votes || node->learns);
-        *group |= gets_log && node->commit < leader->commit ? UINT64_C(1) << i : 0;
+        if (gets_log && node->commit < leader->commit) {
+            *group |= UINT64_C(1) << i;
+        }
     }
-    uint64_t places = cut_off != 0 ? cut_off : lacking != 0 ? lacking : behind;
+    uint64_t places = behind;
+    if (cut_off != 0) {
+        places = cut_off;
+    } else if (lacking != 0) {
+        places = lacking;
+    }
     struct raft_scene_group group = raft_scene_group(scene, places);
     bool is_one = group.count == 1;
     if (cut_off != 0) {

@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "raft/effect.h"
@@ -48,7 +49,7 @@ static void forget_node(struct raft_timeline *timeline)
             since = n->spans[n->count - 1].begin;
         }
     }
-    timeline->forgotten = since > timeline->forgotten ? since : timeline->forgotten;
+    timeline->forgotten = MAX(timeline->forgotten, since);
     free(old->spans);
     memmove(old, old + 1, (size_t)(&timeline->nodes[--timeline->nodes_count] - old) * sizeof *old);
 }
@@ -128,7 +129,9 @@ static void add_role(struct raft_timeline *timeline, struct raft_timeline_node *
 {
     bool leads = state == RAFT_TIMELINE_LEADER;
     bool is_old = term != 0 && term < timeline->term; /* 0: a probe shows no term. */
-    state = leads && (is_old || node->lacks_majority) ? RAFT_TIMELINE_STALE : state;
+    if (leads && (is_old || node->lacks_majority)) {
+        state = RAFT_TIMELINE_STALE;
+    }
     add_span(node, time, leads && node->is_unsure ? RAFT_TIMELINE_UNKNOWN : state, term);
     if (!leads || term <= timeline->term || timeline->is_watched) {
         return;
@@ -148,7 +151,9 @@ static void make_others_stale(struct raft_timeline *timeline, const struct raft_
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *other = &timeline->nodes[i];
-        other->role = other->role == RAFT_TIMELINE_LEADER ? RAFT_TIMELINE_STALE : other->role;
+        if (other->role == RAFT_TIMELINE_LEADER) {
+            other->role = RAFT_TIMELINE_STALE;
+        }
         if (other != node && last_state(other) == RAFT_TIMELINE_LEADER) {
             add_span(other, time, RAFT_TIMELINE_STALE, last_term(other));
         }
@@ -165,7 +170,9 @@ static void restore_majority_leader(struct raft_timeline *timeline, uint64_t tim
         uint32_t count = 1; /* itself and its followers */
         for (uint32_t k = 0; k < timeline->nodes_count && is_outdated; k++) {
             const struct raft_timeline_node *other = &timeline->nodes[k];
-            count += last_state(other) == RAFT_TIMELINE_FOLLOWER && other->leader == node->id;
+            if (last_state(other) == RAFT_TIMELINE_FOLLOWER && other->leader == node->id) {
+                count++;
+            }
         }
         if (is_outdated && count > timeline->nodes_count / 2) {
             add_span(node, time, RAFT_TIMELINE_LEADER, 0);
@@ -179,7 +186,7 @@ static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
 {
     if (node->count > 0 && last_state(node) != RAFT_TIMELINE_DOWN) {
         uint64_t begin = node->spans[node->count - 1].begin + 1; /* The last span stays. */
-        begin = node->seen > begin ? node->seen : begin;
+        begin = MAX(begin, node->seen);
         add_span(node, begin < time ? begin : time, RAFT_TIMELINE_UNKNOWN, last_term(node));
         add_span(node, time, RAFT_TIMELINE_DOWN, last_term(node));
     }
@@ -194,7 +201,9 @@ static void handle_process(struct raft_timeline *timeline, struct raft_timeline_
     raft_term term = last_term(node);
     bool runs = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_STARTING;
     if (process == RAFT_SHM_PROCESS_PAUSED) {
-        node->role = last == RAFT_TIMELINE_PAUSED ? node->role : last;
+        if (last != RAFT_TIMELINE_PAUSED) {
+            node->role = last;
+        }
         add_span(node, time, RAFT_TIMELINE_PAUSED, term);
     } else if (process == RAFT_SHM_PROCESS_UP && last == RAFT_TIMELINE_PAUSED) {
         add_role(timeline, node, time, node->role, term);
@@ -243,7 +252,9 @@ static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_n
     bool lacks_term = event->d != 0;
     bool reports_role = event->b != 0;
     bool loses_role = event->b == RAFT_SHM_ROLE_UNKNOWN;
-    node->lacks_role = reports_role ? loses_role : node->lacks_role;
+    if (reports_role) {
+        node->lacks_role = loses_role;
+    }
     if (loses_role) {
         forget_assumed_role(node);
     }
@@ -351,7 +362,9 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
 {
     struct raft_timeline_node *node = event->node != 0 ? ensure_node(timeline, event->node) : NULL;
     time = raft_timeline_order(timeline, time);
-    timeline->begin = timeline->begin == 0 ? time : timeline->begin;
+    if (timeline->begin == 0) {
+        timeline->begin = time;
+    }
     timeline->end = time;
     timeline->seq = event->seq;
     if (node == NULL) {
@@ -364,12 +377,16 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
-    node->seen = event->type <= RAFT_SHM_EVENT_TRACE ? time : node->seen; /* written by the node */
+    if (event->type <= RAFT_SHM_EVENT_TRACE) {
+        node->seen = time; /* written by the node */
+    }
     timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
     bool is_all_down = timeline->is_complete && /* Then all may lose their data and terms. */
                        !has_node_in(timeline, RAFT_TIMELINE_UNKNOWN, RAFT_TIMELINE_PAUSED) &&
                        !has_node_in(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_LEADER);
-    timeline->term = timeline->is_watched || is_all_down ? 0 : timeline->term;
+    if (timeline->is_watched || is_all_down) {
+        timeline->term = 0;
+    }
     switch (event->type) {
     case RAFT_SHM_EVENT_CLUSTER:
         handle_cluster(timeline, node, event, time);
@@ -393,7 +410,9 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
         }
         break;
     case RAFT_SHM_EVENT_LEADER:
-        node->leader = event->b == 0 ? (raft_id)event->a : node->leader;
+        if (event->b == 0) {
+            node->leader = (raft_id)event->a;
+        }
         handle_leader(timeline, node, event, time);
         restore_majority_leader(timeline, time);
         break;
@@ -442,14 +461,18 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
                                                             : infer_term(node, state));
         }
     }
-    timeline->begin = timeline->begin == 0 ? time : timeline->begin;
+    if (timeline->begin == 0) {
+        timeline->begin = time;
+    }
     timeline->end = time;
 }
 
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time)
 {
     timeline->end = time;
-    timeline->begin = timeline->begin == 0 ? time : timeline->begin;
+    if (timeline->begin == 0) {
+        timeline->begin = time;
+    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);

@@ -51,9 +51,13 @@ enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
     }
     uint64_t substate =
         raft_view_knows(node, RAFT_KNOWN_SUBSTATE) ? node->node.substate : RAFT_SUBSTATE_VOTING;
-    return !raft_view_knows(node, RAFT_KNOWN_ROLE) ? RAFT_TIMELINE_UNKNOWN
-           : node->stale_leader                    ? RAFT_TIMELINE_STALE
-                                                   : raft_timeline_role(node->node.role, substate);
+    if (!raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+        return RAFT_TIMELINE_UNKNOWN;
+    }
+    if (node->stale_leader) {
+        return RAFT_TIMELINE_STALE;
+    }
+    return raft_timeline_role(node->node.role, substate);
 }
 
 bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node)
@@ -127,7 +131,9 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
     }
     for (uint32_t i = low > 0 ? low - 1 : 0; i < node->count && node->spans[i].begin < to; i++) {
         /* The enum lists the states by rising importance. */
-        best = node->spans[i].state >= best.state ? node->spans[i] : best;
+        if (node->spans[i].state >= best.state) {
+            best = node->spans[i];
+        }
     }
     return best;
 }

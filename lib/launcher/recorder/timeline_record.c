@@ -32,7 +32,9 @@ void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time)
 static enum raft_timeline_state find_unpaused(struct raft_view_node node)
 {
     bool runs = !raft_view_is_down(&node);
-    node.process = runs ? RAFT_SHM_PROCESS_UP : node.process;
+    if (runs) {
+        node.process = RAFT_SHM_PROCESS_UP;
+    }
     node.has_record = raft_view_is_current(&node);
     /* Only a probed server reports when it is followed again. For the others the terms decide. */
     node.stale_leader &= raft_view_is_polled(&node);
@@ -62,7 +64,9 @@ void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_view
                           uint64_t time)
 {
     timeline->end = raft_timeline_order(timeline, time);
-    timeline->begin = timeline->begin == 0 ? timeline->end : timeline->begin;
+    if (timeline->begin == 0) {
+        timeline->begin = timeline->end;
+    }
     timeline->is_complete = true;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         if (raft_view_find(view, timeline->nodes[i].id) == NULL) { /* It was removed. */

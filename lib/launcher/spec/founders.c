@@ -13,9 +13,15 @@ bool raft_founders_can_split(const struct raft_spec *spec)
         const struct raft_spec_node *node = &spec->nodes[i];
         if (node->member != RAFT_SPEC_GONE) {
             bool is_founder = raft_spec_is_founder(spec, node->id);
-            voters += node->member != RAFT_SPEC_LEARNER;
-            founders += is_founder;
-            learning_founders += is_founder && node->member == RAFT_SPEC_LEARNER;
+            if (node->member != RAFT_SPEC_LEARNER) {
+                voters++;
+            }
+            if (is_founder) {
+                founders++;
+            }
+            if (is_founder && node->member == RAFT_SPEC_LEARNER) {
+                learning_founders++;
+            }
         }
     }
     uint32_t needed = spec->founders_count / 2 + 1;

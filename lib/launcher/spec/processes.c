@@ -231,7 +231,9 @@ static uint32_t await_ends(const int *pidfds, uint32_t count, uint32_t timeout_m
     uint32_t left = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct pollfd end = {.fd = pidfds[i], .events = POLLIN};
-        left += poll(&end, 1, raft_clock_left_ms(deadline)) > 0 ? 0 : 1;
+        if (poll(&end, 1, raft_clock_left_ms(deadline)) <= 0) {
+            left++;
+        }
     }
     return left;
 }

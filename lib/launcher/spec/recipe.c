@@ -341,13 +341,22 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     uint32_t abilities = RAFT_CAN_STORE_TEXT | (raft_spec_is_watched(spec) ? 0 : RAFT_CAN_CONTROL);
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
-        abilities |= recipe->has_udp || recipe->is_etcd ? RAFT_CAN_LOSE : 0;
-        abilities |= recipe->probes_count > 0 || recipe->is_etcd ? RAFT_CAN_SHOW_ROLE : 0;
-        abilities |= recipe->has_rest ? RAFT_CAN_ASK_LEADER : 0;
-        abilities |= recipe->has_rest || recipe->is_etcd ? RAFT_CAN_SHOW_VOTERS : 0;
+        if (recipe->has_udp || recipe->is_etcd) {
+            abilities |= RAFT_CAN_LOSE;
+        }
+        if (recipe->probes_count > 0 || recipe->is_etcd) {
+            abilities |= RAFT_CAN_SHOW_ROLE;
+        }
+        if (recipe->has_rest) {
+            abilities |= RAFT_CAN_ASK_LEADER;
+        }
+        if (recipe->has_rest || recipe->is_etcd) {
+            abilities |= RAFT_CAN_SHOW_VOTERS;
+        }
         for (uint32_t i = 0; i < recipe->probes_count; i++) {
-            abilities |=
-                recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0 ? RAFT_CAN_SHOW_VOTERS : 0;
+            if (recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0) {
+                abilities |= RAFT_CAN_SHOW_VOTERS;
+            }
         }
     }
     free(recipe);

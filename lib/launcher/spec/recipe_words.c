@@ -92,7 +92,9 @@ uint32_t raft_recipe_count_ports(const char *text)
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
         enum word word = read_word(text, at, name);
         bool is_port = word < ID;
-        count = is_port && word >= count ? word + 1 : count; /* {port3} needs 3 ports. */
+        if (is_port && word >= count) {
+            count = word + 1; /* {port3} needs 3 ports. */
+        }
     }
     return count;
 }
@@ -104,15 +106,22 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
     why[0] = 0;
     for (const char *at = strchr(text, '{'); at != NULL && why[0] == 0; at = strchr(at + 1, '{')) {
         enum word word = read_word(text, at, name);
-        unsigned needs = word >= BODY     ? RAFT_RECIPE_IN_SEND
-                         : word >= KEY    ? RAFT_RECIPE_IN_CLIENT
-                         : word >= FOLDER ? RAFT_RECIPE_IN_NODE
-                                          : 0;
+        unsigned needs = 0;
+        if (word >= BODY) {
+            needs = RAFT_RECIPE_IN_SEND;
+        } else if (word >= KEY) {
+            needs = RAFT_RECIPE_IN_CLIENT;
+        } else if (word >= FOLDER) {
+            needs = RAFT_RECIPE_IN_NODE;
+        }
         if (word != NO_WORD && (place & needs) != needs) {
-            snprintf(why, why_bytes, "{%s} has no meaning here%s", name,
-                     word >= BODY  ? ", only in send"
-                     : word >= KEY ? ", only in put, get and cas"
-                                   : "");
+            const char *hint = "";
+            if (word >= BODY) {
+                hint = ", only in send";
+            } else if (word >= KEY) {
+                hint = ", only in put, get and cas";
+            }
+            snprintf(why, why_bytes, "{%s} has no meaning here%s", name, hint);
         }
         /* Other text in braces is allowed, unless it looks like a misspelled word. */
         bool may_be_typo = word == NO_WORD && strlen(name) > 1;
@@ -215,11 +224,17 @@ static const char *write_node_word_or_char(FILE *out, const struct raft_spec *sp
     if (word == HOST) {
         fprintf(out, strchr(node->server.host, ':') != NULL ? "[%s]" : "%s", node->server.host);
     } else {
-        fprintf(out, "%u",
-                word < ID       ? node->server.ports[word]
-                : word == ID    ? node->id
-                : word == INDEX ? (uint32_t)(node - spec->nodes)
-                                : spec->nodes_count);
+        uint32_t number;
+        if (word < ID) {
+            number = node->server.ports[word];
+        } else if (word == ID) {
+            number = node->id;
+        } else if (word == INDEX) {
+            number = (uint32_t)(node - spec->nodes);
+        } else {
+            number = spec->nodes_count;
+        }
+        fprintf(out, "%u", number);
     }
     return at + strlen(name) + 2;
 }

@@ -359,7 +359,9 @@ static bool find_table_of_process(struct raft_running *running, uint32_t pid)
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;
     }
-    path[0] = has_descriptor ? path[0] : '\0';
+    if (!has_descriptor) {
+        path[0] = '\0';
+    }
     return has_descriptor;
 }
 
@@ -377,7 +379,9 @@ static bool find_default_table(struct raft_running *running, uint32_t pid)
         error == RAFT_VERSION ||
         (error == RAFT_OK && raft_shm_cluster_read(shm, &cluster) && cluster.supervisor_pid == pid);
     raft_shm_close(&shm);
-    path[0] = is_of_supervisor ? path[0] : '\0';
+    if (!is_of_supervisor) {
+        path[0] = '\0';
+    }
     return is_of_supervisor;
 }
 

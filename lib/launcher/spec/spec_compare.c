@@ -28,7 +28,9 @@ static uint64_t hash_endpoint(uint64_t hash, const struct raft_endpoint *endpoin
 static uint64_t hash_recipe(uint64_t hash, const struct raft_spec *spec)
 {
     for (const char *at = spec->recipe; *at != 0; at++) {
-        hash = *at != '\n' ? raft_hash_bytes(hash, at, 1) : hash;
+        if (*at != '\n') {
+            hash = raft_hash_bytes(hash, at, 1);
+        }
     }
     return hash;
 }

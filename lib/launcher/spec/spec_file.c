@@ -93,7 +93,9 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     if (spec->program[0] == 0 || fields->failed) {
         return;
     }
-    program = run != NULL ? run : program;
+    if (run != NULL) {
+        program = run;
+    }
     raft_spec_find_folder(fields->file, folder);
     enum raft_error error =
         raft_spec_program_settle(folder, recipe, spec->program, why, sizeof why);

@@ -228,7 +228,9 @@ static raft_index find_excess_term(const struct raft_start_state *start)
 {
     uint32_t terms = 0;
     for (raft_index k = 0; k < start->entries_count; k++) {
-        terms += k == 0 || start->entries[k].term != start->entries[k - 1].term ? 1 : 0;
+        if (k == 0 || start->entries[k].term != start->entries[k - 1].term) {
+            terms++;
+        }
         if (terms > RAFT_START_TERMS_MAX) {
             return k;
         }
@@ -266,7 +268,9 @@ static void check_and_complete_start(struct raft_fields *fields, uint32_t i)
         raft_fields_complain(fields, find_entry(reading, i, find_excess_term(start)),
                              "more than %d terms in one log", RAFT_START_TERMS_MAX);
     }
-    start->voted_for = has_campaigned ? start->id : start->voted_for;
+    if (has_campaigned) {
+        start->voted_for = start->id;
+    }
 }
 
 static bool is_same_command(const struct raft_start_entry *a, const struct raft_start_entry *b)

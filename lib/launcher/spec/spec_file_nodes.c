@@ -31,7 +31,9 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
         *id = raft_fields_number(fields, value, range, &number) ? (raft_id)number + 1 : 0;
         return *id != 0;
     }
-    digits += value->kind == RAFT_TREE_TEXT && digits[0] == 'n' ? 1 : 0;
+    if (value->kind == RAFT_TREE_TEXT && digits[0] == 'n') {
+        digits++;
+    }
     if (named != NULL) {
         *id = named->id;
         return true;

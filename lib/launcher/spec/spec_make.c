@@ -131,9 +131,12 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     spec->pre_vote = spec->pre_vote && !options->paper; /* The Raft paper has neither. */
     spec->check_quorum = spec->check_quorum && !options->paper;
     spec->http_open = options->http_open || spec->http_open;
-    spec->snapshot_every =
-        options->snapshot_every != 0 ? options->snapshot_every : spec->snapshot_every;
-    spec->seed = options->seed != 0 ? options->seed : spec->seed;
+    if (options->snapshot_every != 0) {
+        spec->snapshot_every = options->snapshot_every;
+    }
+    if (options->seed != 0) {
+        spec->seed = options->seed;
+    }
     while (spec->seed == 0) { /* 0 means "not set" */
         spec->seed = raft_random_system();
     }

@@ -49,7 +49,9 @@ static enum raft_error reserve(enum raft_reserve what, const struct raft_endpoin
     ASSERT(sockets->count < RAFT_SPEC_SOCKETS_MAX);
     int *fd = &sockets->fds[sockets->count];
     enum raft_error error = raft_reserve_port(what, endpoint, fd, message, message_bytes);
-    sockets->count += error == RAFT_OK ? 1 : 0;
+    if (error == RAFT_OK) {
+        sockets->count++;
+    }
     return error;
 }
 
@@ -205,7 +207,9 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
                                      "make a cluster with other ports",
                                      node->id, given);
     }
-    *port = *port != 0 ? *port : (uint16_t)given; /* Also after an error: `up` tries again. */
+    if (*port == 0) {
+        *port = (uint16_t)given; /* Also after an error: `up` tries again. */
+    }
     return error;
 }
 
@@ -219,12 +223,16 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
     uint32_t in_recipe = raft_recipe_count_ports(spec->recipe);
     uint32_t base = base_port != 0 ? base_port : recipe->base_ports[0];
     for (uint32_t k = 0; error == RAFT_OK && (k == 0 || k < in_command || k < in_recipe); k++) {
-        base = base_port == 0 && recipe->base_ports[k] != 0 ? recipe->base_ports[k] : base;
+        if (base_port == 0 && recipe->base_ports[k] != 0) {
+            base = recipe->base_ports[k];
+        }
         for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
             uint32_t from_base = base != 0 ? base + i : 0;
             error = give_server_port(spec, &spec->nodes[i], k, from_base, message, message_bytes);
         }
-        base += base != 0 ? SERVER_PORT_STEP : 0;
+        if (base != 0) {
+            base += SERVER_PORT_STEP;
+        }
     }
     free(recipe);
     return error;
@@ -278,8 +286,9 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
     if (spec->recipe[0] != 0) {
         error = give_server_ports(spec, ports->base_port, message, message_bytes);
     }
-    error = error == RAFT_OK ? reserve_given_ports(spec, ports, &sockets, message, message_bytes)
-                             : error;
+    if (error == RAFT_OK) {
+        error = reserve_given_ports(spec, ports, &sockets, message, message_bytes);
+    }
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         bool wants_http = (ports->without_http >> i & 1) == 0;

@@ -89,7 +89,9 @@ static size_t find_syntax(struct raft_fields *fields)
     const char *app = raft_spec_reading_of(fields)->file->spec.app;
     size_t found = 0;
     for (size_t i = 0; i < sizeof syntaxes / sizeof syntaxes[0]; i++) {
-        found = strcmp(syntaxes[i].app, app) == 0 ? i : found;
+        if (strcmp(syntaxes[i].app, app) == 0) {
+            found = i;
+        }
     }
     return found;
 }

@@ -6,6 +6,8 @@
  */
 #include "spec/start_state.h"
 
+#include <sys/param.h>
+
 static bool is_leader_or_candidate(const struct raft_start_state *state)
 {
     return state->role == RAFT_START_LEADER || state->role == RAFT_START_CANDIDATE;
@@ -38,7 +40,7 @@ static raft_term find_led_term(const struct raft_start_state *states, uint32_t c
     for (uint32_t i = 0; i < count; i++) {
         bool leads = states[i].role == RAFT_START_LEADER;
         raft_term term = leads ? states[i].term : raft_start_last_term(&states[i]);
-        led = term > led ? term : led;
+        led = MAX(led, term);
     }
     return led;
 }
@@ -88,7 +90,9 @@ raft_id raft_start_find_refusal(const struct raft_start_state *states, uint32_t 
     raft_id first = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (has_refused(&states[i], leader)) {
-            first = first == 0 ? states[i].id : first;
+            if (first == 0) {
+                first = states[i].id;
+            }
             refused++;
         }
     }
@@ -103,7 +107,9 @@ raft_term raft_start_find_open_term(const struct raft_start_state *states, uint3
     uint32_t may_vote = 0;
     for (uint32_t i = 0; i < count; i++) {
         bool has_voted_for_leader = states[i].term == led && states[i].voted_for == leader;
-        may_vote += states[i].term <= led && !has_voted_for_leader ? 1 : 0;
+        if (states[i].term <= led && !has_voted_for_leader) {
+            may_vote++;
+        }
     }
     return led > 0 && 2 * may_vote > count ? led : 0;
 }

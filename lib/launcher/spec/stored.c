@@ -49,7 +49,9 @@ enum raft_error raft_stored_write(const char *path, struct raft_json **json, cha
     raft_json_print(*json, file, true);
     raft_json_free(json);
     int code = fclose(file) != 0 ? ENOMEM : 0;
-    code = bytes > RAFT_STORED_BYTES_MAX ? EFBIG : code; /* too large to be read again */
+    if (bytes > RAFT_STORED_BYTES_MAX) {
+        code = EFBIG; /* too large to be read again */
+    }
     if (code == 0 && !raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
         code = errno;
     }

@@ -136,7 +136,9 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
         raft_child_keep_verdict(supervisor, child); /* A restart replaces the node's record. */
         if (!supervisor->options->start_all && must_restart(supervisor, child)) {
             /* In BACKOFF this restart was counted already, and CRASHED counts it again. */
-            child->restarts -= record.process == RAFT_SHM_PROCESS_BACKOFF;
+            if (record.process == RAFT_SHM_PROCESS_BACKOFF) {
+                child->restarts--;
+            }
             raft_child_deliver(supervisor, child, RAFT_SERVICE_CRASHED);
         }
     }

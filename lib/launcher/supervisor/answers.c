@@ -198,13 +198,19 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     }
     bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
     bool goes_on = request->goal == RAFT_GOAL_MEMBER; /* A change outlasts the deadline. */
-    const char *rest = goes_on ? "; the change may still be completed (see raftctl member ls)"
-                       : is_partly_sent ? "; the other nodes got the signal"
-                                        : "";
-    struct raft_json *answer =
-        is_ok ? raft_control_ok(request->seq)
-              : raft_control_fail(request->verb, goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s%s",
-                                  request->refused, rest);
+    const char *rest = "";
+    if (goes_on) {
+        rest = "; the change may still be completed (see raftctl member ls)";
+    } else if (is_partly_sent) {
+        rest = "; the other nodes got the signal";
+    }
+    struct raft_json *answer;
+    if (is_ok) {
+        answer = raft_control_ok(request->seq);
+    } else {
+        answer = raft_control_fail(request->verb, goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s%s",
+                                   request->refused, rest);
+    }
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);
     }

@@ -131,8 +131,12 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
-    breakpoint.nodes |= raft_json_bool(json, "nodes_later", false) ? RAFT_FAULT_LATER_BIT : 0;
-    breakpoint.peers |= raft_json_bool(json, "peers_later", false) ? RAFT_FAULT_LATER_BIT : 0;
+    if (raft_json_bool(json, "nodes_later", false)) {
+        breakpoint.nodes |= RAFT_FAULT_LATER_BIT;
+    }
+    if (raft_json_bool(json, "peers_later", false)) {
+        breakpoint.peers |= RAFT_FAULT_LATER_BIT;
+    }
     if (!read_texts(json, &breakpoint, message) ||
         !read_number(json, "skip", &breakpoint.skip, message) ||
         !read_number(json, "count", &breakpoint.count, message)) {

@@ -19,6 +19,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -96,8 +97,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
      * may be lower, so it is raised again afterwards. */
     spec.next_id = watched != NULL ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
-    spec.next_id =
-        spec.next_id > supervisor->spec.next_id ? spec.next_id : supervisor->spec.next_id;
+    spec.next_id = MAX(spec.next_id, supervisor->spec.next_id);
     if (error == RAFT_OK && watched != NULL) {
         spec.nodes[spec.nodes_count - 1].server = *watched;
         /* Ids must ascend, and a member on another host may have any. */
@@ -287,10 +287,12 @@ static bool lower_index_after_restore(const struct raft_supervisor *supervisor, 
             raft_config_is_valid(&record.config)) {
             may_be_restored |= record.role == RAFT_ROLE_LEADER &&
                                (raft_spec_is_watched(spec) || looks_recovered(spec, &record));
-            newest = record.config_index > newest ? record.config_index : newest;
+            newest = MAX(newest, record.config_index);
         }
     }
-    *index = may_be_restored && newest < *index ? newest : *index;
+    if (may_be_restored && newest < *index) {
+        *index = newest;
+    }
     return may_be_restored;
 }
 
@@ -391,7 +393,9 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
     const struct raft_spec former = supervisor->spec;
     uint32_t others = 0;
     for (uint32_t i = 0; i < former.nodes_count; i++) {
-        others += former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE;
+        if (former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE) {
+            others++;
+        }
     }
     /* Servers other than etcd can join again, so they stay. A cluster file needs one node. */
     if (others > 0 && raft_recipe_is_etcd(&former) &&

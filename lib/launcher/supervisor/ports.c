@@ -106,7 +106,9 @@ void raft_ports_advise(struct raft_supervisor *supervisor, struct raft_client_re
     for (uint32_t i = 0; i < request->count; i++) {
         const struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
         bool is_refused = child != NULL && (request->failed >> child->slot & 1) != 0;
-        count += is_refused && child->lacks_port ? 1 : 0;
+        if (is_refused && child->lacks_port) {
+            count++;
+        }
     }
     if (count > 0) {
         snprintf(request->refused + used, sizeof request->refused - used,

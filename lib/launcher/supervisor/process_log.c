@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -79,7 +80,7 @@ static bool must_omit(const char *line, size_t bytes, uint32_t *omitted)
     if (kind->hash != hash) {
         *kind = (struct kind){.hash = hash};
     }
-    kind->refilled_ms = kind->refilled_ms > now ? kind->refilled_ms : now;
+    kind->refilled_ms = MAX(kind->refilled_ms, now);
     if (kind->refilled_ms - now > (uint64_t)(BURST - 1) * INTERVAL_MS) {
         kind->omitted++;
         return true;
@@ -107,7 +108,9 @@ static void rotate(void)
 static void write_text(const char *text, size_t bytes)
 {
     ssize_t written = write(STDERR_FILENO, text, bytes);
-    process_log.bytes += written > 0 ? (uint64_t)written : 0; /* A full disk loses the line. */
+    if (written > 0) {
+        process_log.bytes += (uint64_t)written; /* A full disk loses the line. */
+    }
 }
 
 void raft_process_log_write(const char *text, size_t bytes)

@@ -171,7 +171,9 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
         if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) {
             break;
         }
-        used += got > 0 ? (size_t)got : 0;
+        if (got > 0) {
+            used += (size_t)got;
+        }
     }
     line[used] = 0;
     line[strcspn(line, "\n")] = 0;

@@ -75,8 +75,12 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
         if (is_intact || (is_there && with_store == 0)) {
             with_store = node->id;
         }
-        voters += node->member == RAFT_SPEC_VOTER;
-        intact += node->member == RAFT_SPEC_VOTER && is_intact;
+        if (node->member == RAFT_SPEC_VOTER) {
+            voters++;
+        }
+        if (node->member == RAFT_SPEC_VOTER && is_intact) {
+            intact++;
+        }
     }
     bool is_program = raft_spec_is_foreign(spec);
     bool has_all_writes = 2 * intact > voters || (voters == 2 && intact == 1);

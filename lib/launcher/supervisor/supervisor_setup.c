@@ -65,8 +65,12 @@ static void start_clock(struct raft_supervisor *supervisor)
     if (clock.epoch != 0 && clock.base_real <= now) {
         return;
     }
-    clock.base_virtual = clock.epoch != 0 ? clock.base_virtual : 1000000;
-    clock.rate = clock.epoch != 0 ? clock.rate : UINT64_C(1) << 32; /* 1.0 */
+    if (clock.epoch == 0) {
+        clock.base_virtual = 1000000;
+    }
+    if (clock.epoch == 0) {
+        clock.rate = UINT64_C(1) << 32; /* 1.0 */
+    }
     clock.epoch++;
     clock.base_real = now;
     raft_shm_clock_write(supervisor->shm, &clock);
@@ -110,7 +114,9 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
     }
     raft_faults_init(&supervisor->faults);
     raft_shm_faults_read(shm, &(uint64_t){0}, &supervisor->faults);
-    supervisor->faults.next_id += supervisor->faults.next_id == 0 ? 1 : 0; /* a new table */
+    if (supervisor->faults.next_id == 0) {
+        supervisor->faults.next_id++; /* a new table */
+    }
     raft_faults_follow(&supervisor->faults, ids);
     raft_shm_faults_write(shm, &supervisor->faults);
     raft_breaks_init(&supervisor->breaks);

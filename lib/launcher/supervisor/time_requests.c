@@ -128,7 +128,9 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         request->slots |= UINT64_C(1) << supervisor->children[i].slot;
     }
-    request->slots = slots != 0 ? slots : request->slots;
+    if (slots != 0) {
+        request->slots = slots;
+    }
     request->began = raft_clock_ns();
     bool is_changed = is_freeze ? freeze(supervisor, slots) : thaw(supervisor, slots);
     request->already = is_changed ? 0 : request->slots;
@@ -201,7 +203,9 @@ static uint64_t measure_parking_ns(const struct raft_supervisor *supervisor,
     uint64_t last = request->began;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         uint64_t stopped = raft_shm_stopped(supervisor->shm, slot);
-        last = (request->slots >> slot & 1) != 0 && stopped > last ? stopped : last;
+        if ((request->slots >> slot & 1) != 0 && stopped > last) {
+            last = stopped;
+        }
     }
     return last - request->began;
 }
@@ -221,12 +225,15 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
     if (late[0] != 0 && !is_overtaken && raft_clock_ms() < request->deadline) {
         return NULL;
     }
-    struct raft_json *answer =
-        late[0] == 0 ? raft_control_ok(request->seq)
-        : is_overtaken
-            ? raft_control_fail("freeze", EXIT_FALSE, "a thaw came before %s had parked", late)
-            : raft_control_fail(request->verb, EXIT_FALSE, "after %d s %s %s", WAIT_MS / 1000, late,
-                                late_text);
+    struct raft_json *answer;
+    if (late[0] == 0) {
+        answer = raft_control_ok(request->seq);
+    } else if (is_overtaken) {
+        answer = raft_control_fail("freeze", EXIT_FALSE, "a thaw came before %s had parked", late);
+    } else {
+        answer = raft_control_fail(request->verb, EXIT_FALSE, "after %d s %s %s", WAIT_MS / 1000,
+                                   late, late_text);
+    }
     if (late[0] != 0) {
         raft_json_add_count(answer, "seq", request->seq);
     }

@@ -212,7 +212,9 @@ static const char *find_cause(const char *text, size_t bytes, uint32_t line)
         if (strncmp(text + i, "```", 3) == 0 && (i == 0 || text[i - 1] == '\n')) {
             return "``` is Markdown; leave that line out";
         }
-        at_line += text[i] == '\n' ? 1 : 0;
+        if (text[i] == '\n') {
+            at_line++;
+        }
     }
     return NULL;
 }
@@ -223,7 +225,9 @@ static bool remove_tabs(char *text, size_t *bytes, uint32_t line)
 {
     char *at = text;
     for (uint32_t i = 1; i < line && *at != 0; at++) {
-        i += *at == '\n' ? 1 : 0;
+        if (*at == '\n') {
+            i++;
+        }
     }
     at += strspn(at, " ");
     size_t count = strspn(at, " \t");

@@ -55,7 +55,9 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
         size_t bytes = measure_token(at);
         struct raft_tree_scalar value = {.key = key, .line = line};
         next = at + bytes;
-        line += *at == '\n' ? 1 : 0;
+        if (*at == '\n') {
+            line++;
+        }
         if (*at == ']' || *at == '}') {
             raft_tree_close(builder);
         }

@@ -36,7 +36,9 @@ static enum raft_tree_kind find_number_kind(const char *at)
     const char *end = at + whole + (at[whole] == '.' ? 1 + fraction : 0);
     if (*end == 'e' || *end == 'E') {
         const char *exponent = end + (end[1] == '+' || end[1] == '-' ? 2 : 1);
-        end = strspn(exponent, DIGITS) > 0 ? exponent + strspn(exponent, DIGITS) : end;
+        if (strspn(exponent, DIGITS) > 0) {
+            end = exponent + strspn(exponent, DIGITS);
+        }
     }
     if (whole + fraction == 0 || *end != 0) {
         return RAFT_TREE_TEXT;
@@ -156,7 +158,9 @@ static bool is_indented_by_tab(const char *text, size_t bytes, size_t line)
 {
     size_t at = 0;
     for (size_t i = 0; i < line && at < bytes; at++) {
-        i += text[at] == '\n' ? 1 : 0;
+        if (text[at] == '\n') {
+            i++;
+        }
     }
     while (at < bytes && text[at] == ' ') {
         at++;
@@ -171,8 +175,12 @@ static void complain_of_character(struct raft_tree_builder *builder, const yaml_
     uint32_t line = 1;
     size_t start = 0; /* of the line */
     for (size_t i = 0; i < bytes && i < parser->problem_offset; i++) {
-        line += text[i] == '\n' ? 1 : 0;
-        start = text[i] == '\n' ? i + 1 : start;
+        if (text[i] == '\n') {
+            line++;
+        }
+        if (text[i] == '\n') {
+            start = i + 1;
+        }
     }
     raft_tree_complain(builder, line, "byte %zu of the line (%02x): %s",
                        parser->problem_offset - start + 1, (unsigned)parser->problem_value,

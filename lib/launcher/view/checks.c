@@ -78,7 +78,9 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
     uint32_t failed = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_json *verdict = load_verdict(shm, check);
-        failed |= verdict != NULL && !raft_json_bool(verdict, "edited", false) ? 1U << check : 0;
+        if (verdict != NULL && !raft_json_bool(verdict, "edited", false)) {
+            failed |= 1U << check;
+        }
         raft_json_free(&verdict);
     }
     return failed;
@@ -345,7 +347,9 @@ static void check_node(struct raft_live *live, const struct raft_shm *shm, uint3
         return;
     }
     /* As in read_led_term(), a node with a loose term counts as no leader. */
-    node.role = (node.unknown & RAFT_SHM_LOOSE_TERM) != 0 ? RAFT_ROLE_FOLLOWER : node.role;
+    if ((node.unknown & RAFT_SHM_LOOSE_TERM) != 0) {
+        node.role = RAFT_ROLE_FOLLOWER;
+    }
     const struct raft_live_node seen = {
         .id = node.id,
         .incarnation = node.incarnation,

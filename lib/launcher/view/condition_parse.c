@@ -258,7 +258,9 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
     }
     if (kinds[term->kind].follows == NODE_NUMBER) {
         size_t name = strcspn(word, "=<>+"); /* A "!" ends the target only in "!=". */
-        name -= name > 0 && word[name - 1] == '!' ? 1 : 0;
+        if (name > 0 && word[name - 1] == '!') {
+            name--;
+        }
         if (!parse_number(parser, term, word + name)) {
             return false;
         }

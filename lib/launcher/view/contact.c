@@ -62,10 +62,14 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t flags = raft_config_flags(config, node->id);
         bool is_up = node->is_silent ? counts_silent : raft_view_is_up(node);
-        members_up += is_up && flags != 0;
+        if (is_up && flags != 0) {
+            members_up++;
+        }
         if (is_up && (flags & half) != 0) {
             up += !raft_view_lacks_vote(node);
-            copies += raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
+            if (raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY) {
+                copies++;
+            }
         }
     }
     return voters == 0 || up + (members_up == config->count ? copies : 0) > voters / 2;
@@ -221,8 +225,10 @@ bool raft_view_has_second_group(const struct raft_view *view)
         uint32_t count = 0;
         for (uint32_t i = 0; i < view->nodes_count && leads; i++) {
             const struct raft_view_node *node = &view->nodes[i];
-            count += raft_config_flags(config, node->id) != 0 &&
-                     (node == leader || follows_by_probe(view, leader, node));
+            if (raft_config_flags(config, node->id) != 0 &&
+                (node == leader || follows_by_probe(view, leader, node))) {
+                count++;
+            }
         }
         is_found |= count > config->count / 2;
     }

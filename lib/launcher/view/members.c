@@ -90,7 +90,9 @@ void raft_view_find_members(struct raft_view *view)
         struct raft_view_node *node = &view->nodes[i];
         node->member = raft_config_flags(&view->config, node->id);
         bool is_up = raft_view_is_up(node) && !node->is_silent;
-        view->voters_up += is_up && (node->member & RAFT_MEMBER_VOTER) != 0 ? 1 : 0;
+        if (is_up && (node->member & RAFT_MEMBER_VOTER) != 0) {
+            view->voters_up++;
+        }
     }
     view->joint = raft_config_is_joint(&view->config);
     view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);

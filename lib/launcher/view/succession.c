@@ -14,7 +14,9 @@ static bool is_in_minority(const struct raft_sides *network, raft_id id)
     uint32_t together = 0;
     for (uint32_t i = 0; i < network->nodes_count; i++) {
         for (uint32_t k = 0; network->ids[i] == id && k < network->nodes_count; k++) {
-            together += network->sides[k] == network->sides[i];
+            if (network->sides[k] == network->sides[i]) {
+                together++;
+            }
         }
     }
     return network->count > 1 && 2 * together <= network->nodes_count;
@@ -46,9 +48,11 @@ static bool is_cut_off(const struct raft_view *view, raft_id id)
     uint32_t reached = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        reached += raft_view_is_voter(node) &&
-                   !raft_faults_is_cut(&view->faults, view->now, id, node->id) &&
-                   !raft_faults_is_cut(&view->faults, view->now, node->id, id);
+        if (raft_view_is_voter(node) &&
+            !raft_faults_is_cut(&view->faults, view->now, id, node->id) &&
+            !raft_faults_is_cut(&view->faults, view->now, node->id, id)) {
+            reached++;
+        }
     }
     return view->faults.used != 0 && reached < view->quorum;
 }

@@ -88,7 +88,12 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
     }
     text[0] = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const char *before = i == 0 ? "" : i + 1 == count ? " and " : ", ";
+        const char *before = ", ";
+        if (i == 0) {
+            before = "";
+        } else if (i + 1 == count) {
+            before = " and ";
+        }
         raft_text_append(text, bytes, "%sn%u", before, view->nodes[i].id);
     }
     raft_text_mark_cut(text, bytes);
@@ -179,7 +184,9 @@ static bool read_item(const char **text, struct item *item)
     memset(item, 0, sizeof *item);
     const char *from = *text;
     item->removes = *from == '!';
-    from += item->removes ? 1 : 0;
+    if (item->removes) {
+        from++;
+    }
     size_t bytes = strcspn(from, ",");
     if (bytes == 0 || bytes >= sizeof item->text) {
         return false;
@@ -211,7 +218,9 @@ static void pick(struct choice *choice, bool in[RAFT_NODES_MAX], uint32_t left, 
     for (uint32_t i = 0; i < choice->view->nodes_count; i++) {
         if (in[i]) {
             in[i] = raft_random_below(choice->random, left) < count;
-            count -= in[i] ? 1 : 0;
+            if (in[i]) {
+                count--;
+            }
             left--;
         }
     }
@@ -304,12 +313,17 @@ static enum raft_error resolve_item(struct choice *choice, const struct item *it
     uint32_t count = 0;
     for (uint32_t i = 0; i < choice->view->nodes_count; i++) {
         in[i] = matches_item(choice->view, i, item);
-        count += in[i] ? 1 : 0;
+        if (in[i]) {
+            count++;
+        }
     }
     /* How many a random choice takes: the largest minority, the smallest majority, or one. */
-    uint32_t wanted = item->word == WORD_MINORITY   ? (count - (count > 0 ? 1 : 0)) / 2
-                      : item->word == WORD_MAJORITY ? count / 2 + 1
-                                                    : 1;
+    uint32_t wanted = 1;
+    if (item->word == WORD_MINORITY) {
+        wanted = (count - (count > 0 ? 1 : 0)) / 2;
+    } else if (item->word == WORD_MAJORITY) {
+        wanted = count / 2 + 1;
+    }
     if (count == 0 && is_role && choice->view->health == RAFT_HEALTH_UNKNOWN) {
         return refuse(choice, RAFT_NOT_FOUND, "the roles are not known");
     }

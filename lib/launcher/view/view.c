@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/process.h"
 #include "raft/config.h"
@@ -72,7 +73,9 @@ void raft_view_judge(struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->is_silent = !raft_view_can(view, RAFT_CAN_CONTROL) && !has_answered(node);
-        view->up += raft_view_is_up(node) && !node->is_silent ? 1 : 0;
+        if (raft_view_is_up(node) && !node->is_silent) {
+            view->up++;
+        }
     }
     raft_view_find_members(view);
     find_leader(view);
@@ -129,9 +132,13 @@ const char *raft_health_name(enum raft_health health)
 
 const char *raft_health_text(enum raft_health health)
 {
-    return health == RAFT_HEALTH_NO_LEADER   ? "no leader"
-           : health == RAFT_HEALTH_NO_QUORUM ? "no quorum"
-                                             : raft_health_name(health);
+    if (health == RAFT_HEALTH_NO_LEADER) {
+        return "no leader";
+    }
+    if (health == RAFT_HEALTH_NO_QUORUM) {
+        return "no quorum";
+    }
+    return raft_health_name(health);
 }
 
 const char *raft_view_member_name(uint32_t flags)
@@ -152,7 +159,13 @@ const char *raft_view_process_name(const struct raft_view_node *node)
 {
     /* TOLD: the probe got an answer, but that names a problem. */
     bool is_denied = node->is_silent && node->cause.kind == RAFT_SHM_CAUSE_TOLD;
-    return is_denied ? "denied" : node->is_silent ? "silent" : raft_shm_process_name(node->process);
+    if (is_denied) {
+        return "denied";
+    }
+    if (node->is_silent) {
+        return "silent";
+    }
+    return raft_shm_process_name(node->process);
 }
 
 bool raft_view_is_voter(const struct raft_view_node *node)
@@ -221,9 +234,12 @@ static void find_timing(struct raft_view *view, const struct raft_view_node *lea
             measured = timeout;
         }
     }
-    measured = is_estimated && leader->node.election_timeout != 0 ? leader->node.election_timeout
-                                                                  : measured;
-    view->cluster.election_timeout = measured != 0 ? measured : view->cluster.election_timeout;
+    if (is_estimated && leader->node.election_timeout != 0) {
+        measured = leader->node.election_timeout;
+    }
+    if (measured != 0) {
+        view->cluster.election_timeout = measured;
+    }
     view->patience =
         view->cluster.election_timeout * (is_estimated && measured == 0 ? UNMEASURED_TIMEOUTS : 1);
 }
@@ -240,7 +256,7 @@ static void find_leader(struct raft_view *view)
     raft_time heard = raft_view_majority_heard(view, claimant, RAFT_MEMBER_VOTER);
     raft_time old_half =
         view->joint ? raft_view_majority_heard(view, claimant, RAFT_MEMBER_OLD_VOTER) : heard;
-    heard = old_half < heard ? old_half : heard;
+    heard = MIN(heard, old_half);
     if (heard != 0 && view->now - heard <= view->patience) {
         view->leader = claimant->id;
         expect_change_at(view, view->quorum == 1 ? UINT64_MAX : heard + view->patience + 1);
@@ -280,18 +296,20 @@ static bool may_hide_leader(const struct raft_view *view, const struct raft_view
 static void find_highest(struct raft_view *view)
 {
     view->unknown = RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT;
-    view->unknown |= raft_view_is_contested(view) ? RAFT_KNOWN_LEADER : 0;
+    if (raft_view_is_contested(view)) {
+        view->unknown |= RAFT_KNOWN_LEADER;
+    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (view->leader != 0 && may_be_foreign(view, node)) {
             continue;
         }
         if (raft_view_knows(node, RAFT_KNOWN_TERM)) {
-            view->term = node->node.term > view->term ? node->node.term : view->term;
+            view->term = MAX(view->term, node->node.term);
             view->unknown &= ~(uint32_t)RAFT_KNOWN_TERM;
         }
         if (raft_view_knows(node, RAFT_KNOWN_COMMIT)) {
-            view->commit = node->node.commit > view->commit ? node->node.commit : view->commit;
+            view->commit = MAX(view->commit, node->node.commit);
             view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
         }
         if (view->leader == 0 && view->has_quorum && may_hide_leader(view, node)) {
@@ -313,10 +331,13 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
         node->cause.kind = RAFT_SHM_CAUSE_APART;
-        snprintf(node->cause.text, sizeof node->cause.text, "%s",
-                 refuses    ? "its last answer to an append of the leader was a refusal"
-                 : is_known ? "not seen to follow the leader"
-                            : "its role is not known");
+        const char *reason = "its role is not known";
+        if (refuses) {
+            reason = "its last answer to an append of the leader was a refusal";
+        } else if (is_known) {
+            reason = "not seen to follow the leader";
+        }
+        snprintf(node->cause.text, sizeof node->cause.text, "%s", reason);
     }
 }
 
@@ -438,7 +459,9 @@ static enum raft_health judge_health(const struct raft_view *view)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);
-        members += node->member != 0;
+        if (node->member != 0) {
+            members++;
+        }
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |=
             node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
@@ -465,5 +488,5 @@ static enum raft_health judge_health(const struct raft_view *view)
 /* Notes that the view may change at this time without an event, so that a reader wakes up then. */
 static void expect_change_at(struct raft_view *view, raft_time at)
 {
-    view->changes_at = at < view->changes_at ? at : view->changes_at;
+    view->changes_at = MIN(view->changes_at, at);
 }

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 
@@ -15,7 +16,7 @@ void *raft_array_reserve(void *array, size_t *capacity, size_t count, size_t ite
         return array;
     }
     size_t room = 2 * *capacity > count ? 2 * *capacity : count;
-    room = room > CAPACITY_MIN ? room : CAPACITY_MIN;
+    room = MAX(room, CAPACITY_MIN);
     char *grown = realloc(array, room * item_bytes);
     ASSERT(grown != NULL);
     memset(grown + *capacity * item_bytes, 0, (room - *capacity) * item_bytes);

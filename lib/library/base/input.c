@@ -143,8 +143,12 @@ static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_faul
         bool ends_line =
             text[i] == '\n' || (text[i] == '\r' && (i + 1 == bytes || text[i + 1] != '\n'));
         i += character_bytes;
-        line_start = ends_line ? i : line_start;
-        fault->line += ends_line ? 1 : 0;
+        if (ends_line) {
+            line_start = i;
+        }
+        if (ends_line) {
+            fault->line++;
+        }
     }
     return true;
 }
@@ -191,6 +195,8 @@ static ssize_t read_more(int fd, struct buffer *buffer)
     buffer->text = raft_array_reserve(buffer->text, &buffer->room, buffer->bytes + READ_BYTES,
                                       sizeof *buffer->text);
     ssize_t got = read(fd, buffer->text + buffer->bytes, buffer->room - buffer->bytes - 1);
-    buffer->bytes += got > 0 ? (size_t)got : 0;
+    if (got > 0) {
+        buffer->bytes += (size_t)got;
+    }
     return got;
 }

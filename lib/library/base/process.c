@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -229,7 +230,7 @@ static int find_highest_descriptor(void)
     }
     for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
         int fd = (int)strtol(name, NULL, 10);
-        highest = fd > highest ? fd : highest;
+        highest = MAX(highest, fd);
     }
     return highest;
 }

@@ -69,7 +69,9 @@ static enum style choose_style(struct raft_span bytes)
          * space) or 0xe2 (other spaces, curly quotes). */
         bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == NULL;
         bool is_plain = is_letter || strchr(plain, piece[0]) != NULL;
-        style = is_plain ? style : SINGLE;
+        if (!is_plain) {
+            style = SINGLE;
+        }
     }
     return style;
 }
@@ -80,7 +82,9 @@ static size_t read_piece(struct raft_span bytes, size_t at, char piece[PIECE_BYT
     const uint8_t *from = (const uint8_t *)bytes.data + at;
     uint32_t code = 0;
     size_t taken = raft_text_decode(from, bytes.bytes - at, &code);
-    taken = taken == 0 ? 1 : taken; /* A byte that is not UTF-8 is escaped alone. */
+    if (taken == 0) {
+        taken = 1; /* A byte that is not UTF-8 is escaped alone. */
+    }
     raft_text_escape((struct raft_span){from, taken}, piece, PIECE_BYTES);
     return taken;
 }

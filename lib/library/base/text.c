@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 
@@ -34,7 +35,9 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
         memcpy(text + used, printable_bytes != 0 ? (const char *)from + i : escape, length);
         used += length;
         i += printable_bytes != 0 ? printable_bytes : 1;
-        cut = used + sizeof dots <= room ? used : cut;
+        if (used + sizeof dots <= room) {
+            cut = used;
+        }
     }
     text[used] = '\0';
 }
@@ -97,8 +100,8 @@ size_t raft_text_mistakes(const char *a, const char *b)
                 continue;
             }
             size_t best = d[i - 1][j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-            best = d[i - 1][j] + 1 < best ? d[i - 1][j] + 1 : best;
-            best = d[i][j - 1] + 1 < best ? d[i][j - 1] + 1 : best;
+            best = MIN(best, d[i - 1][j] + 1);
+            best = MIN(best, d[i][j - 1] + 1);
             bool is_swap = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
             if (is_swap && d[i - 2][j - 2] + 1 < best) {
                 best = d[i - 2][j - 2] + 1;
@@ -120,7 +123,12 @@ size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
         return 1;
     }
     bool is_lead_byte = at[0] >= 0xc0 && at[0] < 0xf8;
-    size_t bytes = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+    size_t bytes = 4;
+    if (at[0] < 0xe0) {
+        bytes = 2;
+    } else if (at[0] < 0xf0) {
+        bytes = 3;
+    }
     if (!is_lead_byte || bytes > left) {
         return 0;
     }
@@ -138,7 +146,14 @@ size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
 size_t raft_text_encode(uint32_t code, char bytes[4])
 {
     static const uint32_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    size_t continuation_bytes = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    size_t continuation_bytes = 3;
+    if (code < 0x80) {
+        continuation_bytes = 0;
+    } else if (code < 0x800) {
+        continuation_bytes = 1;
+    } else if (code < 0x10000) {
+        continuation_bytes = 2;
+    }
     for (size_t i = continuation_bytes; i > 0; i--) {
         bytes[i] = (char)(0x80 | (code & 0x3f));
         code >>= 6;

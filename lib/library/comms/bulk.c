@@ -7,6 +7,7 @@
 #include "comms/bulk.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "comms/bulk_link.h"
@@ -73,7 +74,9 @@ static bool make_room_for_client(struct raft_bulk *bulk)
     uint32_t clients = 0;
     uint32_t oldest = RAFT_BULK_LINKS_MAX; /* none yet */
     for (uint32_t i = 0; i < bulk->count; i++) {
-        clients += bulk->links[i]->peer.id == 0;
+        if (bulk->links[i]->peer.id == 0) {
+            clients++;
+        }
         if (is_replaceable(bulk, bulk->links[i]) &&
             (oldest == RAFT_BULK_LINKS_MAX || bulk->links[i]->used < bulk->links[oldest]->used)) {
             oldest = i;
@@ -128,7 +131,7 @@ void raft_bulk_destroy(struct raft_bulk **bulk)
 
 void raft_bulk_run(struct raft_bulk *bulk, raft_time now)
 {
-    bulk->now = now > bulk->now ? now : bulk->now;
+    bulk->now = MAX(bulk->now, now);
     for (uint32_t i = 0; i < bulk->count; i++) {
         struct raft_bulk_link *link = bulk->links[i];
         if (link->queue != NULL && bulk->now >= link->due) {

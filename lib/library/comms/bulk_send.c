@@ -13,6 +13,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "comms/bulk_link.h"
 
@@ -93,8 +94,7 @@ static void shorten_backoff(const struct raft_bulk *bulk, struct raft_bulk_link 
 {
     if (link->timeouts >= TIMEOUTS_SLOW) {
         link->timeouts = TIMEOUTS_SLOW;
-        link->due =
-            link->due < bulk->now + RAFT_RTO_FIRST_US ? link->due : bulk->now + RAFT_RTO_FIRST_US;
+        link->due = MIN(link->due, bulk->now + RAFT_RTO_FIRST_US);
     }
 }
 
@@ -185,9 +185,11 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     struct raft_bulk_queued *packet = link->queue;
     struct raft_fragment_out *out = &packet->out;
     uint32_t window = WINDOW_BYTES / out->part_bytes;
-    window = window < WINDOW_MIN ? WINDOW_MIN : window;
-    window = window > WINDOW_MAX ? WINDOW_MAX : window;
-    window = link->timeouts < TIMEOUTS_SLOW ? window : 1;
+    window = MAX(window, WINDOW_MIN);
+    window = MIN(window, WINDOW_MAX);
+    if (link->timeouts >= TIMEOUTS_SLOW) {
+        window = 1;
+    }
     packet->header.fragments = (uint16_t)out->count;
     for (;;) {
         uint8_t head[RAFT_FRAGMENT_HEAD_BYTES];

@@ -3,6 +3,7 @@
  * raft_comms_fault_create() in comms.h. Delayed packets wait, encoded, in a queue (delayed.h).
  * In a simulation, options.carry is set: the simulated network then delays and corrupts them. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/random.h"
@@ -154,8 +155,12 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
     item.due = *self->options.now + wait + (item.waits_for_next ? OVERTAKE_US_MAX : 0);
     if (self->options.serializer != NULL && item.due > *self->options.now) {
         bool is_stored = store_packet(self, packet, &item);
-        self->dropped[RAFT_DROP_HELD] += !is_stored;
-        self->shaped[item.waits_for_next ? RAFT_SHAPE_REORDERED : RAFT_SHAPE_DELAYED] += is_stored;
+        if (!is_stored) {
+            self->dropped[RAFT_DROP_HELD]++;
+        }
+        if (is_stored) {
+            self->shaped[item.waits_for_next ? RAFT_SHAPE_REORDERED : RAFT_SHAPE_DELAYED]++;
+        }
         return;
     }
     send_now(self, packet, item.is_damaged);
@@ -173,7 +178,9 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
         return;
     }
     bool is_duplicated = draw_chance(self, link->quality[RAFT_LINK_DUP]);
-    self->shaped[RAFT_SHAPE_DUPLICATED] += is_duplicated;
+    if (is_duplicated) {
+        self->shaped[RAFT_SHAPE_DUPLICATED]++;
+    }
     send_copy(self, packet, link, 0);
     if (is_duplicated) {
         bool is_late = packet->kind == RAFT_PACKET_LINE && draw(self, 2) != 0;
@@ -194,7 +201,9 @@ static raft_time find_next_expiry(const struct fault_comms *self)
     uint64_t positions = self->options.carry == NULL ? faults->used & faults->shaping : 0;
     for (; positions != 0; positions &= positions - 1) { /* for each set bit */
         raft_time until = faults->list[__builtin_ctzll(positions)].until;
-        next = until > self->seen_time && until < next ? until : next;
+        if (until > self->seen_time && until < next) {
+            next = until;
+        }
     }
     return next;
 }
@@ -266,7 +275,7 @@ raft_time raft_comms_fault_due(const struct raft_comms *comms)
     const struct fault_comms *self = (const struct fault_comms *)comms;
     raft_time delayed = self->store != NULL ? raft_delayed_due(&self->store->delayed) : UINT64_MAX;
     raft_time expiry = delayed != UINT64_MAX ? find_next_expiry(self) : UINT64_MAX;
-    delayed = expiry < delayed ? expiry : delayed;
+    delayed = MIN(delayed, expiry);
     raft_time inner = raft_comms_due(self->inner);
     return delayed < inner ? delayed : inner;
 }

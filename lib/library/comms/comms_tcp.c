@@ -85,7 +85,9 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
         address = &last;
     }
     bool is_sent = bytes > 0 && raft_tcp_listener_send(&self->listener, address, datagram);
-    self->counts.lost += !is_sent && !has_link;
+    if (!is_sent && !has_link) {
+        self->counts.lost++;
+    }
 }
 
 /* A link has two connections ("lanes"), one for bulk data and one for urgent packets. The type of a
@@ -334,7 +336,9 @@ static void read_link(struct tcp_comms *self, uint32_t tag, uint32_t *budget)
         if (self->net.receiver != NULL) {
             (void)receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
         }
-        *budget -= *budget > 0 ? 1 : 0;
+        if (*budget > 0) {
+            (*budget)--;
+        }
     }
 }
 

@@ -305,8 +305,12 @@ static bool receive_fragment_or_report(struct udp_comms *self,
         return false;
     }
     enum raft_bulk_taken taken = raft_bulk_take(self->bulk, &from, header, body);
-    self->net.peers.counters.dropped[RAFT_DROP_BODY] += taken == RAFT_BULK_MALFORMED;
-    self->net.peers.counters.dropped[RAFT_DROP_FULL] += taken == RAFT_BULK_FULL;
+    if (taken == RAFT_BULK_MALFORMED) {
+        self->net.peers.counters.dropped[RAFT_DROP_BODY]++;
+    }
+    if (taken == RAFT_BULK_FULL) {
+        self->net.peers.counters.dropped[RAFT_DROP_FULL]++;
+    }
     return taken == RAFT_BULK_WHOLE;
 }
 

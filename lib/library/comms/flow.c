@@ -41,7 +41,13 @@ void raft_flow_init(struct raft_flow *flow, raft_time now)
 
 static uint32_t clamp(uint32_t value, uint32_t min, uint32_t max)
 {
-    return value < min ? min : value > max ? max : value;
+    if (value < min) {
+        return min;
+    }
+    if (value > max) {
+        return max;
+    }
+    return value;
 }
 
 static uint32_t choose_piece(const struct raft_flow_size *size)

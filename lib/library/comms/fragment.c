@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -112,7 +113,7 @@ static void reset_part(struct raft_fragment_out *out, uint32_t index)
     }
     part->sent = 0;
     part->is_again = true;
-    out->first = index < out->first ? index : out->first;
+    out->first = MIN(out->first, index);
 }
 
 /* The receiver has started again, so its earlier reports are void. */
@@ -133,7 +134,9 @@ static void mark_received(struct raft_fragment_out *out, struct raft_fragment_pa
     if (!part->is_again && part->sent > *sent) { /* A repeated part gives no round-trip time. */
         *sent = part->sent;
     }
-    out->in_flight -= part->sent != 0;
+    if (part->sent != 0) {
+        out->in_flight--;
+    }
     out->missing--;
     part->is_received = true;
 }

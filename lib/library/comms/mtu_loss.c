@@ -16,7 +16,9 @@ static struct raft_mtu_loss_node *find_node(struct raft_mtu_loss *mtu_loss, raft
         if (node->id == id) {
             return node;
         }
-        oldest = node->used < oldest->used ? node : oldest;
+        if (node->used < oldest->used) {
+            oldest = node;
+        }
     }
     *oldest = (struct raft_mtu_loss_node){.id = id};
     return oldest;
@@ -75,7 +77,9 @@ bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet
         node->whole = 0;
         return true;
     }
-    node->fragmented_left -= node->fragmented_left > 0 ? 1 : 0;
+    if (node->fragmented_left > 0) {
+        node->fragmented_left--;
+    }
     if (node->fragmented_left == 0 && node->length > 0 && ++node->whole > RAFT_MTU_LOSS_HISTORY) {
         node->length = 0; /* Whole packets pass again. */
     }

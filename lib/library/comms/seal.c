@@ -15,6 +15,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -139,7 +140,9 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
         raft_cipher_init(&ciphers[i], seal->cluster, keys->list[i]);
         for (uint8_t j = 0; j < seal->keys_count; j++) {
             bool is_same = raft_cipher_equals(&ciphers[i], &seal->keys[j]);
-            renumbered[j] = is_same && renumbered[j] == RAFT_KEYS_MAX ? i : renumbered[j];
+            if (is_same && renumbered[j] == RAFT_KEYS_MAX) {
+                renumbered[j] = i;
+            }
         }
     }
     for (uint32_t i = 0; i < NODE_SLOTS; i++) {
@@ -158,7 +161,9 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
 static uint64_t draw_token(struct raft_seal *seal, uint32_t client)
 {
     seal->tokens = (seal->tokens + 1) % (UINT64_MAX / RAFT_SEAL_CLIENTS);
-    seal->tokens += seal->tokens == 0; /* A token of 0 means none. */
+    if (seal->tokens == 0) {
+        seal->tokens++; /* A token of 0 means none. */
+    }
     return seal->tokens * RAFT_SEAL_CLIENTS + client;
 }
 
@@ -187,7 +192,9 @@ static struct peer_slot *find_or_add_node(struct raft_seal *seal, raft_id node)
     }
     uint32_t oldest = 0;
     for (uint32_t i = 1; i < NODE_SLOTS; i++) {
-        oldest = seal->kept[i].used < seal->kept[oldest].used ? i : oldest;
+        if (seal->kept[i].used < seal->kept[oldest].used) {
+            oldest = i;
+        }
     }
     seal->nodes[oldest] = (struct peer_slot){.node = node, .next = draw_token(seal, 0)};
     seal->kept[oldest] = (struct kept_datagram){.used = ++seal->uses};
@@ -468,8 +475,8 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     verdict->is_newest = slot->windows[trailer.number % 2].last == trailer.number / 2;
     verdict->from.ours = slot->ours;
     verdict->from.theirs = slot->theirs;
-    slot->key = seal->used_key < slot->key ? seal->used_key : slot->key; /* the newer one */
-    if (trailer.number >= can_decrypt_bit) { /* The sender has encrypted it. */
+    slot->key = MIN(slot->key, seal->used_key); /* the newer one */
+    if (trailer.number >= can_decrypt_bit) {    /* The sender has encrypted it. */
         raft_cipher_apply(&stream, (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
                           datagram.bytes - RAFT_HEADER_BYTES - RAFT_SEAL_BYTES);
     }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -160,7 +161,7 @@ static bool reserve(struct raft_stream_buffer *buffer, size_t bytes, size_t max)
     while (capacity - used < bytes && capacity < max) {
         capacity *= 2;
     }
-    capacity = capacity < max ? capacity : max;
+    capacity = MIN(capacity, max);
     if (capacity < used + bytes) {
         return false;
     }

@@ -8,6 +8,7 @@
 
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -100,7 +101,7 @@ static void close_lane(struct raft_tcp_lane_state *lane)
     lane->attempts = lane->is_connected ? 0 : lane->attempts + 1;
     lane->is_connected = false;
     lane->is_late = false;
-    pause = pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    pause = MIN(pause, PAUSE_MAX_MS);
     lane->pause_ms = has_lasted ? 0 : pause;
     lane->retry_ms = now + lane->pause_ms;
 }
@@ -215,7 +216,7 @@ static void extend_waiting(struct raft_bulk_append *waiting, struct raft_bulk_ap
             waiting->prev_index = added.prev_index;
             waiting->prev_term = added.prev_term;
         }
-        waiting->last = added.last > waiting->last ? added.last : waiting->last;
+        waiting->last = MAX(waiting->last, added.last);
     }
 }
 

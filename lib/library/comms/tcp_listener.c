@@ -75,7 +75,9 @@ static struct raft_tcp_inbound *find_slot(struct raft_tcp_listener *listener)
             unused = inbound;
             continue;
         }
-        unproven += inbound->is_proven ? 0 : 1;
+        if (!inbound->is_proven) {
+            unproven++;
+        }
         if (oldest[inbound->is_proven] == NULL ||
             inbound->used < oldest[inbound->is_proven]->used) {
             oldest[inbound->is_proven] = inbound;
@@ -135,8 +137,12 @@ void raft_tcp_listener_drop(struct raft_tcp_listener *listener, struct raft_tcp_
 void raft_tcp_listener_set_buffered(struct raft_tcp_listener *listener,
                                     struct raft_tcp_inbound *inbound, bool has_buffered)
 {
-    listener->buffered_count -= inbound->has_buffered ? 1U : 0U;
-    listener->buffered_count += has_buffered ? 1U : 0U;
+    if (inbound->has_buffered) {
+        listener->buffered_count--;
+    }
+    if (has_buffered) {
+        listener->buffered_count++;
+    }
     inbound->has_buffered = has_buffered;
 }
 

@@ -20,9 +20,13 @@ enum {
 
 static enum raft_error translate_errno(int error)
 {
-    return error == EADDRINUSE ? RAFT_BUSY
-           : error == ENOBUFS  ? RAFT_LIMIT
-                               : raft_error_of_errno(error);
+    if (error == EADDRINUSE) {
+        return RAFT_BUSY;
+    }
+    if (error == ENOBUFS) {
+        return RAFT_LIMIT;
+    }
+    return raft_error_of_errno(error);
 }
 
 static void set_buffers(int fd)

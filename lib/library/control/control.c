@@ -161,7 +161,9 @@ static enum raft_error receive_line(int fd, uint64_t deadline_ms, char line[LINE
         if (done == 0 || (done < 0 && errno != EAGAIN && errno != EINTR)) {
             return RAFT_CLOSED;
         }
-        *bytes += done > 0 ? (size_t)done : 0;
+        if (done > 0) {
+            *bytes += (size_t)done;
+        }
     }
     return RAFT_OK;
 }
@@ -194,10 +196,15 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     *answer = NULL;
     if (fd < 0 || connect_path(path, fd, timeout_ms) != 0) {
         bool has_no_server = errno == ENOENT || errno == ECONNREFUSED;
-        error = has_no_server     ? RAFT_NOT_FOUND
-                : errno == EACCES ? RAFT_PERMISSION
-                : errno == EAGAIN ? RAFT_TIMEOUT
-                                  : RAFT_IO;
+        if (has_no_server) {
+            error = RAFT_NOT_FOUND;
+        } else if (errno == EACCES) {
+            error = RAFT_PERMISSION;
+        } else if (errno == EAGAIN) {
+            error = RAFT_TIMEOUT;
+        } else {
+            error = RAFT_IO;
+        }
         snprintf(message, message_bytes, "%s: %s", path, strerror(errno));
     } else {
         error = exchange(fd, request, deadline, answer, message, message_bytes);

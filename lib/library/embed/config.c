@@ -78,7 +78,9 @@ static bool set_number(uint32_t *number, const char *text)
 {
     uint64_t value = 0;
     bool is_valid = text != NULL && raft_text_number(text, &value) && value <= UINT32_MAX;
-    *number = is_valid ? (uint32_t)value : *number;
+    if (is_valid) {
+        *number = (uint32_t)value;
+    }
     return is_valid;
 }
 

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -206,7 +207,9 @@ static void request_change(struct change *change, struct raft_node *node,
         .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began_ms) + 1};
     uint32_t flags = raft_config_flags(&target, member->id);
     /* A new member joins as a learner. A present one keeps its flags. */
-    flags = flags != 0 ? flags : RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+    if (flags == 0) {
+        flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
+    }
     if (status->role != RAFT_ROLE_LEADER) { /* Its list of members may be old. */
         change->error = RAFTCTL_NO_LEADER;
         return;
@@ -309,7 +312,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
         change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
     }
     uint64_t limit_ms = (uint64_t)ELECTIONS * change.election_ms;
-    limit_ms = limit_ms > WAIT_MS_MIN ? limit_ms : WAIT_MS_MIN;
+    limit_ms = MAX(limit_ms, WAIT_MS_MIN);
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         return RAFTCTL_INVALID; /* The node's own thread would wait for itself. */
     }

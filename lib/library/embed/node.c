@@ -97,7 +97,9 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
                                    size_t *bytes)
 {
     size_t none = 0; /* A caller without `bytes` has no room for a result. */
-    bytes = bytes != NULL ? bytes : &none;
+    if (bytes == NULL) {
+        bytes = &none;
+    }
     struct raft_server_wait wait = {timeout_ms, result, *bytes};
     raft_server_acquire(server);
     enum raftctl_error outcome = call_with_retries(server, send, command, &wait, bytes);

@@ -76,7 +76,9 @@ uint32_t raft_compare_fields(const struct raft_break *breakpoint)
     uint32_t fields = 0;
     for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
         uint32_t field = breakpoint->terms[i].field;
-        fields |= field < RAFT_BREAK_FIELD_COUNT ? bits[field] : 0;
+        if (field < RAFT_BREAK_FIELD_COUNT) {
+            fields |= bits[field];
+        }
     }
     return fields;
 }

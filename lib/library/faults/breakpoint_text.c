@@ -178,7 +178,9 @@ enum raft_error raft_break_read_terms(struct raft_break *breakpoint, const char 
         if (read_comparison(&terms[count++], &at, &why) != RAFT_OK) {
             return RAFT_INVALID;
         }
-        at += at[0] == '&' && at[1] == '&' ? 1 : 0; /* && is the same as &. */
+        if (at[0] == '&' && at[1] == '&') {
+            at++; /* && is the same as &. */
+        }
     } while (*at++ == '&');
     if (at[-1] != '\0') {
         return REFUSE(&why, "the parts of a condition are joined by &, not by \"%s\"", at - 1);

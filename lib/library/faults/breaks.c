@@ -62,7 +62,9 @@ uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id)
             memset(breakpoint, 0, sizeof *breakpoint);
             removed++;
         }
-        breaks->points |= breakpoint->id != 0 ? BIT(breakpoint->point) : 0;
+        if (breakpoint->id != 0) {
+            breaks->points |= BIT(breakpoint->point);
+        }
     }
     return removed;
 }

@@ -123,7 +123,9 @@ static bool read_time(const char *text, uint64_t *us)
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcmp(text, units[i].name) == 0 && number <= UINT64_MAX / units[i].us) {
             *us = number * units[i].us / MILLION;
-            *us = *us == 0 && number > 0 ? 1 : *us; /* never rounds to 0 */
+            if (*us == 0 && number > 0) {
+                *us = 1; /* never rounds to 0 */
+            }
             return true;
         }
     }

@@ -203,7 +203,9 @@ static uint64_t find_largest_group(const struct split_plan *plan, uint64_t named
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t largest = find_present(plan) & ~named;
     for (uint32_t i = spec->groups_count; i-- > 0;) {
-        largest = count_bits(spec->groups[i]) > count_bits(largest) ? spec->groups[i] : largest;
+        if (count_bits(spec->groups[i]) > count_bits(largest)) {
+            largest = spec->groups[i];
+        }
     }
     return largest;
 }
@@ -228,7 +230,9 @@ static enum raft_error shape_groups(struct split_plan *plan)
     uint64_t largest = names_later_nodes ? 0 : find_largest_group(plan, named);
     for (uint32_t i = 0; i < spec->groups_count; i++) {
         uint64_t group = spec->groups[i];
-        group |= group == largest ? RAFT_FAULT_LATER_BIT : 0;
+        if (group == largest) {
+            group |= RAFT_FAULT_LATER_BIT;
+        }
         cut_both_ways(plan, group, plan->all & ~group);
     }
     return RAFT_OK;
@@ -268,7 +272,9 @@ static enum raft_error shape_bridge(struct split_plan *plan)
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         uint64_t bit = bit_at(plan, i, 0);
         bool has_room = count_bits(half) < (spec->slots_count - 1) / 2;
-        half |= bit != bridge && has_room ? bit : 0;
+        if (bit != bridge && has_room) {
+            half |= bit;
+        }
     }
     cut_both_ways(plan, half, plan->all & ~half & ~bridge);
     return RAFT_OK;

@@ -23,7 +23,9 @@ bool raft_link_lists_read(struct raft_link_lists *sides, const char *text)
 {
     const char *separator = strpbrk(text, ":>");
     sides->both = separator == NULL;
-    separator = separator != NULL ? separator : strchr(text, '-');
+    if (separator == NULL) {
+        separator = strchr(text, '-');
+    }
     if (separator == NULL) {
         (void)snprintf(sides->to, sizeof sides->to, "*");
         return copy_side(sides->from, text, strlen(text));
@@ -72,8 +74,12 @@ bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *
 {
     uint64_t from = ends->from;
     uint64_t to = ends->to;
-    from = from == RAFT_LINK_OTHERS ? find_others(ends->all, to) : from;
-    to = to == RAFT_LINK_OTHERS ? find_others(ends->all, from) : to;
+    if (from == RAFT_LINK_OTHERS) {
+        from = find_others(ends->all, to);
+    }
+    if (to == RAFT_LINK_OTHERS) {
+        to = find_others(ends->all, from);
+    }
     from &= ends->all;
     to &= ends->all;
     bool has_link = raft_fault_add_links(fault, from, to);

@@ -72,7 +72,9 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
             bool is_in_force = fault->until == 0 || now < fault->until;
-            cut[slot] |= is_in_force ? fault->row[slot] : 0;
+            if (is_in_force) {
+                cut[slot] |= fault->row[slot];
+            }
         }
     }
     return find_sides(cut, faults->ids, sides);
@@ -93,7 +95,9 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
         }
         /* All nodes of the merged side get the same set. */
         for (uint32_t k = 0; k < i; k++) {
-            cut[k] = is_affected(cut, i, k) ? cut[k] : cut[i];
+            if (!is_affected(cut, i, k)) {
+                cut[k] = cut[i];
+            }
         }
     }
     (void)find_sides(cut, ids, sides);
@@ -122,7 +126,9 @@ uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side)
 {
     uint32_t size = 0;
     for (uint32_t i = 0; i < sides->nodes_count; i++) {
-        size += sides->sides[i] == side ? 1 : 0;
+        if (sides->sides[i] == side) {
+            size++;
+        }
     }
     return size;
 }
@@ -171,13 +177,19 @@ void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
         while (side != before) {
             before = side;
             for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-                side |= (side >> slot & 1) != 0 ? unassigned & ~fault->row[slot] : 0;
+                if ((side >> slot & 1) != 0) {
+                    side |= unassigned & ~fault->row[slot];
+                }
             }
         }
         for (uint32_t k = i; k < sides.nodes_count; k++) {
-            sides.sides[k] = (side >> slots[k] & 1) != 0 ? (uint8_t)sides.count : sides.sides[k];
+            if ((side >> slots[k] & 1) != 0) {
+                sides.sides[k] = (uint8_t)sides.count;
+            }
         }
-        sides.count += side != 0;
+        if (side != 0) {
+            sides.count++;
+        }
         unassigned &= ~side;
     }
     raft_sides_text(&sides, false, text, bytes);

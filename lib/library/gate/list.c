@@ -27,7 +27,9 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
         message->peer = is_outgoing ? item->packet.to : item->packet.from;
         message->type = raft_gate_type(&item->packet);
         const struct raft_message *meaning = raft_gate_meaning(&item->packet);
-        message->raft = meaning != NULL ? *meaning : message->raft;
+        if (meaning != NULL) {
+            message->raft = *meaning;
+        }
         message->content_at =
             raft_gate_describe(&item->packet, is_outgoing, message->text, sizeof message->text);
     }
@@ -72,7 +74,9 @@ bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_ga
     const struct raft_gate_input *input = raft_gate_ready(gate, kinds);
     const struct raft_gate_input *delayed = input == NULL ? raft_gate_due(gate) : NULL;
     bool has_delayed = delayed != NULL && (kinds >> delayed->kind & 1) != 0;
-    input = has_delayed && delayed->due <= *gate->options.now ? delayed : input;
+    if (has_delayed && delayed->due <= *gate->options.now) {
+        input = delayed;
+    }
     if (input != NULL) {
         describe(input, next);
         return true;

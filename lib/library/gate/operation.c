@@ -27,7 +27,9 @@ struct raft_operation *raft_operation_pop(struct raft_operations *queue)
     struct raft_operation *operation = queue->head;
     if (operation != NULL) {
         queue->head = operation->next;
-        queue->tail = queue->head == NULL ? NULL : queue->tail;
+        if (queue->head == NULL) {
+            queue->tail = NULL;
+        }
     }
     return operation;
 }
@@ -153,7 +155,9 @@ void raft_operation_read(struct raft_operation *operation, struct raft_log *log)
     operation->entries = raft_calloc(operation->count, sizeof *operation->entries);
     operation->error = raft_log_read(log, operation->first, operation->last, operation->bytes_max,
                                      operation->entries, &operation->count, operation->buffer);
-    operation->count = operation->error == RAFT_OK ? operation->count : 0;
+    if (operation->error != RAFT_OK) {
+        operation->count = 0;
+    }
 }
 
 static void deliver(struct raft_gate_input *input)

@@ -113,8 +113,12 @@ void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
     *(before != NULL ? &before->after : &queue->first) = input;
     *(after != NULL ? &after->before : &queue->last) = input;
     queue->count++;
-    queue->ready += is_ready(input);
-    gate->bytes += input->ops == NULL ? ((struct raft_gate_item *)input)->bytes : 0;
+    if (is_ready(input)) {
+        queue->ready++;
+    }
+    if (input->ops == NULL) {
+        gate->bytes += ((struct raft_gate_item *)input)->bytes;
+    }
     gate->held_calls += raft_gate_is_call(input);
 }
 
@@ -126,8 +130,12 @@ void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input)
     *(before != NULL ? &before->after : &queue->first) = after;
     *(after != NULL ? &after->before : &queue->last) = before;
     queue->count--;
-    queue->ready -= is_ready(input);
-    gate->bytes -= input->ops == NULL ? ((struct raft_gate_item *)input)->bytes : 0;
+    if (is_ready(input)) {
+        queue->ready--;
+    }
+    if (input->ops == NULL) {
+        gate->bytes -= ((struct raft_gate_item *)input)->bytes;
+    }
     gate->held_calls -= raft_gate_is_call(input);
 }
 

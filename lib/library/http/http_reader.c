@@ -117,7 +117,9 @@ static bool trim_and_check_line(struct raft_http_reader *reader)
     size_t size = line->bytes;
     line->bytes--;
     bool has_bare_lf = line->bytes == 0 || line->data[line->bytes - 1] != '\r';
-    line->bytes -= has_bare_lf ? 0 : 1;
+    if (!has_bare_lf) {
+        line->bytes--;
+    }
     line->data[line->bytes] = '\0';
     if (reader->part == RAFT_HTTP_START && !reader->has_blank_line) {
         reader->has_bare_lf = has_bare_lf; /* The first line sets the style for all. */
@@ -155,9 +157,13 @@ static void read_line(struct raft_http_reader *reader)
     } else if (reader->part == RAFT_HTTP_HEADERS && is_empty) {
         raft_http_check_headers(reader);
         if (reader->part != RAFT_HTTP_REFUSED) {
-            reader->part = reader->is_chunked ? RAFT_HTTP_CHUNK_SIZE
-                           : reader->left > 0 ? RAFT_HTTP_BODY
-                                              : RAFT_HTTP_WHOLE;
+            if (reader->is_chunked) {
+                reader->part = RAFT_HTTP_CHUNK_SIZE;
+            } else if (reader->left > 0) {
+                reader->part = RAFT_HTTP_BODY;
+            } else {
+                reader->part = RAFT_HTTP_WHOLE;
+            }
         }
     } else if (reader->part == RAFT_HTTP_CHUNK_SIZE) {
         read_chunk_size(reader);

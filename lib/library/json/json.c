@@ -238,7 +238,9 @@ static bool is_too_deep(const char *text, size_t bytes)
     for (size_t i = 0; i < bytes; i++) {
         if (is_quoted) {
             is_quoted = text[i] != '"';
-            i += text[i] == '\\' ? 1 : 0; /* Skips the escaped character. */
+            if (text[i] == '\\') {
+                i++; /* Skips the escaped character. */
+            }
         } else if (text[i] == '"') {
             is_quoted = true;
         } else if (text[i] == '{' || text[i] == '[') {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -92,7 +93,9 @@ enum raft_error raft_directory_sync_parents(const char *directory)
             break;
         }
         error = raft_directory_sync(path);
-        error = error == RAFT_PERMISSION ? RAFT_OK : error;
+        if (error == RAFT_PERMISSION) {
+            error = RAFT_OK;
+        }
         inner = outer;
     }
     return error;
@@ -151,8 +154,8 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
         return RAFT_OK;
     }
     uint64_t wanted = bytes + SPACE_STEP_BYTES;
-    wanted = wanted > space->bytes_max ? space->bytes_max : wanted;
-    wanted = wanted > limit ? limit : wanted;
+    wanted = MIN(wanted, space->bytes_max);
+    wanted = MIN(wanted, limit);
     int code = allocate_blocks(fd, space->bytes, wanted);
     if ((code == ENOSPC || code == EDQUOT) && wanted > bytes) {
         wanted = bytes;

@@ -217,20 +217,28 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
 {
     unsigned flags = MDB_NOTLS | (options->read_only ? MDB_RDONLY : 0U);
     bool is_file = raft_directory_is_open_file(options->directory);
-    flags |= is_file ? MDB_NOSUBDIR | MDB_NOLOCK : 0U;
+    if (is_file) {
+        flags |= MDB_NOSUBDIR | MDB_NOLOCK;
+    }
     char path[PATH_MAX];
     struct stat file;
     (void)snprintf(path, sizeof path, "%s%s", options->directory, is_file ? "" : "/data.mdb");
     bool is_new = stat(path, &file) == 0 ? file.st_size == 0 : errno == ENOENT;
     int code =
         is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options->directory);
-    code = code == 0 ? mdb_env_create(&self->env) : code;
+    if (code == 0) {
+        code = mdb_env_create(&self->env);
+    }
     if (code != 0) {
         return code;
     }
     code = mdb_env_set_maxdbs(self->env, 2); /* "named" and "numbered" */
-    code = code == 0 ? mdb_env_set_mapsize(self->env, map_bytes) : code;
-    code = code == 0 ? mdb_env_open(self->env, options->directory, flags, 0600) : code;
+    if (code == 0) {
+        code = mdb_env_set_mapsize(self->env, map_bytes);
+    }
+    if (code == 0) {
+        code = mdb_env_open(self->env, options->directory, flags, 0600);
+    }
     if (code != 0) {
         mdb_env_close(self->env);
         self->env = NULL;

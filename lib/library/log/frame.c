@@ -28,7 +28,9 @@ size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count)
     size_t bytes = count * sizeof(struct raft_frame_write);
     for (uint32_t w = 0; w < count; w++) {
         bytes += writes[w].count * sizeof(struct raft_frame_entry);
-        bytes += writes[w].install != NULL ? snapshot_bytes(writes[w].install, writes[w].image) : 0;
+        if (writes[w].install != NULL) {
+            bytes += snapshot_bytes(writes[w].install, writes[w].image);
+        }
         for (uint32_t i = 0; i < writes[w].count; i++) {
             bytes += writes[w].entries[i].bytes;
         }
@@ -63,8 +65,12 @@ static uint32_t flags_of(const struct raft_log_write *write)
     uint32_t flags = write->edited ? RAFT_FRAME_EDITED : 0;
     if (write->install != NULL) {
         flags |= RAFT_FRAME_INSTALLS;
-        flags |= write->keep_suffix ? RAFT_FRAME_KEEPS_SUFFIX : 0;
-        flags |= raft_frame_has_image(write->install, write->image) ? RAFT_FRAME_HAS_IMAGE : 0;
+        if (write->keep_suffix) {
+            flags |= RAFT_FRAME_KEEPS_SUFFIX;
+        }
+        if (raft_frame_has_image(write->install, write->image)) {
+            flags |= RAFT_FRAME_HAS_IMAGE;
+        }
     }
     return flags;
 }
@@ -101,11 +107,15 @@ void raft_frame_put(void *to, const struct raft_log_write *writes, uint32_t coun
         };
         memcpy(at, &head, sizeof head);
         at += sizeof head;
-        at = write->install != NULL ? put_snapshot(at, write->install, 0) : at;
+        if (write->install != NULL) {
+            at = put_snapshot(at, write->install, 0);
+        }
         for (uint32_t i = 0; i < write->count; i++) {
             at = put_entry(at, &write->entries[i]);
         }
-        at = write->install != NULL ? put_image(at, write->install, write->image) : at;
+        if (write->install != NULL) {
+            at = put_image(at, write->install, write->image);
+        }
     }
 }
 

@@ -80,7 +80,9 @@ static enum raft_error write_all(int fd, const void *from, size_t bytes, uint64_
         if (written < 0 && errno != EINTR) {
             return translate_errno(errno);
         }
-        done += written > 0 ? (size_t)written : 0;
+        if (written > 0) {
+            done += (size_t)written;
+        }
     }
     return RAFT_OK;
 }
@@ -95,7 +97,9 @@ static enum raft_error read_all(int fd, void *to, size_t bytes, uint64_t offset)
         if (got < 0 && errno != EINTR) {
             return RAFT_IO;
         }
-        done += got > 0 ? (size_t)got : 0;
+        if (got > 0) {
+            done += (size_t)got;
+        }
     }
     return RAFT_OK;
 }
@@ -121,7 +125,9 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
         uint64_t rest = bytes - done;
         error = write_all(fd, zeros, rest < ZEROS_BYTES ? rest : ZEROS_BYTES, done);
         bool must_sync = rest <= ZEROS_BYTES || (done + ZEROS_BYTES) % SYNC_BYTES == 0;
-        error = error == RAFT_OK && must_sync && fsync(fd) != 0 ? RAFT_IO : error;
+        if (error == RAFT_OK && must_sync && fsync(fd) != 0) {
+            error = RAFT_IO;
+        }
     }
     free(zeros);
     return error;

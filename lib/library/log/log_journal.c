@@ -328,7 +328,9 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     }
     if (error == RAFT_OK && self->stores_snapshots) {
         error = flush_journal(self);
-        error = error == RAFT_FULL ? RAFT_OK : error; /* It is durable in the journal. */
+        if (error == RAFT_FULL) {
+            error = RAFT_OK; /* It is durable in the journal. */
+        }
     }
     break_if_fatal(self, error);
     return error;

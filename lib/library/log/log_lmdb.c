@@ -188,7 +188,9 @@ enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
         MDB_val key;
         MDB_val value;
         code = mdb_cursor_get(cursor, &key, &value, MDB_LAST);
-        code = code == 0 ? mdb_cursor_del(cursor, 0) : code;
+        if (code == 0) {
+            code = mdb_cursor_del(cursor, 0);
+        }
     }
     mdb_cursor_close(cursor);
     return translate_write_error(code);
@@ -292,8 +294,9 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     int code = made->txn != NULL
                    ? 0
                    : mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &made->txn);
-    code =
-        code == 0 ? mdb_cursor_open(made->txn, table->environment->numbered, &made->cursor) : code;
+    if (code == 0) {
+        code = mdb_cursor_open(made->txn, table->environment->numbered, &made->cursor);
+    }
     *view = made;
     if (code != 0) {
         raft_table_view_close(view);

@@ -3,6 +3,7 @@
  * after summary.base, up to summary.last. The "image" is the bytes of its snapshot. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -78,7 +79,7 @@ static void drop_entries_up_to(struct memory_log *self, raft_index base)
         memmove(self->records, self->records + (base - self->summary.base),
                 (self->summary.last - base) * sizeof *self->records);
     }
-    self->summary.last = base < self->summary.last ? self->summary.last : base;
+    self->summary.last = MAX(self->summary.last, base);
     self->summary.base = base;
 }
 
@@ -279,11 +280,11 @@ void raft_log_memory_lose(struct raft_log *log, raft_index last)
 {
     struct memory_log *self = cast_log(log);
     const struct raft_last former = {self->summary.last, self->summary.last_term};
-    last = last > self->summary.snapshot.index ? last : self->summary.snapshot.index;
+    last = MAX(last, self->summary.snapshot.index);
     if (last < self->summary.last) {
         drop_entries_after(self, last);
         self->summary.last_term = find_stored_term(self, last);
-        self->summary.commit = self->summary.commit < last ? self->summary.commit : last;
+        self->summary.commit = MIN(self->summary.commit, last);
         raft_log_summary_note_loss(&self->summary, former);
     }
 }

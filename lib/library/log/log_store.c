@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/file.h"
@@ -250,7 +251,7 @@ static enum raft_error truncate_log(struct raft_store *self, const struct raft_l
     } else if (write->install == NULL && raft_log_truncates(last, write)) {
         last = write->truncate - 1;
     }
-    last = last > self->obsolete ? last : self->obsolete;
+    last = MAX(last, self->obsolete);
     return last < summary->last ? raft_table_drop(self->table, summary->last - last) : RAFT_OK;
 }
 
@@ -294,7 +295,9 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
                                   sizeof(struct raft_record_head) + entry->bytes, &to);
         if (error == RAFT_OK) {
             raft_record_put_entry(to, entry);
-            error = entry->bytes > RAFT_LOG_SMALL_ENTRY_BYTES ? raft_store_upgrade(self) : error;
+            if (entry->bytes > RAFT_LOG_SMALL_ENTRY_BYTES) {
+                error = raft_store_upgrade(self);
+            }
         }
     }
     return error;

@@ -7,6 +7,7 @@
 #include "log/recent.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "log/frame.h"
@@ -57,7 +58,7 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
         }
     } else if (raft_log_truncates(recent->last, write)) {
         recent->last = write->truncate - 1;
-        recent->first = write->truncate < recent->first ? write->truncate : recent->first;
+        recent->first = MIN(recent->first, write->truncate);
     }
     for (uint32_t i = 0; i < write->count; i++) {
         const struct raft_entry *entry = &write->entries[i];
@@ -102,7 +103,9 @@ void raft_recent_trim(struct raft_recent *recent, uint64_t position)
     while (recent->first <= recent->last && slot_of(recent, recent->first)->position < position) {
         recent->first++;
     }
-    recent->image = recent->image_position < position ? 0 : recent->image;
+    if (recent->image_position < position) {
+        recent->image = 0;
+    }
 }
 
 const struct raft_recent_entry *raft_recent_find(const struct raft_recent *recent, raft_index index)

@@ -109,7 +109,9 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
      * that was valid when it went into the journal. */
     bool is_damaged = error == RAFT_NOT_FOUND || error == RAFT_INVALID;
     error = raft_store_end(store, &summary, is_damaged ? RAFT_CORRUPT : error);
-    reader->next = error == RAFT_OK ? reader->next : begin;
+    if (error != RAFT_OK) {
+        reader->next = begin;
+    }
     return error;
 }
 
@@ -150,7 +152,9 @@ static enum raft_error drop_journal(struct raft_store *store)
 {
     struct raft_log_summary summary;
     enum raft_error error = accept_unknown_loss(store);
-    error = error == RAFT_OK ? raft_store_begin(store, &summary) : error;
+    if (error == RAFT_OK) {
+        error = raft_store_begin(store, &summary);
+    }
     if (error != RAFT_OK) {
         return error;
     }

@@ -45,14 +45,20 @@ static void clear_lost_if_repaired(struct raft_log_summary *summary)
 void raft_log_summary_note_loss(struct raft_log_summary *summary, struct raft_last last)
 {
     /* An earlier loss may not be repaired yet: keeps the more up-to-date end. */
-    summary->lost = raft_last_is_older(summary->lost, last) ? last : summary->lost;
+    if (raft_last_is_older(summary->lost, last)) {
+        summary->lost = last;
+    }
     clear_lost_if_repaired(summary);
 }
 
 bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_label *wanted)
 {
-    wanted->folder = stored->folder != 0 ? stored->folder : wanted->folder;
-    wanted->founding = wanted->founding != 0 ? wanted->founding : stored->founding;
+    if (stored->folder != 0) {
+        wanted->folder = stored->folder;
+    }
+    if (wanted->founding == 0) {
+        wanted->founding = stored->founding;
+    }
     return wanted->folder != stored->folder || wanted->founding != stored->founding;
 }
 

@@ -197,7 +197,9 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
         error = RAFT_PERMISSION;
     } else if (is_new && self->is_loaded) { /* Else the load stores it. */
         error = raft_table_begin(self->table);
-        error = error == RAFT_OK ? raft_store_commit(self, raft_store_put_label(self)) : error;
+        if (error == RAFT_OK) {
+            error = raft_store_commit(self, raft_store_put_label(self));
+        }
     }
     if (error != RAFT_OK) {
         self->label = former;

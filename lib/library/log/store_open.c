@@ -73,7 +73,9 @@ static enum raft_error read_log_end(struct raft_store *self, struct raft_table_v
         return error;
     }
     self->has_old_entries = true; /* `count` leaves out the entries up to base; some may be left. */
-    summary->last = count == 0 ? summary->base : summary->last;
+    if (count == 0) {
+        summary->last = summary->base;
+    }
     if (summary->last < summary->base || count != summary->last - summary->base ||
         summary->commit > summary->last || summary->snapshot.index < summary->base ||
         summary->snapshot.index > summary->commit) {

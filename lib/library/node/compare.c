@@ -251,9 +251,15 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
         }
         bool is_equal = peer_info->differs_at == 0 && peer_info->equal_at >= since;
         enum match match = other != NULL ? compare_peers(peer_info, other) : UNKNOWN;
-        counts->like_leader += is_equal ? 1 : 0;
-        counts->like_peer += match == SAME ? 1 : 0;
-        counts->heard += is_equal || match != UNKNOWN ? 1 : 0;
+        if (is_equal) {
+            counts->like_leader++;
+        }
+        if (match == SAME) {
+            counts->like_peer++;
+        }
+        if (is_equal || match != UNKNOWN) {
+            counts->heard++;
+        }
     }
 }
 

@@ -68,7 +68,9 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
         const struct raft_member *member = &status.config.members[i];
         if (member->id == node->options.core.id ||
             (raft_node_features(&node->base, member->id) & RAFT_FEATURE_ADDRESSES) != 0) {
-            capable_voters += (member->flags & RAFT_MEMBER_VOTER) != 0;
+            if ((member->flags & RAFT_MEMBER_VOTER) != 0) {
+                capable_voters++;
+            }
         } else if (raft_config_flags(target, member->id) != 0) {
             return member->id;
         } else {

@@ -14,6 +14,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -82,7 +83,9 @@ raft_time raft_node_forward_due(const struct raft_native *node)
     if (forwards->reads_end != 0 && forwards->reads_end < due && node->reads.asked == 0) {
         due = forwards->reads_end;
     }
-    due = forwards->stall_check != 0 && forwards->stall_check < due ? forwards->stall_check : due;
+    if (forwards->stall_check != 0 && forwards->stall_check < due) {
+        due = forwards->stall_check;
+    }
     return forwards->pending_end != 0 && forwards->pending_end < due ? forwards->pending_end : due;
 }
 
@@ -159,7 +162,9 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
             forward->done(forward->context, may_have_run ? RAFT_REPLY_UNKNOWN : status, 0,
                           (struct raft_span){0});
         }
-        sent -= sent > 0 ? 1 : 0;
+        if (sent > 0) {
+            sent--;
+        }
         free(forward);
     }
 }
@@ -205,7 +210,9 @@ static void close_batch_if_done(struct raft_native *node)
         ASSERT(forward != NULL);
         if (forward->is_answered) {
             *link = forward->next;
-            forwards->last = forward == forwards->last ? kept : forwards->last;
+            if (forward == forwards->last) {
+                forwards->last = kept;
+            }
             forwards->count--;
             forwards->bytes -= forward->bytes;
             free(forward);
@@ -241,7 +248,9 @@ static void send_batch(struct raft_native *node)
     size_t parts_bytes = 0;
     for (uint32_t i = 0; i < forwards->batch; i++, forward = forward->next) {
         bool is_open = !forward->is_answered && !forward->is_expired;
-        parts_bytes += is_open ? PART_HEAD_BYTES + forward->bytes : 0;
+        if (is_open) {
+            parts_bytes += PART_HEAD_BYTES + forward->bytes;
+        }
     }
     ASSERT(parts_bytes > 0);
     uint8_t *parts = raft_malloc(parts_bytes);
@@ -284,7 +293,7 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
         reply->seq != forwards->seq || position >= forwards->batch) {
         return;
     }
-    forwards->learned = reply->index > forwards->learned ? reply->index : forwards->learned;
+    forwards->learned = MAX(forwards->learned, reply->index);
     struct raft_forward *forward = forwards->first;
     bool is_first = true; /* no earlier command is unanswered */
     for (uint32_t i = 0; i < position; i++) {

@@ -157,8 +157,12 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
             continue;
         }
         struct raft_member_place *member = find_or_add_member(places, &count, from->id);
-        member->endpoint = from->endpoint.port != 0 ? from->endpoint : member->endpoint;
-        member->http = from->http.port != 0 ? from->http : member->http;
+        if (from->endpoint.port != 0) {
+            member->endpoint = from->endpoint;
+        }
+        if (from->http.port != 0) {
+            member->http = from->http;
+        }
     }
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;

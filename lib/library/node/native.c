@@ -2,6 +2,8 @@
 /* The function table of our Raft as a kind of node (kind.h), and its short functions. */
 #include "node/native.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "node/internal.h"
 
@@ -10,7 +12,7 @@
 static void advance(struct raft_node *base, raft_time now)
 {
     struct raft_native *node = raft_native_of(base);
-    node->now = now > node->now ? now : node->now;
+    node->now = MAX(node->now, now);
 }
 
 /* Returns when the next timer is due: of snapshot chunks, forwarding, founding, or the core. */
@@ -20,8 +22,8 @@ static raft_time find_timer(const struct raft_node *base)
     raft_time due = raft_node_chunks_due(node);
     raft_time forward = raft_node_forward_due(node);
     raft_time founding = raft_node_founding_due(node);
-    due = due < forward ? due : forward;
-    due = due < founding ? due : founding;
+    due = MIN(due, forward);
+    due = MIN(due, founding);
     return due < node->deadline ? due : node->deadline;
 }
 
@@ -242,9 +244,13 @@ static const char *name_timer(const struct raft_node *base, raft_time due)
             return i == RAFT_TIMER_VOTE ? "resend timer" : names[i];
         }
     }
-    return raft_node_founding_due(node) <= due  ? "contact timer"
-           : raft_node_forward_due(node) <= due ? "forward timer"
-                                                : "fetch timer";
+    if (raft_node_founding_due(node) <= due) {
+        return "contact timer";
+    }
+    if (raft_node_forward_due(node) <= due) {
+        return "forward timer";
+    }
+    return "fetch timer";
 }
 
 const struct raft_node_kind raft_native_kind = {

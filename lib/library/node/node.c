@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -39,12 +40,21 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     node->deadline = UINT64_MAX;
     node->first = 1;
     struct raft_node_options *set = &node->options; /* Replaces each 0 by its default. */
-    set->tail_bytes_max = set->tail_bytes_max != 0 ? set->tail_bytes_max : TAIL_BYTES_DEFAULT;
-    set->clients_max = set->clients_max != 0 ? set->clients_max : RAFT_CLIENTS_DEFAULT;
-    set->sessions_max = set->sessions_max != 0 ? set->sessions_max : RAFT_SESSIONS_MAX;
-    set->snapshot_every = set->snapshot_every != 0 ? set->snapshot_every : SNAPSHOT_DEFAULT;
-    set->snapshot_trailing =
-        set->snapshot_trailing != 0 ? set->snapshot_trailing : SNAPSHOT_TRAILING_DEFAULT;
+    if (set->tail_bytes_max == 0) {
+        set->tail_bytes_max = TAIL_BYTES_DEFAULT;
+    }
+    if (set->clients_max == 0) {
+        set->clients_max = RAFT_CLIENTS_DEFAULT;
+    }
+    if (set->sessions_max == 0) {
+        set->sessions_max = RAFT_SESSIONS_MAX;
+    }
+    if (set->snapshot_every == 0) {
+        set->snapshot_every = SNAPSHOT_DEFAULT;
+    }
+    if (set->snapshot_trailing == 0) {
+        set->snapshot_trailing = SNAPSHOT_TRAILING_DEFAULT;
+    }
     size_t bytes = raft_layout(&options->limits);
     void *memory = raft_malloc(bytes);
     node->core = raft_init(memory, bytes, &options->limits, &options->core);
@@ -67,8 +77,9 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
     struct raft_run *runs = raft_calloc(node->options.limits.trail_runs_max, sizeof *runs);
     struct raft_config_at *configs = NULL;
     enum raft_error error = load_log(node, &start, runs, &configs);
-    error =
-        error == RAFT_OK ? raft_comms_start(node->ports.comms, raft_native_receive, node) : error;
+    if (error == RAFT_OK) {
+        error = raft_comms_start(node->ports.comms, raft_native_receive, node);
+    }
     if (error == RAFT_OK) {
         node->started = true;
         raft_node_step(node, &start);
@@ -340,7 +351,7 @@ static void read_clock(struct raft_native *node)
 {
     if (node->options.clock != NULL) {
         raft_time now = node->options.clock(node->options.clock_context);
-        node->now = now > node->now ? now : node->now;
+        node->now = MAX(node->now, now);
     }
 }
 

@@ -111,8 +111,12 @@ static bool is_large(const struct raft_session *session)
 static void uncount_result(struct raft_sessions *sessions, const struct raft_session *session)
 {
     sessions->bytes -= session->bytes;
-    sessions->small_bytes -= is_large(session) ? 0 : session->bytes;
-    sessions->large_count -= is_large(session);
+    if (!is_large(session)) {
+        sessions->small_bytes -= session->bytes;
+    }
+    if (is_large(session)) {
+        sessions->large_count--;
+    }
 }
 
 void raft_sessions_note(struct raft_sessions *sessions, const struct raft_session_name *name,
@@ -139,8 +143,12 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     session->hash = hash_session(session);
     sessions->sum += session->hash;
     sessions->bytes += session->bytes;
-    sessions->small_bytes += is_large(session) ? 0 : session->bytes;
-    sessions->large_count += is_large(session);
+    if (!is_large(session)) {
+        sessions->small_bytes += session->bytes;
+    }
+    if (is_large(session)) {
+        sessions->large_count++;
+    }
     link_newest(sessions, slot);
     while (sessions->count > 1 && (sessions->small_bytes > sessions->bytes_max ||
                                    sessions->large_count > RAFT_SESSIONS_LARGE_MAX)) {

@@ -264,7 +264,9 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
         return;
     }
     delay_next_packet(node, peer_info);
-    node->resends_left -= node->resends_left > 0 ? 1 : 0;
+    if (node->resends_left > 0) {
+        node->resends_left--;
+    }
     send_state(node, peer_info, asks);
 }
 

@@ -262,11 +262,15 @@ static uint32_t count_changed_votes(const struct raft_config *from, const struct
     uint32_t differences = 0;
     for (uint32_t i = 0; i < from->count; i++) {
         raft_id id = from->members[i].id;
-        differences += votes_of(from, id) != 0 && votes_of(to, id) == 0;
+        if (votes_of(from, id) != 0 && votes_of(to, id) == 0) {
+            differences++;
+        }
     }
     for (uint32_t i = 0; i < to->count; i++) {
         raft_id id = to->members[i].id;
-        differences += votes_of(to, id) != 0 && votes_of(from, id) == 0;
+        if (votes_of(to, id) != 0 && votes_of(from, id) == 0) {
+            differences++;
+        }
     }
     return differences;
 }

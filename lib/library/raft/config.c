@@ -66,7 +66,9 @@ uint32_t raft_config_count(const struct raft_config *config, uint32_t flags)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < config->count; i++) {
-        count += (config->members[i].flags & flags) != 0;
+        if ((config->members[i].flags & flags) != 0) {
+            count++;
+        }
     }
     return count;
 }

@@ -91,7 +91,9 @@ static const char *check_terms(const struct raft *r, const struct raft_edit *edi
         if (edit->append[i] < term) {
             return "terms never decrease along the log";
         }
-        runs += edit->append[i] > term || runs == 0;
+        if (edit->append[i] > term || runs == 0) {
+            runs++;
+        }
         term = edit->append[i];
     }
     if (term > new_term(r, edit)) {

@@ -92,7 +92,9 @@ void raft_persist_flush(struct raft *r)
         note_truncation(r, p->truncate);
     }
     struct raft_persist_slot *slot = slot_at(r, p->count);
-    p->moved = p->count == 0 ? r->now : p->moved;
+    if (p->count == 0) {
+        p->moved = r->now;
+    }
     p->count++;
     p->issued++;
     *slot = (struct raft_persist_slot){p->issued, p->append_first, p->append_last};

@@ -31,7 +31,9 @@ uint32_t raft_quorum_count(const struct raft_config *config, const struct raft_i
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < ids->count; i++) {
-        count += (raft_config_flags(config, ids->ids[i]) & ANY_VOTER) != 0;
+        if ((raft_config_flags(config, ids->ids[i]) & ANY_VOTER) != 0) {
+            count++;
+        }
     }
     return count;
 }
@@ -92,7 +94,9 @@ uint32_t raft_quorum_acks(const struct raft *r, raft_index index)
 {
     uint32_t count = (own_flags(r) & ANY_VOTER) != 0 && r->persists.durable >= index;
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
-        count += (r->peers[i].flags & ANY_VOTER) != 0 && r->peers[i].match >= index;
+        if ((r->peers[i].flags & ANY_VOTER) != 0 && r->peers[i].match >= index) {
+            count++;
+        }
     }
     return count;
 }
@@ -127,7 +131,9 @@ static void count_member(struct tally *tally, uint32_t flags, bool agrees)
     bool votes[2] = {(flags & RAFT_MEMBER_VOTER) != 0, (flags & RAFT_MEMBER_OLD_VOTER) != 0};
     for (uint32_t half = 0; half < 2; half++) {
         tally->voters[half] += votes[half];
-        tally->agree[half] += votes[half] && agrees;
+        if (votes[half] && agrees) {
+            tally->agree[half]++;
+        }
     }
 }
 

@@ -9,6 +9,8 @@
  * changes then have is_late, which tells readers that the table is behind the log. The flag is
  * cleared when the quota allows RESUME_QUOTA records again.
  */
+#include <sys/param.h>
+
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/messages.h"
@@ -21,9 +23,11 @@ enum { KEPT_ENTRIES = 64 }; /* A node that starts shows the terms of so many of 
 bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
                             raft_time interval)
 {
-    *used_until = *used_until > now ? *used_until : now;
+    *used_until = MAX(*used_until, now);
     bool is_allowed = *used_until - now < burst * interval;
-    *used_until += is_allowed ? interval : 0;
+    if (is_allowed) {
+        *used_until += interval;
+    }
     return is_allowed;
 }
 
@@ -162,7 +166,9 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
     bool is_new = is_new_information(&server->changes, outgoing, message);
     is_new &= !is_retry(&server->changes, outgoing, message);
-    server->changes.used_until = is_vote ? 0 : server->changes.used_until;
+    if (is_vote) {
+        server->changes.used_until = 0;
+    }
     if (raft_shm_messages_wanted(server->options.shm) || (is_new && take_quota(server))) {
         raft_shm_message_write(server->options.shm, server->options.slot, outgoing, message);
     }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -206,7 +207,7 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     raft_index first = raft_server_find_index(
         raft_json_integer(request, "first", -LOG_ENTRIES_DEFAULT), start, end);
     raft_index last = raft_server_find_index(raft_json_integer(request, "last", -1), 0, end);
-    last = last < end ? last : end;
+    last = MIN(last, end);
     bool has_more = last >= first && last - first >= LOG_ENTRIES_MAX;
     pending->next = first;
     pending->last = has_more ? first + LOG_ENTRIES_MAX - 1 : last;

@@ -37,7 +37,9 @@ static struct known_node *find_or_add(struct raft_discovery *discovery, raft_id 
         if (node != NULL) {
             node->id = id;
             bool was_never_used = node == &discovery->nodes[discovery->nodes_end];
-            discovery->nodes_end += was_never_used ? 1 : 0;
+            if (was_never_used) {
+                discovery->nodes_end++;
+            }
         }
     }
     return node;
@@ -142,7 +144,9 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
         struct known_node *node = &discovery->nodes[i];
         const struct raft_member_place *endpoints = &none;
         for (uint32_t j = 0; j < count; j++) {
-            endpoints = places[j].id == node->id ? &places[j] : endpoints;
+            if (places[j].id == node->id) {
+                endpoints = &places[j];
+            }
         }
         bool is_new = endpoints->endpoint.port != 0 &&
                       !raft_endpoint_is_same(&endpoints->endpoint, &node->logged.endpoint);

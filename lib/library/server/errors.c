@@ -135,7 +135,9 @@ uint32_t raft_server_errors(struct raft_server *server, bool clear,
     for (uint32_t i = 0; list != NULL && i < count; i++) {
         list[i] = errors->kept[(errors->count - count + i) % RAFT_ERRORS_KEPT];
     }
-    errors->count = clear ? 0 : errors->count;
+    if (clear) {
+        errors->count = 0;
+    }
     raft_unlock(&errors->lock);
     return count;
 }

@@ -206,8 +206,9 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     struct raft_log_write writes[BATCH_MAX];
     for (uint32_t i = 0; i < count; i++) {
         writes[i] = batch[i]->write;
-        thread->installed =
-            writes[i].install != NULL ? writes[i].install->index : thread->installed;
+        if (writes[i].install != NULL) {
+            thread->installed = writes[i].install->index;
+        }
     }
     uint64_t took_ns;
     enum raft_error error = write_log(thread, writes, count, &took_ns);
@@ -361,7 +362,9 @@ static bool acquire_log(struct raft_server_log_thread *thread)
 static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_ns)
 {
     if (took_ns <= SLOW_NS) {
-        thread->backoff -= thread->backoff > 0 ? 1 : 0;
+        if (thread->backoff > 0) {
+            thread->backoff--;
+        }
         return;
     }
     thread->writes_to_skip = thread->backoff;

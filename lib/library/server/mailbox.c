@@ -137,7 +137,9 @@ bool raft_mailbox_claim_loop(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
     bool had_loop = mailbox->has_loop;
-    mailbox->loop_thread = had_loop ? mailbox->loop_thread : pthread_self();
+    if (!had_loop) {
+        mailbox->loop_thread = pthread_self();
+    }
     mailbox->has_loop = true;
     raft_unlock(&mailbox->lock);
     return !had_loop;
@@ -275,7 +277,9 @@ static struct message *pop_message(struct raft_server_mailbox *mailbox)
     struct message *message = mailbox->first;
     if (message != NULL) {
         mailbox->first = message->next;
-        mailbox->last = mailbox->first != NULL ? mailbox->last : &mailbox->first;
+        if (mailbox->first == NULL) {
+            mailbox->last = &mailbox->first;
+        }
     }
     raft_unlock(&mailbox->lock);
     return message;

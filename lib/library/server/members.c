@@ -146,7 +146,9 @@ static const char *add_new_endpoints(const struct raft_server *server,
     raft_id id = read_id(change);
     *endpoints = (struct raft_member_place){.id = id, .endpoint.id = id, .http.id = id};
     const char *problem = read_endpoint(change, "endpoint", &endpoints->endpoint);
-    problem = problem == NULL ? read_endpoint(change, "http", &endpoints->http) : problem;
+    if (problem == NULL) {
+        problem = read_endpoint(change, "http", &endpoints->http);
+    }
     bool is_new = endpoints->endpoint.port != 0 || endpoints->http.port != 0;
     for (uint32_t i = 0; i < count; i++) {
         if (known[i].id == id) {
@@ -161,7 +163,9 @@ static const char *add_new_endpoints(const struct raft_server *server,
                      is_changed(&endpoints->http, &known[i].http);
         }
     }
-    wanted->places_count += is_new ? 1 : 0; /* Else the next change reuses this place. */
+    if (is_new) {
+        wanted->places_count++; /* Else the next change reuses this place. */
+    }
     return problem;
 }
 
@@ -252,7 +256,9 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     for (size_t i = 0; problem == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
         problem = apply_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
-        problem = problem == NULL ? add_new_endpoints(server, one, &wanted) : problem;
+        if (problem == NULL) {
+            problem = add_new_endpoints(server, one, &wanted);
+        }
     }
     if (problem != NULL) {
         return raft_control_error(EXIT_USAGE, "change: %s", problem);

@@ -99,7 +99,9 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     uint32_t in = counts.waiting[RAFT_GATE_MESSAGE];
     report_lost(server, in + out, counts.lost);
     in += counts.waiting[RAFT_GATE_OUTCOME] + counts.waiting[RAFT_GATE_REQUEST];
-    epoch = is_parked ? epoch : 0; /* 0 = not parked */
+    if (!is_parked) {
+        epoch = 0; /* 0 = not parked */
+    }
     if (record->parked != epoch || record->held_in != in || record->held_out != out ||
         record->held_lost != counts.lost) {
         record->parked = epoch;

@@ -82,7 +82,9 @@ static void publish_with_term(struct raft_server_publisher *publisher, struct ra
 {
     struct raft_shm_node *record = &publisher->record;
     bool zero_means_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
-    record->unknown |= event->c == 0 && zero_means_unknown ? RAFT_KNOWN_TERM : 0;
+    if (event->c == 0 && zero_means_unknown) {
+        record->unknown |= RAFT_KNOWN_TERM;
+    }
     record->term = event->c;
     event->d = event->c == 0 && (record->unknown & RAFT_KNOWN_TERM) != 0;
     (void)raft_server_publish_event(publisher, event);
@@ -130,7 +132,9 @@ static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .a = leader, .c = term};
-    publisher->has_led = leader != 0 ? leader == publisher->record.id : publisher->has_led;
+    if (leader != 0) {
+        publisher->has_led = leader == publisher->record.id;
+    }
     publisher->record.leader = leader;
     if (publisher->record.role == RAFT_ROLE_FOLLOWER &&
         (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
@@ -167,7 +171,9 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     publisher->is_dirty |= record->unknown != 0 && acked > record->last;
     record->promised_term = term;
     record->promised_vote = vote;
-    record->promised_index = is_behind_promise ? record->promised_index : acked;
+    if (!is_behind_promise) {
+        record->promised_index = acked;
+    }
     raft_shm_node_write(publisher->shm, publisher->slot, record);
 }
 
@@ -206,7 +212,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         raft_node_status(publisher->node, &status);
         add_members(&event, &status.core, a);
     }
-    b = code == RAFT_TRACE_TIMEOUT ? publisher->is_commanded : b; /* 1 = by a command */
+    if (code == RAFT_TRACE_TIMEOUT) {
+        b = publisher->is_commanded; /* 1 = by a command */
+    }
     raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
     (void)raft_server_publish_event(publisher, &event);
 }
@@ -436,7 +444,9 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     record->digest = status.digest;
     record->written = now;
     bool keeps_heard = status.core.leader == 0 && record->heard > status.core.heard;
-    record->heard = keeps_heard ? record->heard : status.core.heard;
+    if (!keeps_heard) {
+        record->heard = status.core.heard;
+    }
     record->election_deadline = status.core.election_deadline;
     record->votes_granted = status.core.votes_granted;
     record->boots = status.boots;

@@ -68,7 +68,9 @@ static int add_addresses(int family, struct raft_resolved *answer, union raft_so
         union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
         ASSERT(at->ai_addrlen <= sizeof address);
         memcpy(&address, at->ai_addr, at->ai_addrlen);
-        *first = first->any.sa_family == AF_UNSPEC ? address : *first;
+        if (first->any.sa_family == AF_UNSPEC) {
+            *first = address;
+        }
         if (answer->count < RAFT_RESOLVED_MAX && try_address(address, true)) {
             answer->addresses[answer->count++] = address;
         }

@@ -18,6 +18,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "server/discovery.h"
@@ -72,7 +73,9 @@ static void set_address(struct raft_discovery *discovery, struct known_node *nod
         return;
     }
     node->current = *endpoint;
-    node->silent_since = node->delays_bootstrap ? raft_clock_ns() : node->silent_since;
+    if (node->delays_bootstrap) {
+        node->silent_since = raft_clock_ns();
+    }
     (void)raft_server_introduce_peer(discovery->server, endpoint); /* It logs a failure. */
 }
 
@@ -248,11 +251,13 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
     }
     uint64_t now = raft_clock_ns();
     bool is_search_start = discovery->search_start == 0 && !is_following;
-    discovery->search_start = is_search_start ? now : discovery->search_start;
+    if (is_search_start) {
+        discovery->search_start = now;
+    }
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (needs_search(discovery, &discovery->nodes[i])) {
             uint64_t left = search(discovery, &discovery->nodes[i], now, is_search_start) - now;
-            sleep = sleep < left ? sleep : left;
+            sleep = MIN(sleep, left);
         }
     }
     return sleep;

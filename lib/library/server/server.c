@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -40,7 +41,7 @@ void raft_server_turn_begin(struct raft_server *server)
 {
     raft_time now = raft_shm_now(server->options.shm);
     read_faults(server);
-    server->now = now > server->now ? now : server->now;
+    server->now = MAX(server->now, now);
     raft_comms_fault_run(server->comms);
     raft_node_advance(server->node, server->now);
     raft_node_gather(server->node);
@@ -68,7 +69,7 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
     raft_server_log_release(server->log_thread);
     uint64_t sleep = raft_parking_end(server);
     uint64_t delay = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
-    sleep = sleep < delay ? sleep : delay; /* until a bad link sends a delayed packet */
+    sleep = MIN(sleep, delay); /* until a bad link sends a delayed packet */
     raft_server_publish(&server->publisher, server->now);
     if (server->publisher.wake_pending && sleep > WAKE_RETRY_NS) {
         sleep = WAKE_RETRY_NS;

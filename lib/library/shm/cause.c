@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "raft/known.h"
@@ -80,7 +81,7 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     disk->least = count < RAFT_SHM_WRITES ? 0 : disk->last;
     for (uint32_t i = 0; i < RAFT_SHM_WRITES && disk->least != 0; i++) {
         uint64_t took = load(&cell->took[i]) / 1000 + 1;
-        disk->least = took < disk->least ? took : disk->least;
+        disk->least = MIN(disk->least, took);
     }
 }
 
@@ -144,7 +145,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
 {
     raft_time now = raft_shm_now(shm);
     raft_time commit_timeout = RAFT_DISK_HANGS * record->election_timeout;
-    commit_timeout = commit_timeout > COMMIT_WAIT_US ? commit_timeout : COMMIT_WAIT_US;
+    commit_timeout = MAX(commit_timeout, COMMIT_WAIT_US);
     /* `waiting` is a RAFT_SHM_WAITS_* code, or since when a leader's oldest open entry waits. */
     bool is_commit_late = record->waiting != 0 && now > record->waiting + commit_timeout;
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};

@@ -307,7 +307,9 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
 {
     uint64_t deadline = 0;
     bool given_up = false; /* on a missing seq: searches once more, then skips it */
-    cursor->next = cursor->next == 0 ? 1 : cursor->next;
+    if (cursor->next == 0) {
+        cursor->next = 1;
+    }
     for (uint32_t try = 0; raft_shm_seq(shm) >= cursor->next && try < TRIES_MAX; try++) {
         uint32_t bell = raft_shm_bell(shm);
         struct search_result result = search_all_rings(shm, cursor->next);
@@ -324,7 +326,9 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
             continue;
         }
         bool is_lost = result.is_overrun || (given_up && is_event_coming(shm, result.behind_mask));
-        cursor->lost += is_lost ? result.found - cursor->next : 0;
+        if (is_lost) {
+            cursor->lost += result.found - cursor->next;
+        }
         cursor->next = result.found + 1;
         if (event->type != PART_TYPE) {
             return true;

@@ -38,10 +38,16 @@ const char *raft_shm_change_name(uint32_t change)
 
 const char *raft_shm_member_name(uint32_t flags)
 {
-    return (flags & RAFT_MEMBER_JOINING) != 0   ? "joining"
-           : (flags & RAFT_MEMBER_LEARNER) != 0 ? "learner"
-           : (flags & RAFT_MEMBER_VOTER) != 0   ? "voter"
-                                                : "none";
+    if ((flags & RAFT_MEMBER_JOINING) != 0) {
+        return "joining";
+    }
+    if ((flags & RAFT_MEMBER_LEARNER) != 0) {
+        return "learner";
+    }
+    if ((flags & RAFT_MEMBER_VOTER) != 0) {
+        return "voter";
+    }
+    return "none";
 }
 
 /* -- writing ------------------------------------------------------------------------------------*/

@@ -196,7 +196,9 @@ bool raft_shm_breaks_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         struct raft_break *one = &copy.list[i];
         one->text[RAFT_BREAK_TEXT - 1] = '\0';
-        one->terms_count = one->terms_count <= RAFT_BREAK_TERMS_MAX ? one->terms_count : 0;
+        if (one->terms_count > RAFT_BREAK_TERMS_MAX) {
+            one->terms_count = 0;
+        }
     }
     *breaks = copy;
     *epoch = version;

@@ -91,7 +91,9 @@ uint32_t raft_shm_messages_read(const struct raft_shm *shm, uint32_t slot,
     uint64_t head = read_head(shm, slot);
     uint64_t *next = &cursor->next[slot];
     uint32_t count = 0;
-    *next = *next == 0 ? 1 : *next;
+    if (*next == 0) {
+        *next = 1;
+    }
     if (head >= *next + RAFT_SHM_MESSAGES) {
         uint64_t oldest = head + 1 - RAFT_SHM_MESSAGES; /* Those before it are overwritten. */
         cursor->lost += oldest - *next;

@@ -31,7 +31,9 @@ bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
 {
     struct raft_shm_claim stored = *claim;
     stored.ip = port->ip;
-    stored.made += stored.made == 0; /* 0 would mark the place as unused. */
+    if (stored.made == 0) {
+        stored.made++; /* 0 would mark the place as unused. */
+    }
     off_t offset = find_offset(slot, port, find_place(shm, slot, port));
     return pwrite(shm->fd, &stored, sizeof stored, offset) == (ssize_t)sizeof stored;
 }

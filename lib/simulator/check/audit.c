@@ -325,7 +325,9 @@ static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, 
         raft_chain_copy(&node->lost.chain, chain, chain->count);
     }
     raft_chain_truncate(chain, first);
-    node->disk.commit = node->disk.commit < first ? node->disk.commit : first - 1;
+    if (node->disk.commit >= first) {
+        node->disk.commit = first - 1;
+    }
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         if (audit->nodes[i] != NULL && audit->nodes[i]->term > node->lost.term) {
             node->lost.term = audit->nodes[i]->term;

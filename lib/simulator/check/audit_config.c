@@ -116,10 +116,18 @@ bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_
             return false;
         }
         uint64_t bit = UINT64_C(1) << (id - 1);
-        config->voters |= (flags & VOTER) != 0 ? bit : 0;
-        config->old |= (flags & OLD_VOTER) != 0 ? bit : 0;
-        config->learners |= (flags & (LEARNER | JOINING)) != 0 ? bit : 0;
-        config->joining |= (flags & JOINING) != 0 ? bit : 0;
+        if ((flags & VOTER) != 0) {
+            config->voters |= bit;
+        }
+        if ((flags & OLD_VOTER) != 0) {
+            config->old |= bit;
+        }
+        if ((flags & (LEARNER | JOINING)) != 0) {
+            config->learners |= bit;
+        }
+        if ((flags & JOINING) != 0) {
+            config->joining |= bit;
+        }
     }
     return true;
 }

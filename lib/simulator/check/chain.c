@@ -133,7 +133,9 @@ static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t 
             grow(map);
         }
         slot = find_hashed_slot(map, a, b);
-        map->count += slot->a == 0;
+        if (slot->a == 0) {
+            map->count++;
+        }
     }
     *is_new = slot->a == 0;
     if (*is_new) {

@@ -6,6 +6,8 @@
  */
 #include "check/check.h"
 
+#include <sys/param.h>
+
 struct liveness_state {
     uint64_t set;     /* the healed nodes, bit id - 1; 0 = none */
     size_t committed; /* number of committed entries when they were healed */
@@ -28,7 +30,7 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
         if (node == NULL || !node->up || (set >> i & 1) == 0) {
             continue;
         }
-        newest = node->term > newest ? node->term : newest;
+        newest = MAX(newest, node->term);
         if (node->role == RAFT_ROLE_LEADER && node->term > leader_term) {
             leader_term = node->term;
         }
@@ -65,7 +67,9 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
     if (s->set == 0) {
         return;
     }
-    s->set = event->set != 0 ? event->set : s->set; /* The members may have changed. */
+    if (event->set != 0) {
+        s->set = event->set; /* The members may have changed. */
+    }
     if (!has_leader(audit, s->set)) {
         raft_audit_fail(audit, "healed, and without a leader: %s", raft_check_names(s->set).text);
     }

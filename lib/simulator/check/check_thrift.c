@@ -9,6 +9,8 @@
  */
 #include "check/check.h"
 
+#include <sys/param.h>
+
 enum { REPEATS_MAX = 4, RETRIES_MAX = 8 };
 
 /* What one leader has sent to one peer in its term, and what the peer has replied. event->index is
@@ -104,7 +106,7 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
     }
     link->newest_prev = event->index;
     link->newest_last = event->index + event->count;
-    link->sent_max = link->newest_last > link->sent_max ? link->newest_last : link->sent_max;
+    link->sent_max = MAX(link->sent_max, link->newest_last);
 }
 
 static void on_answered(struct raft_audit *audit, const struct raft_check_event *event)

@@ -61,7 +61,9 @@ size_t raft_acked_count(const struct raft_acked *acked, enum raft_acked_state st
 {
     size_t count = 0;
     for (size_t i = 0; i < acked->count; i++) {
-        count += acked->writes[i].state == state;
+        if (acked->writes[i].state == state) {
+            count++;
+        }
     }
     return count;
 }

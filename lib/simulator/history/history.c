@@ -117,12 +117,18 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     } else if (operation->argument != 0) {
         raft_text_append(text, bytes, " %" PRIx64, operation->argument);
     }
-    const char *word = !is_known                                   ? "unknown"
-                       : operation->status == RAFT_HISTORY_ABSENT  ? "absent"
-                       : operation->status == RAFT_HISTORY_REFUSED ? "refused"
-                       : raft_history_hides_value(operation)       ? "mismatch"
-                       : operation->result == 0                    ? "ok"
-                                                                   : NULL;
+    const char *word = NULL;
+    if (!is_known) {
+        word = "unknown";
+    } else if (operation->status == RAFT_HISTORY_ABSENT) {
+        word = "absent";
+    } else if (operation->status == RAFT_HISTORY_REFUSED) {
+        word = "refused";
+    } else if (raft_history_hides_value(operation)) {
+        word = "mismatch";
+    } else if (operation->result == 0) {
+        word = "ok";
+    }
     if (word != NULL) {
         raft_text_append(text, bytes, " -> %s", word);
     } else {

@@ -134,7 +134,9 @@ static void link_nodes(struct order_search *search)
         if (is_answered) {
             search->nodes[count++] = (struct node){.at = operation->done, .operation = i};
         }
-        search->answers_left += is_answered;
+        if (is_answered) {
+            search->answers_left++;
+        }
     }
     qsort(search->nodes + 1, count - 1, sizeof *search->nodes, compare_nodes);
     for (uint32_t i = 1; i < count; i++) {

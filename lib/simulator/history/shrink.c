@@ -87,7 +87,9 @@ static void copy_until(struct raft_history_part *to, const struct raft_history_p
     to->count = 0;
     for (uint32_t i = 0; i < from->count; i++) {
         struct raft_history_operation operation = from->operations[i];
-        operation.done = operation.done > end ? RAFT_HISTORY_NEVER : operation.done;
+        if (operation.done > end) {
+            operation.done = RAFT_HISTORY_NEVER;
+        }
         if (operation.call <= end) {
             raft_history_part_add(to, &operation, from->numbers[i]);
         }

@@ -137,7 +137,9 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     (void)snprintf(shrinker.story, bytes + 2, "%s%s", story,
                    bytes > 0 && story[bytes - 1] != '\n' ? "\n" : "");
     for (const char *at = shrinker.story; *at != '\0'; at++) {
-        shrinker.lines += *at == '\n';
+        if (*at == '\n') {
+            shrinker.lines++;
+        }
     }
     ASSERT(shrinker.lines >= HEAD_LINES);
     shrink->runs = 0;

@@ -89,7 +89,9 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
     uint32_t kind = plan->kind;
     uint32_t last =
         raft_hunt_allows(&writer, RAFT_SIM_FAULT_REORDER) ? RAFT_HUNT_LATE : RAFT_HUNT_SEESAW;
-    last = writer.can_elect ? last : RAFT_HUNT_LAGGING;
+    if (!writer.can_elect) {
+        last = RAFT_HUNT_LAGGING;
+    }
     if (kind == RAFT_HUNT_MIXED || kind > last) {
         kind = RAFT_HUNT_BLIND + raft_hunt_below(&writer, last);
     }

@@ -18,6 +18,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -322,8 +323,12 @@ static bool seek_comment(struct raft_player *player, bool forward)
     for (size_t i = script->count; i > 0; i--) {
         const struct raft_player_command *command = &script->commands[i - 1];
         bool is_comment = command->text[0] == '#';
-        after = is_comment && command->at > player->position ? command->at : after;
-        before = is_comment && command->at < player->position && before == 0 ? command->at : before;
+        if (is_comment && command->at > player->position) {
+            after = command->at;
+        }
+        if (is_comment && command->at < player->position && before == 0) {
+            before = command->at;
+        }
     }
     uint64_t target = forward ? after : before;
     return (forward ? target > player->position : target > 0) && raft_player_go(player, target);
@@ -473,15 +478,19 @@ static void end_step(struct raft_player *player, const char *command)
     uint64_t elections = sim != NULL ? sim->counts.elections : 0;
     uint64_t committed = sim != NULL ? sim->audit->committed.count : 0;
     uint32_t marks = elections > player->elections ? (uint32_t)RAFT_PLAYER_ELECTION : 0;
-    marks |= committed > player->committed ? (uint32_t)RAFT_PLAYER_COMMIT : 0;
+    if (committed > player->committed) {
+        marks |= (uint32_t)RAFT_PLAYER_COMMIT;
+    }
     bool has_hit = raft_player_hit(player) != NULL;
-    marks |= has_hit && !player->has_hit ? (uint32_t)RAFT_PLAYER_BREAK : 0;
+    if (has_hit && !player->has_hit) {
+        marks |= (uint32_t)RAFT_PLAYER_BREAK;
+    }
     player->elections = elections;
     player->committed = committed;
     player->has_hit = has_hit;
     player->marks = marks;
     player->position++;
-    script->end = player->position > script->end ? player->position : script->end;
+    script->end = MAX(script->end, player->position);
     raft_player_script_mark(script, player->position, marks);
     raft_player_table_step(player, command);
 }

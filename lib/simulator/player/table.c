@@ -81,7 +81,9 @@ void raft_player_table_step(struct raft_player *player, const char *command)
 /* Writes a command or a comment of the story as events, one for each line of the dashboard. */
 static void write_command(struct raft_player *player, const char *text)
 {
-    text += text[0] == '#' ? 1 + strspn(text + 1, " ") : 0;
+    if (text[0] == '#') {
+        text += 1 + strspn(text + 1, " ");
+    }
     while (*text != '\0') {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND};
         size_t bytes = raft_text_wrap(text, COMMAND_BYTES);
@@ -166,9 +168,13 @@ static void write_process_changes(struct raft_player *player)
         bool has_started = is_up && process->lives != shown->lives;
         if (is_up != shown->is_up || process->paused != shown->is_paused || has_started) {
             struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS, .node = process->id};
-            event.a = !is_up            ? RAFT_SHM_PROCESS_DOWN
-                      : process->paused ? RAFT_SHM_PROCESS_PAUSED
-                                        : RAFT_SHM_PROCESS_UP;
+            if (!is_up) {
+                event.a = RAFT_SHM_PROCESS_DOWN;
+            } else if (process->paused) {
+                event.a = RAFT_SHM_PROCESS_PAUSED;
+            } else {
+                event.a = RAFT_SHM_PROCESS_UP;
+            }
             bool has_restarted = has_started && shown->is_up; /* within one step */
             event.c = has_restarted;                          /* in place of an exit code */
             (void)snprintf(event.text, sizeof event.text, "%s",
@@ -224,7 +230,9 @@ static void report_role(struct raft_player_node *shown, const struct raft_sim_pr
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_player_node *shown = context;
-    shown->has_led = leader != 0 ? leader == shown->id : shown->has_led;
+    if (leader != 0) {
+        shown->has_led = leader == shown->id;
+    }
     add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER,
                                                      .node = shown->id,
                                                      .a = leader,
@@ -272,7 +280,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         add_times(shown, &event);
         bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
         /* For a timeout, b tells the sentence whether a command has caused it. */
-        b = code == RAFT_TRACE_TIMEOUT ? is_commanded : b;
+        if (code == RAFT_TRACE_TIMEOUT) {
+            b = is_commanded;
+        }
         raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
         add_event(shown->player, event);
     }
@@ -417,10 +427,14 @@ static void write_cluster(struct raft_player *player)
 static void write_service(struct raft_player *player, const struct raft_sim_process *process)
 {
     bool is_up = process->node != NULL;
+    enum raft_shm_process state = RAFT_SHM_PROCESS_DOWN;
+    if (process->paused) {
+        state = RAFT_SHM_PROCESS_PAUSED;
+    } else if (is_up) {
+        state = RAFT_SHM_PROCESS_UP;
+    }
     struct raft_shm_service record = {.id = process->id,
-                                      .process = process->paused ? RAFT_SHM_PROCESS_PAUSED
-                                                 : is_up         ? RAFT_SHM_PROCESS_UP
-                                                                 : RAFT_SHM_PROCESS_DOWN,
+                                      .process = state,
                                       .desired_up = 1,
                                       .incarnation = process->lives,
                                       .exit_code = process->lives > 0 ? -1 : 0,
@@ -463,10 +477,13 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
     if (event.data.detail[0] != '\0') { /* Else it has only links of spare nodes. */
         raft_fault_describe(&fault, ids, event.data.detail, sizeof event.data.detail);
     }
-    (void)snprintf(event.data.kind, sizeof event.data.kind, "%s",
-                   raft_link_is_shaped(&fault.link) ? "link"
-                   : event.data.nodes.count > 0     ? "partition"
-                                                    : "cut");
+    const char *kind = "cut";
+    if (raft_link_is_shaped(&fault.link)) {
+        kind = "link";
+    } else if (event.data.nodes.count > 0) {
+        kind = "partition";
+    }
+    (void)snprintf(event.data.kind, sizeof event.data.kind, "%s", kind);
     add_event(player, event);
 }
 

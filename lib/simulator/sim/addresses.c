@@ -5,6 +5,8 @@
  * The table and its rules are those of real adapters without a key (comms/peers.h).
  */
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "comms/peers.h"
 #include "sim/internal.h"
@@ -53,7 +55,7 @@ static void note_config(void *context, raft_index index, const struct raft_confi
 
 static void add_listed_peers(struct raft_sim_addresses *addresses, raft_id listed)
 {
-    addresses->listed = listed > addresses->listed ? listed : addresses->listed;
+    addresses->listed = MAX(addresses->listed, listed);
     for (raft_id id = 1; id <= addresses->listed; id++) {
         add_peer(&addresses->peers, id);
     }

@@ -32,7 +32,9 @@ struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct ra
     sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     while (id == 0 && raft_sim_leader(sim) == 0 && raft_sim_step(sim, until)) {
     }
-    id = id != 0 ? id : raft_sim_leader(sim);
+    if (id == 0) {
+        id = raft_sim_leader(sim);
+    }
     struct raft_node *node = id != 0 ? raft_sim_node_for_request(sim, id) : NULL;
     if (node == NULL) {
         return (struct raft_sim_answer){.status = RAFT_REPLY_NO_LEADER};

@@ -179,7 +179,9 @@ bool raft_sim_recording_read(struct raft_sim_recording *recording, const char *t
         why = read_part(recording, &at);
     }
     for (; text < part; text++) { /* finds the line of the wrong part */
-        line += *text == '\n';
+        if (*text == '\n') {
+            line++;
+        }
     }
     (void)snprintf(message, message_bytes, "%u: %s", line, why);
     return false;
@@ -210,7 +212,9 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
 static const char *read_title(struct raft_sim_recording *recording, const char **text)
 {
     bool good = strncmp(*text, title, strlen(title)) == 0;
-    *text += good ? strlen(title) : 0;
+    if (good) {
+        *text += strlen(title);
+    }
     good = good && raft_text_digits(text, &recording->version);
     good = good && (**text == '\n' || **text == '\0');
     return good ? NULL : "this is no choice log: it does not begin with raft-choices";

@@ -163,7 +163,9 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
     } else {
         sim->counts.refused++;
         client->keeps_target = reply->leader != 0 && reply->leader != client->target;
-        client->target = client->keeps_target ? reply->leader : client->target;
+        if (client->keeps_target) {
+            client->target = reply->leader;
+        }
     }
     raft_time pause = sim->workload.client_pause > 0 ? sim->workload.client_pause : PAUSE_US;
     if (!client->is_open && draw_misbehaviour(sim, client)) {

@@ -183,7 +183,9 @@ static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raf
     if (error == RAFT_OK) {
         raft_sim_report(raft_sim_process(disk->sim, disk->id),
                         &(struct raft_check_event){.kind = RAFT_ON_DURABLE, .write = write});
-        disk->snapshot = write->install != NULL ? write->install->index : disk->snapshot;
+        if (write->install != NULL) {
+            disk->snapshot = write->install->index;
+        }
     } else if (error != RAFT_FULL) {
         raft_audit_fail(disk->sim->audit, "log: n%u wrote what its log refuses: %s", disk->id,
                         raft_error_text(error));

@@ -81,7 +81,9 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
     }
     raft_metadata_read_folders(raft_config_notes((struct raft_span){entry->data, entry->bytes}),
                                &folders);
-    sim->folders_index = folders.founding != 0 ? entry->index : sim->folders_index;
+    if (folders.founding != 0) {
+        sim->folders_index = entry->index;
+    }
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders, id);
         raft_sim_process(sim, id)->voter_folder = voter != NULL ? voter->folder : 0;
@@ -174,7 +176,9 @@ bool raft_sim_could_found_again(const struct raft_sim *sim, raft_id id)
         return false;
     }
     for (raft_id other = 1; other <= founders; other++) {
-        empty += other == id || read_label(&sim->processes[other - 1]).founding == 0;
+        if (other == id || read_label(&sim->processes[other - 1]).founding == 0) {
+            empty++;
+        }
     }
     return sim->options.founding == RAFT_SIM_FOUNDING_ALL ? empty == founders
                                                           : 2 * empty > founders;

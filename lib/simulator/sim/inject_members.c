@@ -74,11 +74,17 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
         raft_id id = target->members[i].id;
         uint64_t bit = UINT64_C(1) << ((id - 1) % RAFT_AUDIT_NODES_MAX);
         bool is_new = (raft_config_flags(&status.core.config, id) & RAFT_MEMBER_VOTER) == 0;
-        config.voters |= (target->members[i].flags & RAFT_MEMBER_VOTER) != 0 ? bit : 0;
-        config.joining |= (target->members[i].flags & RAFT_MEMBER_JOINING) != 0 ? bit : 0;
+        if ((target->members[i].flags & RAFT_MEMBER_VOTER) != 0) {
+            config.voters |= bit;
+        }
+        if ((target->members[i].flags & RAFT_MEMBER_JOINING) != 0) {
+            config.joining |= bit;
+        }
         /* The leader knows the features of a node only if it has heard from it. */
         bool is_unheard = is_new && raft_node_features(node, id) == 0;
-        unheard |= is_unheard ? bit : 0;
+        if (is_unheard) {
+            unheard |= bit;
+        }
     }
     uint64_t unable_to_vote =
         raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);

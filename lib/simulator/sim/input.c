@@ -33,7 +33,9 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
         (void)raft_sim_step(sim, until);
         chosen = find_next_input(sim, id, all_but_timers, &input);
     }
-    chosen = chosen != 0 ? chosen : find_next_input(sim, id, timers, &input);
+    if (chosen == 0) {
+        chosen = find_next_input(sim, id, timers, &input);
+    }
     if (chosen == 0) {
         return 0;
     }

@@ -248,7 +248,9 @@ static void cut_short_spans(struct work *work)
             size_t first = 0;
             while (first + count <= track->count && !is_out_of_runs(work)) {
                 bool is_cut = try_edit(work, stream, EDIT_CUT, first, count);
-                first += is_cut ? 0 : 1;
+                if (!is_cut) {
+                    first++;
+                }
             }
         }
     }
@@ -296,7 +298,9 @@ static uint64_t count_nonzero_choices(const struct raft_sim_recording *recording
     uint64_t count = 0;
     for (uint32_t stream = 0; stream < RAFT_SIM_STREAMS_MAX; stream++) {
         for (size_t i = 0; i < recording->tracks[stream].count; i++) {
-            count += recording->tracks[stream].values[i] != 0;
+            if (recording->tracks[stream].values[i] != 0) {
+                count++;
+            }
         }
     }
     return count;

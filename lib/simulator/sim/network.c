@@ -82,7 +82,9 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
     struct raft_sim_datagram *datagram = raft_sim_datagram_pack(packet, address);
     sim->counts.packets++;
     sim->counts.bytes += datagram->bytes;
-    sim->counts.chunks += packet->kind == RAFT_PACKET_CHUNK ? datagram->bytes : 0;
+    if (packet->kind == RAFT_PACKET_CHUNK) {
+        sim->counts.chunks += datagram->bytes;
+    }
     raft_sim_hash_add(sim, hash_head(datagram));
     if (use_planned_loss(sim, datagram)) {
         free(datagram);
@@ -353,7 +355,9 @@ static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram
 
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at)
 {
-    datagram->number = datagram->number != 0 ? datagram->number : ++sim->datagrams;
+    if (datagram->number == 0) {
+        datagram->number = ++sim->datagrams;
+    }
     struct raft_sim_event event = {.at = at, .kind = RAFT_SIM_EVENT_DATAGRAM, .datagram = datagram};
     raft_sim_queue_push(&sim->queue, &event);
 }

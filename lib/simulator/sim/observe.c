@@ -26,7 +26,9 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
     raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id,
                    lacks_term ? "%s -> %s" : "%s -> %s (term %llu)%s", raft_role_name(from),
                    raft_role_name(to), (ull)term, process->sim->guest != NULL ? inferred : "");
-    process->sim->counts.elections += to == RAFT_ROLE_LEADER;
+    if (to == RAFT_ROLE_LEADER) {
+        process->sim->counts.elections++;
+    }
     raft_sim_report(process,
                     &(struct raft_check_event){.kind = RAFT_ON_ROLE, .role = to, .term = term});
     if (to == RAFT_ROLE_LEADER) {

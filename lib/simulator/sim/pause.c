@@ -96,7 +96,9 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
         process->is_frozen &= !is_named;
         update_clock(process);
     }
-    sim->acted_count = has_thawed && !sim->is_frozen ? 0 : sim->acted_count;
+    if (has_thawed && !sim->is_frozen) {
+        sim->acted_count = 0;
+    }
     for (raft_id i = 1; i <= sim->options.nodes && !sim->has_hit; i++) {
         update_gate(raft_sim_process(sim, i));
     }

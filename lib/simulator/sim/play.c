@@ -12,6 +12,7 @@
 #include "sim/play.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "sim/internal.h"
@@ -209,7 +210,7 @@ static raft_time find_extended_timer(struct raft_sim *sim, uint64_t set)
         raft_time deadline = status.core.election_deadline;
         if (deadline != UINT64_MAX) {
             raft_time left = raft_sim_clock_when(&process->clock, deadline, sim->now) - sim->now;
-            longest = left > longest ? left : longest;
+            longest = MAX(longest, left);
         }
     }
     return longest > 2 * sim->options.election_timeout ? longest : 0;

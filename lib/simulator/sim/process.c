@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "app/kv.h"
 #include "base/assert.h"
@@ -33,7 +34,7 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
         return;
     }
     process->lives++;
-    sim->started_max = id > sim->started_max ? id : sim->started_max;
+    sim->started_max = MAX(sim->started_max, id);
     process->is_due_valid = false;
     process->timeout_seed =
         raft_sim_below(sim, raft_sim_stream(RAFT_SIM_STREAM_LIFE, id), UINT32_MAX);
@@ -289,7 +290,9 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
         if (first.core.leader == 0) {
             first = status;
         }
-        first.digest = first.digest != 0 ? first.digest : status.digest; /* 0 = unknown */
+        if (first.digest == 0) {
+            first.digest = status.digest; /* 0 = unknown */
+        }
         if (!is_settled_like(&status, &first)) {
             return false;
         }

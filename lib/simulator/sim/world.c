@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -333,9 +334,9 @@ static void update_due(struct raft_sim_process *process)
         process->due = raft_sim_clock_when(&process->clock, raft_node_deadline(process->node), 0);
         raft_time delayed =
             process->sim->has_breaks ? raft_gate_run(process->gate) : (raft_time)UINT64_MAX;
-        process->due = delayed < process->due ? delayed : process->due;
+        process->due = MIN(process->due, delayed);
         raft_time reordered = raft_comms_fault_due(process->comms);
-        process->due = reordered < process->due ? reordered : process->due;
+        process->due = MIN(process->due, reordered);
     }
     process->is_due_valid = true;
 }

@@ -131,7 +131,9 @@ bool raft_story_step(struct raft_story *story, raft_time until)
     raft_story_note_leader(story);
     bool ran =
         story->play != NULL ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
-    story->events += ran ? 1 : 0;
+    if (ran) {
+        story->events++;
+    }
     return ran;
 }
 
@@ -235,7 +237,9 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     for (uint32_t i = 0; story->sim != NULL && i < story->options.nodes; i++) {
         story->sim->processes[i].seen = 0; /* the substates since the last command */
     }
-    story->commands += story->words_count > 0 ? 1 : 0;
+    if (story->words_count > 0) {
+        story->commands++;
+    }
     if (story->words_count > 0 && !raft_story_execute(story)) {
         return false;
     }

@@ -146,7 +146,9 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
     struct watcher *watcher = context;
     bool has_entries = message->type == RAFT_MESSAGE_APPEND && message->append.count > 0;
     if (!outgoing) {
-        watcher->offered = has_entries ? message->append.prev_index + 1 : watcher->offered;
+        if (has_entries) {
+            watcher->offered = message->append.prev_index + 1;
+        }
         return;
     }
     /* hint_term is RAFT_UNREAD if a program's reply does not show its result. A vote reply has
@@ -202,7 +204,9 @@ static raft_id wait_for(struct raft_story *story, enum event event, raft_id who,
     do {
         for (raft_id id = 1; id <= story->options.nodes; id++) {
             bool is_wanted_node = who == 0 || who == id;
-            found = is_wanted_node && (watchers[id - 1].seen >> event & 1) != 0 ? id : found;
+            if (is_wanted_node && (watchers[id - 1].seen >> event & 1) != 0) {
+                found = id;
+            }
             watch(&watchers[id - 1], raft_sim_process(sim, id));
         }
     } while (found == 0 && raft_story_step(story, until));

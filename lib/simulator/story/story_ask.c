@@ -79,7 +79,9 @@ bool raft_story_ask(struct raft_story *story)
                 return raft_story_fail(story, "ask sends at most %d requests to a cluster",
                                        RAFT_STORY_REQUESTS);
             }
-            key = is_new ? RAFT_STORY_KEYS + ++story->asks->new_keys : key;
+            if (is_new) {
+                key = RAFT_STORY_KEYS + ++story->asks->new_keys;
+            }
             send_request(story, id, is_read, (unsigned)key);
         }
     }
@@ -249,7 +251,9 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
         status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN && status != RAFT_REPLY_EXPIRED;
     request->answer = ++asks->moment;
     request->answered = sim->elapsed;
-    operation->action = is_refused ? RAFT_HISTORY_GET : operation->action;
+    if (is_refused) {
+        operation->action = RAFT_HISTORY_GET;
+    }
     operation->done = is_done ? request->answer : RAFT_HISTORY_NEVER;
     (void)snprintf(request->result, sizeof request->result, "%s",
                    is_done || status != RAFT_REPLY_OK ? raft_reply_status_name(status) : "error");

@@ -56,7 +56,9 @@ static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
             *reached = indexes[id - 1];
             state->moved = sim->now;
         }
-        behind = *reached < state->target && is_running_member(sim, id) ? id : behind;
+        if (*reached < state->target && is_running_member(sim, id)) {
+            behind = id;
+        }
     }
     return behind;
 }
@@ -72,7 +74,9 @@ static void report(struct raft_sim *sim, struct catch_up *state)
     double seconds = (double)(sim->now - state->moved) / SECOND;
     uint32_t arrived = 0;
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
-        arrived += state->reached[i] >= state->target;
+        if (state->reached[i] >= state->target) {
+            arrived++;
+        }
     }
     /* A majority has the entry. If the messages do not show even that, they were misread. */
     bool is_seen =

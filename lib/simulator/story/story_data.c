@@ -58,7 +58,9 @@ bool raft_story_kv_command(struct raft_story *story)
     const char *at = raft_story_value(story, "at"); /* the node to ask; via= means the same */
     struct raft_kv_command command = {.op = RAFT_KV_GET, .key = span_of(words[1])};
     raft_id id;
-    at = at != NULL ? at : raft_story_value(story, "via");
+    if (at == NULL) {
+        at = raft_story_value(story, "via");
+    }
     if (!raft_story_node(story, at != NULL ? at : "leader", &id)) {
         return false;
     }

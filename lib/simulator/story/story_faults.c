@@ -86,9 +86,13 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
         }
         group |= set;
         for (uint32_t slot = 0; ends_group && slot < story->options.nodes; slot++) {
-            reachable[slot] |= (group >> slot & 1) != 0 ? group : 0;
+            if ((group >> slot & 1) != 0) {
+                reachable[slot] |= group;
+            }
         }
-        group = ends_group ? 0 : group;
+        if (ends_group) {
+            group = 0;
+        }
     }
     for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
         fault->row[slot] = all_nodes(story) & ~reachable[slot] & ~(UINT64_C(1) << slot);
@@ -140,7 +144,9 @@ static bool read_partition_shape(struct raft_story *story, enum raft_partition k
             return raft_story_fail(story, "more than %d groups", RAFT_NODES_MAX);
         }
         /* With "groups" each word is a group. With other kinds all words make one group. */
-        spec.groups_count += kind == RAFT_PARTITION_GROUPS || spec.groups_count == 0 ? 1 : 0;
+        if (kind == RAFT_PARTITION_GROUPS || spec.groups_count == 0) {
+            spec.groups_count++;
+        }
         spec.groups[spec.groups_count - 1] |= set;
     }
     return raft_partition_rows(&spec, fault->row, why, sizeof why) == RAFT_OK ||
@@ -242,7 +248,9 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
             return raft_story_fail(story, "no such fault: %s", word);
         }
         nodes |= set;
-        first_nodes = first_nodes == NULL && !is_fault ? word : first_nodes;
+        if (first_nodes == NULL && !is_fault) {
+            first_nodes = word;
+        }
     }
     return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 ||
            raft_story_fail(story, "no such fault: %s", first_nodes);
@@ -256,7 +264,9 @@ bool raft_story_heal(struct raft_story *story)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         bool is_active = fault->until == 0 || fault->until > raft_sim_now(story->sim);
-        newest = is_active && fault->id > newest ? fault->id : newest;
+        if (is_active && fault->id > newest) {
+            newest = fault->id;
+        }
     }
     if (end > 1 && end < story->words_count) {
         return raft_story_fail(story, "heal some faults, or --all, or --newest");

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "sim/datagram.h"
 #include "story/story.h"
@@ -254,7 +255,7 @@ static void drop_next(struct raft_story *story, raft_id from, raft_id to)
     if (story->words_count > 3 && !raft_story_number(story, story->words[3], &count)) {
         return;
     }
-    count = count > UINT32_MAX ? UINT32_MAX : count; /* more than any story sends */
+    count = MIN(count, UINT32_MAX); /* more than any story sends */
     raft_sim_link_lose(raft_story_world(story), from, to, type, (uint32_t)count);
 }
 

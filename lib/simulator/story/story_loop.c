@@ -38,7 +38,9 @@ bool raft_story_loop(struct raft_story *story, const char **text)
     for (size_t i = 3; good && i < loop.head.count; i++) {
         good = play_value(story, &loop, words[i]);
     }
-    story->line = good ? end_line : story->line; /* An error keeps the number of its own line. */
+    if (good) {
+        story->line = end_line; /* An error keeps the number of its own line. */
+    }
     raft_words_finish(&loop.head);
     return good;
 }

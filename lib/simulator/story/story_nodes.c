@@ -99,13 +99,17 @@ bool raft_story_kill(struct raft_story *story)
     if (!raft_story_sets(story, 1, &set) || !raft_story_number_option(story, "keep", &keep)) {
         return false;
     }
-    signal = signal != NULL && strncasecmp(signal, "SIG", 3) == 0 ? signal + 3 : signal;
+    if (signal != NULL && strncasecmp(signal, "SIG", 3) == 0) {
+        signal = signal + 3;
+    }
     bool is_term = signal != NULL && (strcasecmp(signal, "TERM") == 0 || strcmp(signal, "15") == 0);
     if (signal != NULL && !is_term && strcasecmp(signal, "KILL") != 0 && strcmp(signal, "9") != 0) {
         return raft_story_fail(story, "the simulator has the signals KILL and TERM, not %s",
                                signal);
     }
-    keep = is_term || keep > UINT32_MAX ? UINT32_MAX : keep; /* UINT32_MAX = all writes */
+    if (is_term || keep > UINT32_MAX) {
+        keep = UINT32_MAX; /* UINT32_MAX = all writes */
+    }
     if (raft_story_has(story, "power=1")) {
         if (keep != 0) {
             return raft_story_fail(story, "--power keeps nothing: leave out keep= and the signal");
@@ -146,9 +150,15 @@ bool raft_story_transfer(struct raft_story *story)
     if ((named >= 1 && from != NULL) || (named >= 2 && to != NULL) || named > 2) {
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
-    from = from != NULL ? from : "leader";
-    from = named >= 1 ? story->words[1] : from;
-    to = named >= 2 ? story->words[2] : to;
+    if (from == NULL) {
+        from = "leader";
+    }
+    if (named >= 1) {
+        from = story->words[1];
+    }
+    if (named >= 2) {
+        to = story->words[2];
+    }
     if (!raft_story_node(story, from, &from_id) ||
         (to != NULL && !raft_story_node(story, to, &to_id))) {
         return false;

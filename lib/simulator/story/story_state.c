@@ -113,7 +113,9 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
     }
     for (uint32_t i = 0; i < given->peers_count; i++) {
         struct raft_known_peer *peer = &given->peers[i];
-        peer->next = peer->next == 0 ? given->count + 1 : peer->next;
+        if (peer->next == 0) {
+            peer->next = given->count + 1;
+        }
         if (peer->id == self || peer->next > given->count + 1 || peer->match >= peer->next) {
             return raft_story_fail(story, "next and match are of others, match below next, next at "
                                           "most one past the log");

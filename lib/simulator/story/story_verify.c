@@ -65,7 +65,9 @@ static bool end_faults(struct raft_story *story)
     bool good =
         raft_story_do(story, "heal") && (!sim->has_breaks || raft_story_do(story, "break rm all"));
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        up += raft_sim_process(sim, id)->node != NULL;
+        if (raft_sim_process(sim, id)->node != NULL) {
+            up++;
+        }
         has_frozen |= raft_sim_is_frozen(sim, id);
         good =
             good && (!raft_sim_process(sim, id)->paused || raft_story_do(story, "resume n%u", id));
@@ -230,7 +232,9 @@ static void read_new_keys(struct raft_story *story)
         }
         while (asked->reread < before + count && raft_story_step(story, next)) {
         }
-        failures += asked->reread == before;
+        if (asked->reread == before) {
+            failures++;
+        }
     }
 }
 

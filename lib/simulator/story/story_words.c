@@ -48,7 +48,9 @@ bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
     }
     if (strcmp(word, "leader?") == 0) { /* the leader, or n1 if there is none */
         *id = raft_sim_leader(raft_story_world(story));
-        *id = *id != 0 ? *id : 1;
+        if (*id == 0) {
+            *id = 1;
+        }
         return true;
     }
     *id = strcmp(word, "sender") == 0 ? story->sender : raft_text_node(word);

@@ -33,7 +33,9 @@ const char *raft_adapter_main_error(const char *errors)
     }
     while (line != NULL && *line == ' ') { /* the rest of the stack */
         line += strcspn(line, "\n");
-        line += *line != 0;
+        if (*line != 0) {
+            line++;
+        }
     }
     return line;
 }
@@ -53,12 +55,14 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
             break;
         }
         bool is_trace = strchr(" \t}", *line) != NULL || strncmp(line, "Node.js v", 9) == 0;
-        found = length > 0 && (!is_trace || *found == 0) ? line : found;
+        if (length > 0 && (!is_trace || *found == 0)) {
+            found = line;
+        }
         if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper */
             /* The last error only says that it exits, so the one before is taken. */
-            found = previous_error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL
-                        ? previous_error
-                        : found;
+            if (previous_error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL) {
+                found = previous_error;
+            }
             previous_error = line;
         }
         line += length + (line[length] != 0);

@@ -141,7 +141,9 @@ static bool is_ignored(const struct raft_adapter *adapter, const struct raft_jso
     char simple[RAFT_PROGRAM_TYPE_BYTES];
     uint64_t number = (uint64_t)raft_json_integer(body, key, -1);
     uint64_t written = 0;
-    number = raft_text_number(raft_json_string(body, key, ""), &written) ? written : number;
+    if (raft_text_number(raft_json_string(body, key, ""), &written)) {
+        number = written;
+    }
     raft_program_simplify(key, strlen(key), simple);
     return raft_program_names_has(adapter->names, RAFT_PROGRAM_IGNORE, key) &&
            !raft_program_matches(senders, simple) && number != candidate && number != candidate - 1;

@@ -119,7 +119,9 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
         proofs->ignores_replies = raft_facts_ignores_replies(adapter->names);
         proofs->doubts_commits = raft_facts_doubts_commits(adapter->facts);
         for (size_t i = 0; i < TYPES; i++) {
-            proofs->unread |= found[i] != 0 ? ~found[i] : 0;
+            if (found[i] != 0) {
+                proofs->unread |= ~found[i];
+            }
         }
         if (adapter->host->unread != NULL) {
             adapter->host->unread(adapter);
@@ -269,7 +271,9 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
             return; /* The id is used again. */
         }
         is_shown[i % RING] |= i == at || is_answer;
-        answers += is_answer ? 1 : 0;
+        if (is_answer) {
+            answers++;
+        }
     }
 }
 
@@ -335,13 +339,21 @@ static uint32_t find_clues(const struct raft_adapter *adapter,
         bool is_older = kept->term != 0 && kept->term < verdict->term;
         if (kept->from == adapter->id) {
             is_in_term |= kept->term == verdict->term;
-            clues |= is_older && kept->type == RAFT_MESSAGE_APPEND ? RAFT_CLUE_LED_BEFORE : 0U;
+            if (is_older && kept->type == RAFT_MESSAGE_APPEND) {
+                clues |= RAFT_CLUE_LED_BEFORE;
+            }
         } else if (kept->type == RAFT_MESSAGE_SNAPSHOT && is_shown[i % RING]) {
             clues |= RAFT_CLUE_SNAPSHOT_IN_PROOF;
         } else if (kept->type == counted && is_in_term) {
-            old = is_older ? i : old;
-            clues |= is_copy(proofs, i) ? RAFT_CLUE_COPY : 0U;
-            clues |= is_election && !kept->is_granted ? RAFT_CLUE_REFUSAL : 0U;
+            if (is_older) {
+                old = i;
+            }
+            if (is_copy(proofs, i)) {
+                clues |= RAFT_CLUE_COPY;
+            }
+            if (is_election && !kept->is_granted) {
+                clues |= RAFT_CLUE_REFUSAL;
+            }
         }
     }
     if (old != 0 && (is_election || verdict->rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY)) {
@@ -357,7 +369,9 @@ static void quote(const char *line, char *text, size_t bytes)
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
     const char *from = text;
     while (*from != '\0') {
-        from += from[0] == '\\' && from[1] == '\\';
+        if (from[0] == '\\' && from[1] == '\\') {
+            from++;
+        }
         *text++ = *from++;
     }
     *text = '\0';

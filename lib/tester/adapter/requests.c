@@ -247,10 +247,14 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
         finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, 1});
         return;
     }
-    const char *bad = !is_sendable(command.key)        ? "key"
-                      : !is_sendable(command.expected) ? "expected value"
-                      : !is_sendable(command.value)    ? "value"
-                                                       : NULL;
+    const char *bad = NULL;
+    if (!is_sendable(command.key)) {
+        bad = "key";
+    } else if (!is_sendable(command.expected)) {
+        bad = "expected value";
+    } else if (!is_sendable(command.value)) {
+        bad = "value";
+    }
     if (bad != NULL) {
         raft_text_append(refusal, sizeof refusal,
                          "the %s is not UTF-8 or has a NUL byte, but the program gets it in JSON; "
@@ -356,7 +360,9 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
         break;
     case CODE_NOT_SUPPORTED:
     case CODE_MALFORMED:
-        text = text[0] != 0 ? text : what;
+        if (text[0] == 0) {
+            text = what;
+        }
         break;
     case CODE_NO_NODE:
     case CODE_UNAVAILABLE:

@@ -15,6 +15,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -185,7 +186,9 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
     bool is_vague = rows[field].kind == RAFT_JSON_BOOL && found >= 0 && is_only_similar(best) &&
                     !raft_program_matches("*grant* *suc*ess* accept*", keys->list[found].simple);
     for (uint32_t i = 0; is_vague && i < keys->count; i++) {
-        found = (int)i != found && keys->list[i].kind == RAFT_JSON_BOOL ? -1 : found;
+        if ((int)i != found && keys->list[i].kind == RAFT_JSON_BOOL) {
+            found = -1;
+        }
     }
     return found;
 }
@@ -330,7 +333,7 @@ void raft_program_keys_note_unread(const struct raft_program_keys *keys,
             !raft_program_matches("*id inreplyto *term* *time* *seq*", key->simple)) {
             int64_t number = raft_json_integer(key->object, key->name, 0);
             raft_index index = number < 0 ? 0 : (raft_index)number + (raft_index)shift;
-            message->claimed = index > message->claimed ? index : message->claimed;
+            message->claimed = MAX(message->claimed, index);
             message->has_commit |= strstr(key->simple, "commit") != NULL;
         }
     }

@@ -36,8 +36,12 @@ struct reader {
 static const struct raft_program_key *find_key(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = raft_program_keys_find(&reader->keys, field);
-    reader->message->missing |= key == NULL ? 1U << field : 0;
-    reader->message->unnamed |= key == NULL ? 1U << field : 0;
+    if (key == NULL) {
+        reader->message->missing |= 1U << field;
+    }
+    if (key == NULL) {
+        reader->message->unnamed |= 1U << field;
+    }
     return key;
 }
 
@@ -57,7 +61,9 @@ static int64_t read_number(struct reader *reader, enum raft_program_field field)
 static raft_term read_term(struct reader *reader, enum raft_program_field field)
 {
     int64_t number = read_number(reader, field);
-    reader->message->negative |= number == -1 ? 1U << field : 0;
+    if (number == -1) {
+        reader->message->negative |= 1U << field;
+    }
     return number < 0 ? 0 : (raft_term)number;
 }
 
@@ -74,7 +80,9 @@ static raft_index read_index(struct reader *reader, enum raft_program_field fiel
     int64_t number = read_number(reader, field);
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
     bool was_minus_one = raft_program_from_zero(reader->names, raft_program_field_name(field));
-    message->from_zero |= number == -1 && !was_minus_one ? may_show_base & 1U << field : 0;
+    if (number == -1 && !was_minus_one) {
+        message->from_zero |= may_show_base & 1U << field;
+    }
     bool may_be_length =
         field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_minus_one;
     if (may_be_length || raft_program_from_zero(reader->names, "unknown")) {
@@ -82,7 +90,10 @@ static raft_index read_index(struct reader *reader, enum raft_program_field fiel
         return 0;
     }
     is_shifted &= was_minus_one || field != RAFT_PROGRAM_LEADER_COMMIT;
-    return number < 0 ? 0 : (raft_index)number + (is_shifted ? 1 : 0);
+    if (number < 0) {
+        return 0;
+    }
+    return (raft_index)number + (is_shifted ? 1 : 0);
 }
 
 /* Writes the value of a key as program_fields names it: a string has no quotes. */
@@ -173,8 +184,10 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
             parts++;
         }
     }
-    return parts == 0 ? NULL
-                      : raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
+    if (parts == 0) {
+        return NULL;
+    }
+    return raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
 }
 
 /* Appends the command `text` to the payloads and frees it. An entry of term 0 or with an empty
@@ -184,7 +197,9 @@ static void add_payload(struct payloads *payloads, struct raft_entry *entry, cha
     size_t bytes =
         text == NULL || raft_program_matches("null \"\" {} \\[]", text) ? 0 : strlen(text);
     payloads->has_command |= bytes > 0;
-    bytes = entry->term == 0 ? 0 : bytes;
+    if (entry->term == 0) {
+        bytes = 0;
+    }
     payloads->text = raft_array_reserve(payloads->text, &payloads->room, payloads->bytes + bytes,
                                         sizeof *payloads->text);
     if (bytes > 0) {
@@ -214,14 +229,20 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
     entry->term = (raft_term)raft_json_integer_at(json, term_place, 0);
     for (size_t i = 0; i < raft_json_count(json) && term_place != SIZE_MAX; i++) {
         bool is_term = i < term_place && raft_json_integer_at(json, i, -1) == (int64_t)entry->term;
-        term_place = is_term ? i : term_place;
+        if (is_term) {
+            term_place = i;
+        }
         const struct raft_json *part = raft_json_at(json, i);
         bool is_better =
             command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
-        command = i != term_place && is_better ? part : command;
+        if (i != term_place && is_better) {
+            command = part;
+        }
         bool is_index = raft_json_integer_at(json, i, -1) == (int64_t)entry->index;
-        values += i != term_place && !is_index && raft_json_kind(part) != RAFT_JSON_BOOL &&
-                  raft_json_kind(part) != RAFT_JSON_NULL;
+        if (i != term_place && !is_index && raft_json_kind(part) != RAFT_JSON_BOOL &&
+            raft_json_kind(part) != RAFT_JSON_NULL) {
+            values++;
+        }
     }
     bool has_value = raft_json_kind(command) != RAFT_JSON_NULL;
     payloads->is_partial |= values > (has_value ? 1 : 0);
@@ -342,8 +363,12 @@ static void read_append(struct reader *reader)
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
         if (is_heartbeat || message->others[0] != '\0') {
             forget_prev(message); /* The receiver may skip the check of its log. */
-            message->missing |= is_heartbeat ? 0 : BIT(ENTRIES);
-            message->unnamed |= is_heartbeat ? 0 : BIT(ENTRIES);
+            if (!is_heartbeat) {
+                message->missing |= BIT(ENTRIES);
+            }
+            if (!is_heartbeat) {
+                message->unnamed |= BIT(ENTRIES);
+            }
         }
         message->others[0] = '\0'; /* The list was needed only for the test above. */
     } else if (key->kind != RAFT_JSON_ARRAY && key->kind != RAFT_JSON_NULL) {
@@ -408,7 +433,9 @@ static bool is_about_other_node(const struct raft_program_message *message,
         node = raft_json_string(body, "leader_id", raft_json_string(body, "leaderId", ""));
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY && message->reply_to < 0) {
         node = raft_json_string(body, "candidate_id", raft_json_string(body, "candidateId", ""));
-        node = strcmp(node, message->dest) == 0 ? "" : node;
+        if (strcmp(node, message->dest) == 0) {
+            node = "";
+        }
     }
     return raft_program_matches("n[1-9]*", node) && strcmp(node, message->src) != 0;
 }
@@ -423,14 +450,18 @@ void raft_program_find_meaning(struct raft_program_message *message,
         return;
     }
     raft_program_list_body(message, names, &reader.keys);
-    type = type == TYPE_UNKNOWN ? raft_program_find_type(message, &reader.keys) : type;
+    if (type == TYPE_UNKNOWN) {
+        type = raft_program_find_type(message, &reader.keys);
+    }
     message->has_term =
         type != TYPE_UNKNOWN || raft_program_keys_has(&reader.keys, RAFT_PROGRAM_TERM);
     if (type == TYPE_UNKNOWN || is_about_other_node(message, type)) {
         return;
     }
     bool is_reply = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
-    message->reply_to = is_reply ? message->reply_to : -1;
+    if (!is_reply) {
+        message->reply_to = -1;
+    }
     int64_t id = is_reply ? message->reply_to : message->id;
     *meaning = (struct raft_message){.from = message->from,
                                      .to = message->to,

@@ -61,9 +61,10 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
     }
     bool is_json =
         raft_json_parse(line.data, line.bytes, json, json_error, sizeof json_error) == RAFT_OK;
-    return is_json && raft_json_kind(*json) == RAFT_JSON_OBJECT
-               ? RAFT_OK
-               : refuse_line(why, why_bytes, line, is_json ? NULL : json_error);
+    if (is_json && raft_json_kind(*json) == RAFT_JSON_OBJECT) {
+        return RAFT_OK;
+    }
+    return refuse_line(why, why_bytes, line, is_json ? NULL : json_error);
 }
 
 /* Returns the number of a node, "n3"; 0 for all other names. */
@@ -79,7 +80,9 @@ int64_t raft_program_read_number(const struct raft_json *body, const char *key)
         char *text = raft_json_text(raft_json_get(body, key));
         char *end;
         number = strtoll(text, &end, 10);
-        number = strcmp(end, ".0") == 0 ? number : -1;
+        if (strcmp(end, ".0") != 0) {
+            number = -1;
+        }
         free(text);
     }
     return number < 0 ? -1 : number;
@@ -189,10 +192,14 @@ struct raft_message raft_program_shown(const struct raft_program_message *messag
     struct raft_message shown = message->meaning;
     uint32_t missing = message->missing;
     if (shown.type == RAFT_MESSAGE_VOTE) {
-        missing |= shown.vote.last_index != 0 ? message->negative : 0;
+        if (shown.vote.last_index != 0) {
+            missing |= message->negative;
+        }
         MARK(shown.vote.last_term, BIT(LAST_LOG_INDEX) | BIT(LAST_LOG_TERM));
     } else if (shown.type == RAFT_MESSAGE_APPEND) {
-        missing |= shown.append.prev_index != 0 ? message->negative : 0;
+        if (shown.append.prev_index != 0) {
+            missing |= message->negative;
+        }
         MARK(shown.append.prev_term, BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM));
         MARK(shown.append.commit, BIT(LEADER_COMMIT));
     } else if (shown.type == RAFT_MESSAGE_SNAPSHOT) {

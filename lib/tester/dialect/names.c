@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "base/words.h"
@@ -71,8 +72,10 @@ static enum raft_program_field find_nearest(const char *key, size_t *mistakes)
     *mistakes = SIZE_MAX;
     for (int i = 0; i < RAFT_PROGRAM_FIELD_COUNT; i++) {
         size_t count = raft_text_mistakes(key, raft_program_field_name((enum raft_program_field)i));
-        nearest = count < *mistakes ? (enum raft_program_field)i : nearest;
-        *mistakes = count < *mistakes ? count : *mistakes;
+        if (count < *mistakes) {
+            nearest = (enum raft_program_field)i;
+        }
+        *mistakes = MIN(*mistakes, count);
     }
     return nearest;
 }

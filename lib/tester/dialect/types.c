@@ -101,7 +101,9 @@ static enum raft_program_field find_type_by_keys(const struct listed_message *li
     static const char snap_request[] = "!*[Rr]es !*[Rr]esp* !*[Rr]eply !*[Aa]ck !*[Oo]k *[Ss]nap*";
     uint32_t found = 0;
     for (int i = RAFT_PROGRAM_TERM; i <= RAFT_PROGRAM_SUCCESS; i++) { /* includes the keys below */
-        found |= raft_program_keys_has(listed->keys, (enum raft_program_field)i) ? 1U << i : 0;
+        if (raft_program_keys_has(listed->keys, (enum raft_program_field)i)) {
+            found |= 1U << i;
+        }
     }
     found &= append_keys | BIT(SUCCESS) | BIT(VOTE_GRANTED); /* The last two show a reply. */
     const char *type = listed->message->type;

@@ -47,7 +47,9 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
         struct raft_program_request *request =
             &peer->received.list[(count - i) % RAFT_PROGRAM_REQUESTS];
         bool is_better = found == NULL || (!request->is_answered && has_index);
-        found = is_better && is_reply_to(message, request) ? request : found;
+        if (is_better && is_reply_to(message, request)) {
+            found = request;
+        }
     }
     if (found != NULL) {
         found->is_answered = true;
@@ -171,7 +173,9 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {
         struct raft_message shown = raft_program_shown(common);
-        shown.term = shown.term != 0 ? shown.term : facts->term; /* A read has no term. */
+        if (shown.term == 0) {
+            shown.term = facts->term; /* A read has no term. */
+        }
         NOTIFY(facts, message, is_sent, &shown);
     }
 }

@@ -231,7 +231,9 @@ void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes)
         flow->emit(flow->context, (struct raft_span){flow->input.data, flow->input.bytes}, NULL,
                    none);
     }
-    flow->input.bytes = flow->is_plain ? 0 : flow->input.bytes;
+    if (flow->is_plain) {
+        flow->input.bytes = 0;
+    }
 }
 
 void raft_etcd_flow_read(struct raft_etcd_flow *flow, struct raft_span bytes)

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -429,13 +430,15 @@ static void measure_timing(void *context, bool outgoing, const struct raft_messa
     raft_time silence = now - node->heard;
     if (outgoing && message->type == RAFT_MESSAGE_VOTE && silence >= BURST_US) {
         bool is_shortest = report->silences++ == 0 || silence < report->silence_min;
-        report->silence_min = is_shortest ? silence : report->silence_min;
-        report->silence_max = silence > report->silence_max ? silence : report->silence_max;
+        if (is_shortest) {
+            report->silence_min = silence;
+        }
+        report->silence_max = MAX(report->silence_max, silence);
     }
     raft_id first_peer = node->adapter.id == 1 ? 2 : 1; /* Heartbeats are measured on one link. */
     if (outgoing && message->type == RAFT_MESSAGE_APPEND && message->to == first_peer) {
         raft_time gap = node->led == message->term ? now - node->appended : 0;
-        report->heartbeat = gap > report->heartbeat ? gap : report->heartbeat;
+        report->heartbeat = MAX(report->heartbeat, gap);
         node->appended = now;
         node->led = message->term;
     }

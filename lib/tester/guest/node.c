@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/hash.h"
@@ -107,7 +108,9 @@ static void read_output(struct raft_guest_node *node)
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
         if (output.is_stderr) {
             bool fits = used + output.line.bytes + 2 <= sizeof guest->errors;
-            used = fits ? used : 0; /* Newer lines replace the older ones. */
+            if (!fits) {
+                used = 0; /* Newer lines replace the older ones. */
+            }
             (void)snprintf(guest->errors + used, sizeof guest->errors - used, "%s\n",
                            (const char *)output.line.data);
             used += strlen(guest->errors + used);
@@ -271,7 +274,7 @@ static void destroy(struct raft_node *base)
 static void advance(struct raft_node *base, raft_time now)
 {
     struct raft_adapter *adapter = &as_guest_node(base)->adapter;
-    adapter->now = now > adapter->now ? now : adapter->now;
+    adapter->now = MAX(adapter->now, now);
 }
 
 static raft_time find_timer(const struct raft_node *base)

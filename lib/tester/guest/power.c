@@ -22,7 +22,9 @@ void raft_guest_cut_power(void *context, raft_id id)
         return;
     }
     raft_virtual_cut(guest->cluster, id - 1, &loss);
-    guest->report.cuts += loss.is_blind ? 0 : 1;
+    if (!loss.is_blind) {
+        guest->report.cuts++;
+    }
     if (loss.text[0] != 0) {
         raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", loss.text);
     }

@@ -164,7 +164,9 @@ static size_t on_header_line(char *line, size_t item_bytes, size_t bytes, void *
 static void add_header(struct ask *ask, const char *line)
 {
     for (const struct curl_slist *at = ask->headers; line != NULL && at != NULL; at = at->next) {
-        line = strncasecmp(at->data, line, strcspn(line, ":") + 1) != 0 ? line : NULL;
+        if (strncasecmp(at->data, line, strcspn(line, ":") + 1) == 0) {
+            line = NULL;
+        }
     }
     if (line != NULL) {
         ask->headers = curl_slist_append(ask->headers, line);
@@ -360,7 +362,9 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
         size_t left = ask->request.body.bytes - ask->sent;
         ssize_t written =
             left > 0 ? send(ask->stream, ask->body + ask->sent, left, MSG_NOSIGNAL) : 0;
-        ask->sent += written > 0 ? (size_t)written : 0;
+        if (written > 0) {
+            ask->sent += (size_t)written;
+        }
         set_events(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
     }
     size_t before = ask->answer.text.bytes.bytes;
@@ -397,7 +401,9 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
     raft_file_close(&ask->stream);
     raft_program_end(&ask->program);
     ask->request.done(ask->request.context, &ask->answer);
-    probe->failed_ms = ask->answer.failure != NULL ? raft_clock_ms() : probe->failed_ms;
+    if (ask->answer.failure != NULL) {
+        probe->failed_ms = raft_clock_ms();
+    }
     raft_json_free(&ask->answer.text.json);
     curl_slist_free_all(ask->headers);
     free(ask->body);

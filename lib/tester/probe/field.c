@@ -109,7 +109,9 @@ static int count_step(pcre2_callout_block *block, void *context)
         return 0;
     }
     uint64_t now = raft_clock_read(CLOCK_THREAD_CPUTIME_ID);
-    search->end_ns = search->end_ns != 0 ? search->end_ns : now + SEARCH_NS;
+    if (search->end_ns == 0) {
+        search->end_ns = now + SEARCH_NS;
+    }
     return now < search->end_ns ? 0 : PCRE2_ERROR_CALLOUT;
 }
 

@@ -75,7 +75,9 @@ static bool read_role(const struct raft_recipe *recipe, const char *word, enum r
     }
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         size_t length = strlen(prefixes[i]);
-        word += strncasecmp(word, prefixes[i], length) == 0 ? length : 0;
+        if (strncasecmp(word, prefixes[i], length) == 0) {
+            word += length;
+        }
     }
     for (enum raft_role at = RAFT_ROLE_FOLLOWER; at <= RAFT_ROLE_LEADER; at++) {
         if (strcasecmp(word, raft_role_name(at)) == 0) {
@@ -265,7 +267,9 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     struct raft_probe_source next = *source;
     bool is_line = recipe->probes[index].source == RAFT_RECIPE_FILE;
     uint32_t found = read_values(recipe, &next, text, is_line);
-    found |= read_voters(reading, &next, text, is_line) ? BIT(VOTERS) : 0;
+    if (read_voters(reading, &next, text, is_line)) {
+        found |= BIT(VOTERS);
+    }
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;
@@ -331,7 +335,9 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
         struct raft_probe_field *const *fields = reading->sources[i].rules.fields;
         /* For the term, the first probe with a role wins over earlier probes. */
         bool wins = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != NULL && !has_role;
-        found = fields[rule] != NULL && (wins || found == NO_PROBE) ? i : found;
+        if (fields[rule] != NULL && (wins || found == NO_PROBE)) {
+            found = i;
+        }
         has_role |= fields[RAFT_RECIPE_ROLE] != NULL;
     }
     return found;
@@ -442,9 +448,13 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
                     (is_paired || is_term_loose || core->role == RAFT_ROLE_FOLLOWER);
     bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
     bool has_applied = find_number(reading, RAFT_RECIPE_APPLIED, &status->applied);
-    core->term = has_term ? core->term : 0;
+    if (!has_term) {
+        core->term = 0;
+    }
     known |= (has_term ? RAFT_KNOWN_TERM : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
              (has_applied ? RAFT_KNOWN_APPLIED : 0U);
     status->unknown = RAFT_KNOWN_ALL & ~known;
-    status->unknown |= is_term_loose && has_term ? RAFT_SHM_LOOSE_TERM : 0;
+    if (is_term_loose && has_term) {
+        status->unknown |= RAFT_SHM_LOOSE_TERM;
+    }
 }

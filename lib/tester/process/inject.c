@@ -119,7 +119,9 @@ static bool redirect_all(const struct raft_tracee *thread, const struct raft_ins
     for (const Elf64_Sym *symbol = symbols.first;
          is_redirected && (const char *)(symbol + 1) <= symbols.names; symbol++) {
         const char *name = symbols.names + symbol->st_name;
-        name += strncmp(name, "__vdso_", 7) == 0 ? 7 : 0;
+        if (strncmp(name, "__vdso_", 7) == 0) {
+            name += 7;
+        }
         if (strcmp(name, "clock_gettime") == 0) {
             *kernel = thread->vdso + symbol->st_value;
             is_redirected = redirect(thread, &symbols, symbol, code->clock_gettime);

@@ -110,7 +110,9 @@ static const char *find_refusal(void)
 static void *run_job(void *context)
 {
     struct job *job = context;
-    job->refusal = job->refusal != NULL ? job->refusal : find_refusal();
+    if (job->refusal == NULL) {
+        job->refusal = find_refusal();
+    }
     if (job->refusal == NULL && (job->calls = set_filter()) < 0) {
         job->refusal = errno == EBUSY ? "another program already watches the system calls here"
                                       : "they need seccomp filters, on x86-64 or arm64";

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 
 #include "base/clock.h"
@@ -62,7 +63,9 @@ static struct itimerspec convert(const struct raft_timer_fd *timer, const struct
         interval =
             (uint64_t)(((raft_inside_wide)interval * REAL_SPEED + clock->rate / 2) / clock->rate);
     }
-    left = left > 0 ? left : 1; /* The value 0 would turn the timer off. */
+    if (left <= 0) {
+        left = 1; /* The value 0 would turn the timer off. */
+    }
     return (struct itimerspec){.it_value = timespec_of(origin + left),
                                .it_interval = timespec_of(interval)};
 }
@@ -73,7 +76,9 @@ struct itimerspec raft_timers_set(struct raft_timer_fds *timers, const struct ra
     /* Uses the place of the same timer, else the first free one. */
     struct raft_timer_fd *place = &timers->all[0]; /* replaced if the table is full */
     for (int i = RAFT_TIMERS_MAX - 1; i >= 0; i--) {
-        place = timers->all[i].pid == 0 ? &timers->all[i] : place;
+        if (timers->all[i].pid == 0) {
+            place = &timers->all[i];
+        }
         if (timers->all[i].pid == timer->pid && timers->all[i].fd == timer->fd) {
             place = &timers->all[i];
             break;
@@ -86,7 +91,9 @@ struct itimerspec raft_timers_set(struct raft_timer_fds *timers, const struct ra
 void raft_timers_forget(struct raft_timer_fds *timers, pid_t pid)
 {
     for (int i = 0; i < RAFT_TIMERS_MAX; i++) {
-        timers->all[i].pid = timers->all[i].pid == pid ? 0 : timers->all[i].pid;
+        if (timers->all[i].pid == pid) {
+            timers->all[i].pid = 0;
+        }
     }
 }
 
@@ -169,7 +176,7 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
         timer->pid = 0; /* frees its place */
         return;
     }
-    timer->next = timer->next > earliest ? timer->next : earliest;
+    timer->next = MAX(timer->next, earliest);
     struct itimerspec value = convert(timer, clock, -1); /* relative */
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);

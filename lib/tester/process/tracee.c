@@ -106,7 +106,9 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
     if (thread->must_stop) { /* Any other stop has cancelled the request, so it is repeated. */
         ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
     }
-    how = how == PTRACE_CONT && thread->is_watched ? PTRACE_SYSCALL : how;
+    if (how == PTRACE_CONT && thread->is_watched) {
+        how = PTRACE_SYSCALL;
+    }
     ptrace((enum __ptrace_request)how, thread->tid, NULL, signal);
 }
 

@@ -20,6 +20,7 @@
 #include <netinet/tcp.h>
 #include <netinet/udp.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -101,7 +102,9 @@ static struct raft_shm_port ensure_port(const struct raft_relay_call *call, stru
     if (own.port != 0) {
         return own;
     }
-    own.ip = raft_relay_is_any(&own) ? ip : own.ip;
+    if (raft_relay_is_any(&own)) {
+        own.ip = ip;
+    }
     setsockopt(call->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){0}, sizeof(int));
     raft_relay_bind(call->fd, &own); /* After an error the call fails too. */
     return raft_relay_own_port(call->fd, own.protocol);
@@ -238,12 +241,15 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
                               target.node);
         }
         int failed = raft_relay_send_datagram(call->relay, call->fd, &call->port, &message);
-        bytes = failed != 0 ? failed : bytes;
+        if (failed != 0) {
+            bytes = failed;
+        }
     } else {
         message.msg_name = call->name.bytes > 0 ? &call->name.any : NULL;
         message.msg_namelen = call->name.bytes;
-        bytes =
-            sendmsg(call->fd, &message, more | MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : bytes;
+        if (sendmsg(call->fd, &message, more | MSG_DONTWAIT | MSG_NOSIGNAL) < 0) {
+            bytes = -errno;
+        }
     }
     if (call->made.number != SYS_sendmmsg || bytes < 0) {
         return bytes;
@@ -291,7 +297,7 @@ static bool read_address(struct raft_relay_call *call)
         bytes = (uint32_t)arguments[at + 1];
         call->message.msg_iovlen = 1;
     }
-    bytes = bytes < sizeof call->name.path ? bytes : sizeof call->name.path;
+    bytes = MIN(bytes, sizeof call->name.path);
     call->name.bytes = address != 0 ? bytes : 0;
     return raft_sockets_read(&call->made, address, &call->name.path, call->name.bytes);
 }

@@ -88,7 +88,9 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
     struct raft_relay_datagram **end = &relay->datagrams;
     uint32_t count = 0;
     for (; *end != NULL; end = &(*end)->next) {
-        count += (*end)->to.slot == to->slot;
+        if ((*end)->to.slot == to->slot) {
+            count++;
+        }
     }
     int copy = count < WAITING_MAX ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (copy < 0) {

@@ -76,7 +76,9 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
     const struct raft_relay_name name = raft_relay_make_name(fd, to);
     int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
     /* On this machine a refusal has arrived when connect() returns. */
-    error = error == EINPROGRESS ? raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR) : error;
+    if (error == EINPROGRESS) {
+        error = raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR);
+    }
     if (error != 0) {
         close(fd);
     }

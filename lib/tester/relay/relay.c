@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/timerfd.h>
 
 #include "base/assert.h"
@@ -184,7 +185,7 @@ bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, r
 
 void raft_relay_wake_in(struct raft_relay *relay, uint64_t ns)
 {
-    relay->wake_ns = ns < relay->wake_ns ? ns : relay->wake_ns;
+    relay->wake_ns = MIN(relay->wake_ns, ns);
 }
 
 void raft_relay_give(struct raft_relay *relay, struct raft_gate_input *input, raft_id peer)

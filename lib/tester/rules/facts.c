@@ -131,7 +131,9 @@ static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote,
     if (is_new) {
         *promised = (struct raft_program_promise){.term = term};
     }
-    promised->vote = vote != 0 ? vote : promised->vote;
+    if (vote != 0) {
+        promised->vote = vote;
+    }
     promised->last = MAX(promised->last, acked);
     NOTIFY(facts, promise, promised->term, promised->vote, promised->last);
 }
@@ -207,7 +209,9 @@ static void on_vote_request(struct raft_facts *facts, const struct raft_program_
 /* Notes that the program leads its term. vote: its id if it has voted for itself, else 0. */
 static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiver)
 {
-    facts->vote = vote != 0 ? vote : facts->vote;
+    if (vote != 0) {
+        facts->vote = vote;
+    }
     facts->votes |= raft_facts_bit(facts, facts->options.self);
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     bool is_count_unknown =
@@ -259,7 +263,9 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     }
     /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
     note_promise(facts, meaning->term, vote, 0);
-    peer->refused = append->prev_index < peer->refused ? 0 : peer->refused; /* sent again */
+    if (append->prev_index < peer->refused) {
+        peer->refused = 0; /* sent again */
+    }
     raft_rules_judge_append(facts, message, is_new_leader);
     /* A new leader shows a lower commit index than we have concluded. */
     facts->is_commit_doubted |= is_new_leader && append->commit < facts->commit;
@@ -285,7 +291,9 @@ static void on_vote_reply(struct raft_facts *facts, const struct raft_program_me
             return;
         }
         raft_facts_raise_term(facts, term, RAFT_ROLE_FOLLOWER);
-        facts->vote = term == facts->term ? meaning->to : facts->vote;
+        if (term == facts->term) {
+            facts->vote = meaning->to;
+        }
         facts->vote_term = MAX(facts->vote_term, term);
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_GRANTED, meaning->to, term, 0);
         if (request->unread_hash == 0) { /* Else it may be a pre-vote. */
@@ -359,7 +367,9 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
                          facts->options.self, facts->term, term);
     }
     /* It may still win its election, with votes that are not counted and with another log. */
-    rules->unread_term = rules->campaign > term ? rules->campaign : rules->unread_term;
+    if (rules->campaign > term) {
+        rules->unread_term = rules->campaign;
+    }
     rules->campaign_last = 0;
     facts->shown_last = MIN(facts->shown_last, term);
     set_term(facts, term, RAFT_ROLE_FOLLOWER);

@@ -9,6 +9,8 @@
  * - assumed_last: the end that a restarted program had promised; 0 once it has shown its real end.
  * - is_commit_doubted: facts->commit is contradicted or may have risen, so it is shown as unknown.
  */
+#include <sys/param.h>
+
 #include "base/hash.h"
 #include "rules/facts_state.h"
 
@@ -20,7 +22,7 @@ static void append(struct raft_facts *facts, const struct raft_entry *entry)
 
 /* Removes the entries from `first` on, because an entry of `term` replaces the one at `first`. The
  * rules judge whether that is allowed. */
-static void truncate(struct raft_facts *facts, raft_index first, raft_term term)
+static void truncate_log(struct raft_facts *facts, raft_index first, raft_term term)
 {
     raft_index last = raft_program_log_last(&facts->log);
     raft_rules_judge_replace(facts, first, term);
@@ -73,7 +75,9 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
 {
     struct raft_program_log *log = &facts->log;
     /* A claim is settled once the entries reach it. */
-    facts->claimed_last = prev.index + count < facts->claimed_last ? facts->claimed_last : 0;
+    if (prev.index + count >= facts->claimed_last) {
+        facts->claimed_last = 0;
+    }
     ensure_entry(facts, prev);
     for (uint32_t i = 0; i < count; i++) {
         raft_term term;
@@ -84,7 +88,7 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
             ensure_entry(facts, (struct raft_last){entry->index, entry->term});
         } else if (entry->index > log->base &&
                    (!raft_program_log_term(log, entry->index, &term) || term != entry->term)) {
-            truncate(facts, entry->index, entry->term);
+            truncate_log(facts, entry->index, entry->term);
             append(facts, entry);
         }
     }
@@ -131,12 +135,14 @@ void raft_facts_note_carried(struct raft_facts *facts, const struct raft_append 
     if (last == prev || last <= facts->carried.gapless) {
         return;
     }
-    facts->carried.last = last > facts->carried.last ? last : facts->carried.last;
+    facts->carried.last = MAX(facts->carried.last, last);
     bool has_gap = prev > facts->carried.gapless && prev > raft_program_log_last(&facts->log) &&
                    append->prev_term != 0;
     if (has_gap) { /* The program may keep these entries until the gap is filled. */
         bool is_lowest = facts->carried.gap_end == 0 || prev < facts->carried.gap_end;
-        facts->carried.gap_end = is_lowest ? prev : facts->carried.gap_end;
+        if (is_lowest) {
+            facts->carried.gap_end = prev;
+        }
     } else if (last >= facts->carried.gap_end) {
         facts->carried.gapless = facts->carried.last;
         facts->carried.gap_end = 0;
@@ -201,7 +207,7 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
         facts->is_commit_doubted = true;
         return;
     }
-    commit = commit < last ? commit : last;
+    commit = MIN(commit, last);
     /* The doubt ends if the new commit index reaches the former one. It begins if the log ends
      * below the former one. */
     facts->is_commit_doubted = commit < former && (facts->is_commit_doubted || last < former);
@@ -233,7 +239,9 @@ struct raft_program_message *raft_facts_as_append(struct raft_program_message *m
     copy->meaning.append = (struct raft_append){
         .prev_index = snapshot->index, .prev_term = snapshot->term, .commit = snapshot->index};
     bool is_incomplete = message->missing != 0; /* Then it shows nothing about the log. */
-    copy->missing |= is_incomplete ? RAFT_PROGRAM_BIT(PREV_LOG_INDEX) : 0;
+    if (is_incomplete) {
+        copy->missing |= RAFT_PROGRAM_BIT(PREV_LOG_INDEX);
+    }
     copy->missing |= RAFT_PROGRAM_BIT(LEADER_COMMIT); /* Only a lower bound is known. */
     return copy;
 }

@@ -19,7 +19,9 @@ enum { OPEN_BYTES_MAX = 32 << 20 };
  * reply, the program counts as a follower of the sender. facts->following is its substate. */
 static void follow_without_reply(struct raft_facts *facts, const struct raft_message *meaning)
 {
-    facts->following = facts->leader == 0 ? RAFT_SUBSTATE_JOINED : facts->following;
+    if (facts->leader == 0) {
+        facts->following = RAFT_SUBSTATE_JOINED;
+    }
     facts->may_campaign = false;
     facts->leader = meaning->from;
     raft_facts_report_leader(facts);
@@ -120,7 +122,9 @@ static void receive_append_reply(struct raft_facts *facts,
     } else if (meaning->term <= facts->term && reply->index > peer->match) {
         peer->next = reply->index;
         bool had_entries = request->last.index > reply->index;
-        peer->refused = had_entries ? request->last.index : peer->refused;
+        if (had_entries) {
+            peer->refused = request->last.index;
+        }
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
     }
     claimed = MAX(claimed, message->claimed); /* the highest number in a field that was not read */
@@ -143,7 +147,9 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     if (meaning->type == 0) { /* It is not understood as a message of Raft. */
         bool answers_append =
             raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
-        peer->heard = answers_append ? now : peer->heard;
+        if (answers_append) {
+            peer->heard = now;
+        }
         raft_program_requests_note_unknown(&peer->received, message);
         raft_rules_note_unknown(facts, message, &peer->sent);
         return;
@@ -163,7 +169,9 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     const struct raft_program_request *request = raft_program_requests_find(&peer->sent, message);
     /* A node of a later term does not follow this one. */
     bool is_follower = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term <= facts->term;
-    peer->heard = is_follower ? now : peer->heard;
+    if (is_follower) {
+        peer->heard = now;
+    }
     raft_facts_complete_reply(facts, message, request);
     raft_rules_received(facts, message, request);
     const struct raft_message shown = raft_program_shown(message);

@@ -42,7 +42,9 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
      * a leader that has asked for votes and has received no append (appends_seq 0). */
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
                        facts->rules.asked != 0 && facts->rules.appends_seq == 0;
-    facts->known |= request != NULL || meaning->term != 0 || leads_first ? state_fields : 0;
+    if (request != NULL || meaning->term != 0 || leads_first) {
+        facts->known |= state_fields;
+    }
     return true;
 }
 
@@ -70,8 +72,9 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
         is_accepted ? request->last.index > request->prev.index : message->has_entries;
     if (raft_facts_has_prev(missing)) {
         facts->known |= RAFT_KNOWN_LOG;
-        facts->known |=
-            raft_facts_lacks(missing, RAFT_PROGRAM_LEADER_COMMIT) ? 0 : RAFT_KNOWN_COMMIT;
+        if (!raft_facts_lacks(missing, RAFT_PROGRAM_LEADER_COMMIT)) {
+            facts->known |= RAFT_KNOWN_COMMIT;
+        }
     } else if (has_entries || raft_facts_lacks(missing, RAFT_PROGRAM_ENTRIES)) {
         /* The log may have grown. */
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
@@ -144,12 +147,18 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     if (knows_log && !rules->has_unread_replication) {
         unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
     }
-    unknown |= knows_log ? 0 : RAFT_KNOWN_LOG;
-    unknown |= facts->is_commit_doubted || facts->commit > last ? RAFT_KNOWN_COMMIT : 0;
+    if (!knows_log) {
+        unknown |= RAFT_KNOWN_LOG;
+    }
+    if (facts->is_commit_doubted || facts->commit > last) {
+        unknown |= RAFT_KNOWN_COMMIT;
+    }
     /* An earlier process may have given a vote, and this one may have kept or lost it. */
     bool is_earlier_term = facts->term == rules->restart_term || facts->term_seq == UINT64_MAX;
     bool may_have_voted = facts->term != facts->vote_term && is_earlier_term;
-    unknown |= rules->has_unread_votes || may_have_voted ? RAFT_KNOWN_VOTE : 0;
+    if (rules->has_unread_votes || may_have_voted) {
+        unknown |= RAFT_KNOWN_VOTE;
+    }
     /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
     if (rules->has_unread_replication && !has_appends) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;

@@ -17,6 +17,7 @@
  * "from_zero=prev_log_index". That text and the result of step 4 are the "lesson" for the caller.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "dialect/keys.h"
@@ -134,8 +135,12 @@ static void report_unread(struct raft_facts *facts, const struct raft_program_me
         bool has_votes = has_seen(facts, RAFT_MESSAGE_VOTE) || facts->promised.vote != 0;
         lesson->hides_leader = true;
         lesson->unread = has_appends ? BIT(APPEND_ENTRIES_REPLY) : BIT(APPEND_ENTRIES);
-        lesson->unread |= has_votes ? 0 : BIT(REQUEST_VOTE);
-        lesson->unread = message->unnamed != 0 ? message->unnamed : lesson->unread;
+        if (!has_votes) {
+            lesson->unread |= BIT(REQUEST_VOTE);
+        }
+        if (message->unnamed != 0) {
+            lesson->unread = message->unnamed;
+        }
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found:", message->type);
         list_fields(lesson->unread, "", lesson->text, sizeof lesson->text);
@@ -266,7 +271,7 @@ static void note_answered(struct raft_program_accepted *accepted, raft_term repl
 {
     raft_term term = request != NULL && request->term > reply_term ? request->term : reply_term;
     if (!is_yes) {
-        accepted->term = term > accepted->term ? term : accepted->term;
+        accepted->term = MAX(accepted->term, term);
         accepted->prev = 0;
     } else if (request != NULL &&
                (term > accepted->term ||

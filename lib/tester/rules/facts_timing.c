@@ -23,7 +23,13 @@ static raft_time find_median(const raft_time samples[3])
 {
     raft_time low = samples[0] < samples[1] ? samples[0] : samples[1];
     raft_time high = samples[0] < samples[1] ? samples[1] : samples[0];
-    return samples[2] < low ? low : samples[2] > high ? high : samples[2];
+    if (samples[2] < low) {
+        return low;
+    }
+    if (samples[2] > high) {
+        return high;
+    }
+    return samples[2];
 }
 
 void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_message *message)

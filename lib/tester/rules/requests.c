@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 
@@ -47,7 +48,7 @@ static void check_reused_id(struct raft_program_requests *requests,
             continue;
         }
         if (is_duplicate(request, other)) {
-            request->seq = other->seq < request->seq ? other->seq : request->seq;
+            request->seq = MIN(request->seq, other->seq);
         } else {
             request->is_unsure = true;
             other->is_unsure = true;
@@ -163,7 +164,9 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         if (request->is_unsure || (found != NULL && found->is_pre != request->is_pre)) {
             return NULL;
         }
-        found = found != NULL ? found : request;
+        if (found == NULL) {
+            found = request;
+        }
     }
     return found;
 }

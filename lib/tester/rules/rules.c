@@ -22,6 +22,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "rules/facts_state.h"
 
@@ -103,7 +104,9 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
         bool is_same_process = first->process == vote.process;
         struct raft_program_verdict *verdict =
             VERDICT(VOTE_KEPT, vote.term, {first->candidate, first->id}, {vote.candidate, vote.id});
-        verdict->rule = is_same_process ? RAFT_PROGRAM_RULE_ONE_VOTE : verdict->rule;
+        if (is_same_process) {
+            verdict->rule = RAFT_PROGRAM_RULE_ONE_VOTE;
+        }
         raft_rules_report(facts, verdict,
                           is_same_process
                               ? "n%u voted twice in term %llu: %s and %s"
@@ -208,7 +211,7 @@ void raft_rules_note_leader(struct raft_facts *facts, struct raft_program_peer *
                             raft_term term)
 {
     struct raft_program_promise *promised = &facts->promised;
-    peer->led = term > peer->led ? term : peer->led;
+    peer->led = MAX(peer->led, term);
     if (promised->term == term && promised->vote != 0 && promised->vote != peer->id &&
         promised->vote != facts->options.self) {
         promised->vote = 0;
@@ -255,7 +258,9 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
     }
     struct raft_program_verdict *verdict =
         VERDICT(LOG_KEPT, had->term, {had->leader, had->id}, {from, id}, {had->leader, shorter});
-    verdict->rule = is_same_process ? RAFT_PROGRAM_RULE_LOG_CUT : verdict->rule;
+    if (is_same_process) {
+        verdict->rule = RAFT_PROGRAM_RULE_LOG_CUT;
+    }
     raft_rules_report(
         facts, verdict,
         "n%u %s entry %llu, or reports its log wrongly: it %s the entry%s, but %s%s%s",
@@ -279,7 +284,7 @@ static void note_campaign(struct raft_program_rules *rules, raft_term term,
     bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
     /* The program may count the end of its log one higher. */
     raft_index certain_last = claimed_last - (claimed_last > 0 && !still_has_entry ? 1 : 0);
-    certain_last = certain_last < had->last.index ? certain_last : had->last.index;
+    certain_last = MIN(certain_last, had->last.index);
     /* After a pre-vote, a leader of an older term may still shorten the log. */
     if (meaning->term > rules->campaign || (rules->campaign > term && meaning->term > term) ||
         (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {

@@ -60,7 +60,9 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
         return;
     }
     higher->refused &= ~bit;
-    higher->late = higher->late == 0 ? facts->now : higher->late;
+    if (higher->late == 0) {
+        higher->late = facts->now;
+    }
     higher->repeats++;
     if (higher->repeats >= LATE_APPENDS_MIN && facts->now >= higher->late + timeout / 2) {
         char source[64];
@@ -190,7 +192,9 @@ static raft_index find_majority_index(const struct raft_facts *facts)
     for (uint32_t i = 0; i < members; i++) {
         uint32_t count = 1; /* the leader; its own place in peers has acked 0 */
         for (uint32_t k = 0; k < members; k++) {
-            count += facts->peers[k].acked >= facts->peers[i].acked ? 1 : 0;
+            if (facts->peers[k].acked >= facts->peers[i].acked) {
+                count++;
+            }
         }
         if (count > count_voters(facts) / 2 && facts->peers[i].acked > best) {
             best = facts->peers[i].acked;
@@ -220,8 +224,12 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     uint64_t refusers = 0; /* bit i = member i has refused that entry */
     for (uint32_t i = 0; i < facts->options.config.count; i++) {
         const struct raft_program_peer *peer = &facts->peers[i];
-        copies += peer->acked >= commit ? 1 : 0;
-        refusers |= peer->refused >= commit && peer->refused > peer->acked ? UINT64_C(1) << i : 0;
+        if (peer->acked >= commit) {
+            copies++;
+        }
+        if (peer->refused >= commit && peer->refused > peer->acked) {
+            refusers |= UINT64_C(1) << i;
+        }
     }
     bool may_miss_acks =
         rules->has_unread_replication || !rules->has_acks || rules->resumed_term == facts->term;

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -117,7 +118,7 @@ static struct usage read_usage(void)
         usage.written += read_field(children[id], "io", "write_bytes:");
         usage.memory += 1024 * read_field(children[id], "status", "RssAnon:");
         uint64_t term = atomic_load(&growth->nodes[id].term);
-        usage.terms = term > usage.terms ? term : usage.terms;
+        usage.terms = MAX(usage.terms, term);
     }
     return usage;
 }
@@ -129,7 +130,9 @@ static void wait_for(const _Atomic uint64_t *number, uint64_t value)
     uint64_t moved = now_us();
     for (uint64_t at = atomic_load(number); at < value; at = atomic_load(number)) {
         (void)poll(NULL, 0, POLL_MS);
-        moved = at != last ? now_us() : moved;
+        if (at != last) {
+            moved = now_us();
+        }
         last = at;
         if (now_us() - moved > STALLED_MS * UINT64_C(1000)) {
             fail("the cluster does not answer");
@@ -142,7 +145,7 @@ static double find_longest_ms(void)
     uint64_t longest = 0;
     for (uint32_t id = 1; id <= GROWTH_NODES; id++) {
         uint64_t turn = atomic_load(&growth->nodes[id].turn_us);
-        longest = turn > longest ? turn : longest;
+        longest = MAX(longest, turn);
     }
     return (double)longest / 1000;
 }

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -145,7 +146,7 @@ static uint64_t find_largest_kib(const struct contest *contest)
     uint64_t largest = 0;
     for (uint32_t id = 1; id <= contest->nodes; id++) {
         uint64_t kib = read_memory_kib(children[id]);
-        largest = kib > largest ? kib : largest;
+        largest = MAX(largest, kib);
     }
     return largest;
 }

@@ -75,7 +75,9 @@ static struct file make_file(const char *directory)
 
 static void write_part(struct file *file, const char *bytes, size_t count)
 {
-    file->end = file->end + (off_t)count > FILE_BYTES ? 0 : file->end;
+    if (file->end + (off_t)count > FILE_BYTES) {
+        file->end = 0;
+    }
     if (pwrite(file->fd, bytes, count, file->end) != (ssize_t)count) {
         _exit(1);
     }

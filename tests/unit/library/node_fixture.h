@@ -29,7 +29,9 @@ static inline struct raft_node_options choose_node_options(uint32_t voters,
 static inline struct raft_node *make_node(const struct raft_node_options *options,
                                           struct raft_node_ports ports, struct raft_app **app)
 {
-    *app = *app != NULL ? *app : raft_app_kv_create();
+    if (*app == NULL) {
+        *app = raft_app_kv_create();
+    }
     ports.app = *app;
     ports.serializer = raft_serializer_msgpack();
     return raft_node_create(options, &ports);

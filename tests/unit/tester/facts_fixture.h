@@ -143,7 +143,9 @@ static inline void program_pass(struct program *p, raft_id from, raft_id to, con
     int bytes = snprintf(line, sizeof line, "{'src': 'n%u', 'dest': 'n%u', 'body': {%s}}\n", from,
                          to, body);
     for (char *at = line; *at != '\0'; at++) {
-        *at = *at == '\'' ? '"' : *at;
+        if (*at == '\'') {
+            *at = '"';
+        }
     }
     assert_int_equal(raft_program_read(line, (size_t)bytes, &p->names, &message, why, sizeof why),
                      RAFT_OK);

@@ -4,6 +4,7 @@
  * takes over the cluster's ids and first members from them.
  */
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cluster/export/export.h"
@@ -125,7 +126,7 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->stores = former.stores;
     spec->seed = former.seed;
     spec->founded = former.founded;
-    spec->next_id = spec->next_id > former.next_id ? spec->next_id : former.next_id;
+    spec->next_id = MAX(spec->next_id, former.next_id);
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
     /* It stays "all" if a node has joined later, even if that node has left again. */

@@ -35,7 +35,9 @@ static bool count_nodes(const struct raft_spec *spec, struct names *names)
         if (node->member == RAFT_SPEC_GONE) {
             continue;
         }
-        names->first = names->count == 0 ? node->id : names->first;
+        if (names->count == 0) {
+            names->first = node->id;
+        }
         if (node->id != names->first + names->count) {
             return false;
         }

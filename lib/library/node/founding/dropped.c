@@ -104,8 +104,9 @@ struct raft_message raft_node_dropped_filter(const struct raft_native *node,
     if (message.type == RAFT_MESSAGE_VOTE_REPLY && message.vote_reply.granted &&
         !may_count_vote(node, packet)) {
         message.vote_reply.granted = false;
-        message.term =
-            message.vote_reply.pre ? node->term : message.term; /* not the proposed one */
+        if (message.vote_reply.pre) {
+            message.term = node->term; /* not the proposed one */
+        }
     }
     return message;
 }

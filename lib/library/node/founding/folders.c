@@ -52,7 +52,9 @@ static void find_voter_folders(const struct raft_native *node, const struct raft
     uint64_t stored_founding = node->folders.label.founding;
     raft_metadata_read_folders(raft_metadata_list_at(&node->metadata, at->index), voter_folders);
     bool names_folders = voter_folders->founding != 0;
-    voter_folders->founding = stored_founding != 0 ? stored_founding : voter_folders->founding;
+    if (stored_founding != 0) {
+        voter_folders->founding = stored_founding;
+    }
     if (names_folders || stored_founding == 0) {
         return;
     }
@@ -100,9 +102,13 @@ enum raft_error raft_node_folders_open(struct raft_native *node)
         return RAFT_OK;
     }
     label->founding = options->founded;
-    label->folder = options->founded != 0 ? raft_folder_derive(options->founded, options->core.id)
-                    : options->defers_folder ? 0
-                                             : options->folder;
+    if (options->founded != 0) {
+        label->folder = raft_folder_derive(options->founded, options->core.id);
+    } else if (options->defers_folder) {
+        label->folder = 0;
+    } else {
+        label->folder = options->folder;
+    }
     return raft_log_label(node->ports.log, label);
 }
 
@@ -114,7 +120,9 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
     node->folders.has_entries = start->start.last > 0 || start->start.lost.index > 0;
     for (uint32_t i = 0; i < start->start.configs_count; i++) {
         newest = &start->start.configs[i];
-        committed = newest->index <= start->start.commit ? newest : committed;
+        if (newest->index <= start->start.commit) {
+            committed = newest;
+        }
     }
     find_voter_folders(node, newest, &node->folders.voter_folders);
     raft_node_copies_load(node);

@@ -104,9 +104,13 @@ static struct founder_answers count_answers(struct raft_native *node)
             id != node->options.core.id ? raft_node_peer_info(node, id) : NULL;
         answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
         if (peer_info != NULL && !peer_info->is_empty) {
-            answers.missing = answers.missing != 0 ? answers.missing : id;
+            if (answers.missing == 0) {
+                answers.missing = id;
+            }
         } else {
-            answers.lowest_empty = answers.empty == 0 ? id : answers.lowest_empty;
+            if (answers.empty == 0) {
+                answers.lowest_empty = id;
+            }
             answers.empty++;
         }
     }
@@ -168,7 +172,9 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
     bool from_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
                                      packet->message.type == RAFT_MESSAGE_SNAPSHOT);
-    node->copies.leader_heard_at = from_leader ? node->now : node->copies.leader_heard_at;
+    if (from_leader) {
+        node->copies.leader_heard_at = node->now;
+    }
     if (founding->recovered.is_open) {
         bool has_commits = find_extent(packet) == RAFT_EXTENT_COMMITTED;
         raft_node_recovered_note_packet(node, peer_info, packet, has_commits);

@@ -43,8 +43,10 @@ static uint32_t count_foreign(const struct raft_native *node, uint64_t founding)
     uint32_t count = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct raft_peer_info *peer = raft_node_find_peer_info(node, members->members[i].id);
-        count += members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL &&
-                 node->now < peer->foreign_until && peer->founding == founding;
+        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL &&
+            node->now < peer->foreign_until && peer->founding == founding) {
+            count++;
+        }
     }
     return count;
 }
@@ -100,7 +102,9 @@ static bool can_majority_join(const struct raft_native *node)
     uint32_t count = 1; /* this node */
     for (uint32_t i = 0; i < members->count; i++) {
         const struct raft_peer_info *peer = raft_node_find_peer_info(node, members->members[i].id);
-        count += members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL && peer->can_join;
+        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL && peer->can_join) {
+            count++;
+        }
     }
     return 2 * count > node->founding.recovered.size;
 }

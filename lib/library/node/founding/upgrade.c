@@ -9,6 +9,8 @@
  */
 #include "node/internal.h"
 
+#include <sys/param.h>
+
 /* A peer counts as silent after so many election timeouts. The limit for a voter is high, so that a
  * restart is not reported. */
 enum { LEARNER_TIMEOUTS = 4, VOTER_TIMEOUTS = 20 };
@@ -17,7 +19,7 @@ static bool is_silent(const struct raft_native *node, const struct raft_peer_sta
                       raft_time timeouts)
 {
     raft_time since = node->founding.leads_since;
-    since = peer->heard > since ? peer->heard : since;
+    since = MAX(since, peer->heard);
     return node->now - since >= timeouts * node->options.core.election_timeout;
 }
 

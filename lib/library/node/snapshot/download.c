@@ -10,6 +10,7 @@
 #include "node/snapshot/download.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 
@@ -74,7 +75,7 @@ uint32_t raft_download_request(struct raft_download *download, uint32_t bytes_ma
     *find_request(download, download->requests_count++) =
         (struct raft_download_request){.sent = now, .first = first, .count = units};
     download->in_flight += units;
-    download->end = download->next > download->end ? download->next : download->end;
+    download->end = MAX(download->end, download->next);
     *offset = (uint64_t)first * RAFT_DOWNLOAD_UNIT;
     uint64_t rest = download->bytes - *offset;
     return rest < units * RAFT_DOWNLOAD_UNIT ? (uint32_t)rest : units * RAFT_DOWNLOAD_UNIT;
@@ -113,7 +114,9 @@ bool raft_download_take(struct raft_download *download, uint64_t offset)
     if (unit >= download->end || has_bit(download->received, unit)) {
         return false;
     }
-    download->in_flight -= has_bit(download->wanted, unit); /* unless its request has expired */
+    if (has_bit(download->wanted, unit)) {
+        download->in_flight--; /* unless its request has expired */
+    }
     set_bit(download->wanted, unit);
     set_bit(download->received, unit);
     while (download->done < download->count && has_bit(download->received, download->done)) {
@@ -134,10 +137,12 @@ uint32_t raft_download_expire(struct raft_download *download, raft_time sent, ra
             if (!has_bit(download->received, unit)) {
                 clear_bit(download->wanted, unit);
                 download->in_flight--;
-                download->next = unit < download->next ? unit : download->next;
+                download->next = MIN(download->next, unit);
             }
         }
-        lost += request->sent > answered;
+        if (request->sent > answered) {
+            lost++;
+        }
         drop_oldest(download);
     }
     return lost;

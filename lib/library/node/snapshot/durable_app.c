@@ -48,7 +48,9 @@ enum raft_error raft_node_durable_app_load(struct raft_native *node,
     if (state->snapshot.index > 0) {
         error = load_sessions(node, &state->snapshot, start);
     }
-    error = error == RAFT_OK ? replay_entries(node) : error;
+    if (error == RAFT_OK) {
+        error = replay_entries(node);
+    }
     node->is_ahead = node->applied < node->app_index;
     return error;
 }

@@ -16,6 +16,7 @@
 #include "node/snapshot/snapshot.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -220,7 +221,7 @@ static bool is_due(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     raft_index newest = find_newest(node);
-    newest = newest > node->taking.abandoned ? newest : node->taking.abandoned;
+    newest = MAX(newest, node->taking.abandoned);
     uint64_t entries = node->applied - newest;
     uint64_t bytes_min = find_bytes_min(node);
     if (!raft_node_has_state(node) || node->taking.collecting || node->taking.storing ||
@@ -360,7 +361,9 @@ static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t 
     bool is_new =
         bytes > 0 && (bytes != taking->piece ||
                       memcmp(buffer->data + begin, buffer->data + begin - bytes, bytes) != 0);
-    taking->piece = bytes > 0 ? bytes : taking->piece;
+    if (bytes > 0) {
+        taking->piece = bytes;
+    }
     taking->idle = is_new || taking->cursor != cursor ? 0 : taking->idle + bytes + IDLE_CALL_BYTES;
     return taking->idle > IDLE_BYTES_MAX;
 }

@@ -60,10 +60,18 @@ struct raft_http *raft_http_create(struct raft_server *server)
     options->peers = http->peers;
     options->token = http->token = copy_token(options->token);
     options->app = http->app = options->app != NULL ? raft_strdup(options->app) : NULL;
-    options->answer_ms = options->answer_ms != 0 ? options->answer_ms : ANSWER_MS;
-    options->request_ms = options->request_ms != 0 ? options->request_ms : REQUEST_MS;
-    options->idle_ms = options->idle_ms != 0 ? options->idle_ms : IDLE_MS;
-    options->take_ms = options->take_ms != 0 ? options->take_ms : TAKE_MS;
+    if (options->answer_ms == 0) {
+        options->answer_ms = ANSWER_MS;
+    }
+    if (options->request_ms == 0) {
+        options->request_ms = REQUEST_MS;
+    }
+    if (options->idle_ms == 0) {
+        options->idle_ms = IDLE_MS;
+    }
+    if (options->take_ms == 0) {
+        options->take_ms = TAKE_MS;
+    }
     return http;
 }
 
@@ -72,7 +80,9 @@ static void limit_connections(struct raft_http *http)
 {
     struct rlimit limit;
     uint32_t max = http->options.connections_max;
-    max = max == 0 ? CONNECTIONS_MAX : max;
+    if (max == 0) {
+        max = CONNECTIONS_MAX;
+    }
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
         limit.rlim_cur < max + (rlim_t)DESCRIPTORS_RESERVED) {
         max = limit.rlim_cur > DESCRIPTORS_RESERVED

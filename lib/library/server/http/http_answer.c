@@ -202,7 +202,9 @@ static void print_error(struct raft_http_call *call, const char *reason, const c
 void raft_http_answer(struct raft_http_call *call, int code, const char *type)
 {
     char length[48] = "";
-    code = code == 200 ? raft_http_evaluate_conditions(&call->connection->reader) : code;
+    if (code == 200) {
+        code = raft_http_evaluate_conditions(&call->connection->reader);
+    }
     if (code == 304 || code == 412) {
         int failed = evbuffer_drain(call->out, evbuffer_get_length(call->out));
         ASSERT(failed == 0);
@@ -248,7 +250,9 @@ static void add_piece(struct raft_http_call *call)
     bool is_chunk = !connection->reader.is_http_1_0 && bytes > 0;
     int printed = is_chunk ? evbuffer_add_printf(connection->out, "%zx\r\n", bytes) : 1;
     int failed = evbuffer_add_buffer(connection->out, call->out);
-    failed |= is_chunk ? evbuffer_add(connection->out, "\r\n", 2) : 0;
+    if (is_chunk) {
+        failed |= evbuffer_add(connection->out, "\r\n", 2);
+    }
     ASSERT(printed > 0 && failed == 0);
 }
 

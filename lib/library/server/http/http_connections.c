@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -221,7 +222,7 @@ static bool write_out(struct raft_http_connection *connection)
         struct evbuffer_iovec extents[EXTENTS_MAX];
         struct iovec parts[EXTENTS_MAX];
         int count = evbuffer_peek(out, -1, NULL, extents, EXTENTS_MAX);
-        count = count < EXTENTS_MAX ? count : EXTENTS_MAX;
+        count = MIN(count, EXTENTS_MAX);
         for (int i = 0; i < count; i++) {
             parts[i] = (struct iovec){extents[i].iov_base, extents[i].iov_len};
         }

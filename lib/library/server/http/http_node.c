@@ -164,7 +164,9 @@ static void find_health(const struct raft_server *server, struct health *health)
     bool is_unknown = (status.unknown & RAFT_KNOWN_LEADER) != 0;
     if (status.core.leader == 0 || is_unknown) {
         reason = is_unknown ? "the leader is not known" : "there is no leader";
-        text = text != NULL ? text : warning;
+        if (text == NULL) {
+            text = warning;
+        }
     } else if (status.core.disk_full) {
         reason = "no room on the disk";
     } else if (health->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW) {
@@ -176,7 +178,9 @@ static void find_health(const struct raft_server *server, struct health *health)
     bool is_about_other_node =
         is_wait_warning && (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE);
     if (status.core.leader != 0 && is_about_other_node) {
-        text = text != NULL ? text : warning;
+        if (text == NULL) {
+            text = warning;
+        }
     } else if (reason == NULL) {
         reason = warning;
     }

@@ -127,7 +127,9 @@ static void route_call(struct raft_http_call *call)
 {
     unsigned method = RAFT_HTTP_OTHER;
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
-        method = strcmp(methods[i].name, call->method) == 0 ? methods[i].method : method;
+        if (strcmp(methods[i].name, call->method) == 0) {
+            method = methods[i].method;
+        }
     }
     char *path = strndup(call->target, strcspn(call->target, "?#"));
     ASSERT(path != NULL);

@@ -177,10 +177,16 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     struct raft_json *json = take_answer();
     const char *failure = raft_json_string(json, "fails", NULL);
     if (failure != NULL) {
-        return strcmp(failure, "timeout") == 0     ? RAFT_TIMEOUT
-               : strcmp(failure, "closed") == 0    ? RAFT_CLOSED
-               : strcmp(failure, "forbidden") == 0 ? RAFT_PERMISSION
-                                                   : RAFT_NOT_FOUND;
+        if (strcmp(failure, "timeout") == 0) {
+            return RAFT_TIMEOUT;
+        }
+        if (strcmp(failure, "closed") == 0) {
+            return RAFT_CLOSED;
+        }
+        if (strcmp(failure, "forbidden") == 0) {
+            return RAFT_PERMISSION;
+        }
+        return RAFT_NOT_FOUND;
     }
     raft_json_add_bool(json, "ok", raft_json_get(json, "error") == NULL);
     *answer = json;
@@ -195,7 +201,13 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     note("> a new supervisor\n");
     const char *failure = raft_json_string(take_answer(), "fails", "");
     snprintf(message, message_bytes, "%s", failure);
-    return failure[0] == '\0' ? RAFT_OK : strcmp(failure, "busy") == 0 ? RAFT_BUSY : RAFT_IO;
+    if (failure[0] == '\0') {
+        return RAFT_OK;
+    }
+    if (strcmp(failure, "busy") == 0) {
+        return RAFT_BUSY;
+    }
+    return RAFT_IO;
 }
 
 static inline void note_words(char *const *argv)
@@ -268,15 +280,25 @@ static inline void take_result(struct raft_client_answer *answer)
     const char *outcome = raft_json_string(json, "outcome", NULL);
     *answer = (struct raft_client_answer){.node = 7, .term = 3, .result = {bytes, 1}};
     answer->index = (raft_index)raft_json_integer(json, "index", 12);
-    answer->outcome = outcome == NULL                     ? RAFT_CLIENT_OK
-                      : strcmp(outcome, "unknown") == 0   ? RAFT_CLIENT_UNKNOWN
-                      : strcmp(outcome, "no leader") == 0 ? RAFT_CLIENT_NO_LEADER
-                                                          : RAFT_CLIENT_REFUSED;
+    if (outcome == NULL) {
+        answer->outcome = RAFT_CLIENT_OK;
+    } else if (strcmp(outcome, "unknown") == 0) {
+        answer->outcome = RAFT_CLIENT_UNKNOWN;
+    } else if (strcmp(outcome, "no leader") == 0) {
+        answer->outcome = RAFT_CLIENT_NO_LEADER;
+    } else {
+        answer->outcome = RAFT_CLIENT_REFUSED;
+    }
     if (outcome != NULL) {
-        answer->status = strcmp(outcome, "busy") == 0         ? RAFT_REPLY_BUSY
-                         : strcmp(outcome, "disk full") == 0  ? RAFT_REPLY_DISK_FULL
-                         : strcmp(outcome, "not leader") == 0 ? RAFT_REPLY_NOT_LEADER
-                                                              : RAFT_REPLY_OK;
+        if (strcmp(outcome, "busy") == 0) {
+            answer->status = RAFT_REPLY_BUSY;
+        } else if (strcmp(outcome, "disk full") == 0) {
+            answer->status = RAFT_REPLY_DISK_FULL;
+        } else if (strcmp(outcome, "not leader") == 0) {
+            answer->status = RAFT_REPLY_NOT_LEADER;
+        } else {
+            answer->status = RAFT_REPLY_OK;
+        }
         snprintf(answer->why, sizeof answer->why, "%s", outcome);
         snprintf(answer->said, sizeof answer->said, "%s", raft_json_string(json, "said", ""));
     }
@@ -287,7 +309,9 @@ static inline void take_result(struct raft_client_answer *answer)
         raft_bytes_put((uint8_t *)bytes + 1, (uint64_t)raft_json_integer(json, "balance", 0), 8);
         answer->result.bytes += 8;
     }
-    answer->result.bytes = raft_json_bool(json, "is_empty", false) ? 0 : answer->result.bytes;
+    if (raft_json_bool(json, "is_empty", false)) {
+        answer->result.bytes = 0;
+    }
     passed_ns += (uint64_t)raft_json_integer(json, "ms", 0) * MS;
 }
 

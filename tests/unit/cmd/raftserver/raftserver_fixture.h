@@ -123,13 +123,17 @@ static inline void publish_process(raft_id id, uint32_t process)
 static inline void publish(raft_id id, raft_term term, raft_id leader)
 {
     const uint32_t known = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER;
+    enum raft_role role = RAFT_ROLE_CANDIDATE;
+    if (leader == id) {
+        role = RAFT_ROLE_LEADER;
+    } else if (leader != 0) {
+        role = RAFT_ROLE_FOLLOWER;
+    }
     const struct raft_shm_node record = {
         .incarnation = 1,
         .id = id,
         .pid = (uint32_t)getpid(),
-        .role = leader == id  ? RAFT_ROLE_LEADER
-                : leader != 0 ? RAFT_ROLE_FOLLOWER
-                              : RAFT_ROLE_CANDIDATE,
+        .role = role,
         .term = term,
         .leader = leader,
         .config = node_options.config,

@@ -108,15 +108,28 @@ static void only_the_failure_of_a_leader_ends_a_get(void **state)
     begin(LOCAL, GET "," PROBE());
     for (int leads = 0; leads < 2; leads++) {
         show(leads ? "{" LEADS "}" : "{'role':'follower','leader':7}");
-        for (int code = 200; code <= 409; code += code == 200 ? 100 : code == 309 ? 91 : 1) {
+        for (int code = 200; code <= 409; code++) {
+            if ((code > 200 && code < 300) || (code > 309 && code < 400)) {
+                continue;
+            }
             bool lasts = leads && (code == 200 || code == 301 || code == 308 || code == 401 ||
                                    (code >= 403 && code <= 405));
             submit(1, 1, RAFT_KV_GET);
             respond("/kv", code, "");
-            assert_int_equal(reply->status, lasts   ? RAFT_REPLY_OK
-                                            : leads ? RAFT_REPLY_NO_LEADER
-                                                    : RAFT_REPLY_NOT_LEADER);
-            assert_int_equal(reply->leader, lasts ? 2 : leads ? 0 : 7);
+            int status = RAFT_REPLY_NOT_LEADER;
+            if (lasts) {
+                status = RAFT_REPLY_OK;
+            } else if (leads) {
+                status = RAFT_REPLY_NO_LEADER;
+            }
+            assert_int_equal(reply->status, status);
+            raft_id leader = 7;
+            if (lasts) {
+                leader = 2;
+            } else if (leads) {
+                leader = 0;
+            }
+            assert_int_equal(reply->leader, leader);
             assert_int_equal(sent_bytes[0] == RAFT_KV_BAD, lasts);
         }
     }
@@ -276,9 +289,13 @@ static void the_cluster_is_read_before_and_after_a_request(void **state)
         respond("/kv", 200, "done =YQ==");
         assert_int_equal(sent_count, 0);
         respond("/status", 200, i % 2 == 0 ? right : wrong);
-        assert_int_equal(reply->status, i == 1   ? RAFT_REPLY_UNKNOWN
-                                        : i == 3 ? RAFT_REPLY_NO_LEADER
-                                                 : RAFT_REPLY_OK);
+        int status = RAFT_REPLY_OK;
+        if (i == 1) {
+            status = RAFT_REPLY_UNKNOWN;
+        } else if (i == 3) {
+            status = RAFT_REPLY_NO_LEADER;
+        }
+        assert_int_equal(reply->status, status);
     }
     for (int i = 0; i < 300; i++) { /* Each step of a request gives its place back. */
         submit(2, 1, RAFT_KV_GET);

@@ -21,7 +21,9 @@ static struct raft_elections elections;
 
 static void tell(uint64_t time, struct raft_shm_event event)
 {
-    event.seq = event.seq != 0 ? event.seq : elections.seq + 1;
+    if (event.seq == 0) {
+        event.seq = elections.seq + 1;
+    }
     raft_elections_event(&elections, &event, time);
 }
 

@@ -40,7 +40,13 @@ static void note_fate(void *context, const struct raft_message_flow *flow)
 {
     (void)context;
     assert_true(strlen(fates) + 1 < sizeof fates);
-    fates[strlen(fates)] = (char)(flow->received != 0 ? 'a' : flow->is_unknown ? '?' : 'l');
+    char fate = 'l';
+    if (flow->received != 0) {
+        fate = 'a';
+    } else if (flow->is_unknown) {
+        fate = '?';
+    }
+    fates[strlen(fates)] = fate;
 }
 
 static const char *read_fates(enum raft_flows_end end)

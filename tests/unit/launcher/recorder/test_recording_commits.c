@@ -78,7 +78,9 @@ static uint64_t measure_delay_of_commit(uint64_t pause_ns)
     raft_recording_commit(recording, 2, 12, ++now);
     for (size_t i = 0; i < recording->told; i++) {
         const struct raft_recording_change *change = &recording->changes[i];
-        told = change->kind == RAFT_RECORDING_SAY && change->node == 1 ? change->time : told;
+        if (change->kind == RAFT_RECORDING_SAY && change->node == 1) {
+            told = change->time;
+        }
     }
     return told - committed;
 }

@@ -41,9 +41,13 @@ static bool is_held(enum trouble trouble)
         (void)raft_config_set(&view.config, i + 1, RAFT_MEMBER_VOTER);
     }
     view.nodes[1].node.held_in = 1;
-    fault.link.quality[trouble == DELAY     ? RAFT_LINK_DELAY
-                       : trouble == CORRUPT ? RAFT_LINK_CORRUPT
-                                            : RAFT_LINK_LOSS] = trouble != ONE_WAY;
+    int quality = RAFT_LINK_LOSS;
+    if (trouble == DELAY) {
+        quality = RAFT_LINK_DELAY;
+    } else if (trouble == CORRUPT) {
+        quality = RAFT_LINK_CORRUPT;
+    }
+    fault.link.quality[quality] = trouble != ONE_WAY;
     raft_faults_init(&view.faults);
     raft_faults_follow(&view.faults, (const raft_id[RAFT_NODES_MAX]){1, 2});
     if (trouble < HEALED) {

@@ -37,7 +37,9 @@ static void read_lists(struct page *page, const struct raft_json *event, bool is
 {
     const struct raft_json *first = raft_json_at(event, 2);
     for (size_t n = 1; n <= NODES_MAX; n++) {
-        page->nodes[n].side = is_sides ? 0 : page->nodes[n].side;
+        if (is_sides) {
+            page->nodes[n].side = 0;
+        }
         page->nodes[n].has_no_vote |= !is_sides;
     }
     for (size_t i = 0; i < raft_json_count(first); i++) {

@@ -437,7 +437,9 @@ static void a_crash_during_an_installation_is_no_loss_of_all_entries(void **stat
         node.log = (struct raft_terms){.runs = runs, .runs_max = 2, .count = 2, .last = 5};
         raft_recording_load(run, &node, MS);
         raft_recording_install(run, 1, &snapshot, false, 1000 * MS);
-        node.log = is_wiped ? (struct raft_terms){.runs = runs} : node.log;
+        if (is_wiped) {
+            node.log = (struct raft_terms){.runs = runs};
+        }
         raft_recording_load(run, &node, 2000 * MS);
         raft_recording_end(run, 3000 * MS);
         struct raft_json *json = raft_recording_json(run, "", NULL, SIZE_MAX);

@@ -31,10 +31,14 @@ static void at_most_half_of_the_voters_split_a_cluster(void **state)
         spec.founders_count = rows[i].founders;
         for (raft_id id = 1; rows[i].members[id - 1] != '\0'; id++) {
             char letter = rows[i].members[id - 1];
-            enum raft_spec_member member = letter == 'v'   ? RAFT_SPEC_VOTER
-                                           : letter == 'l' ? RAFT_SPEC_LEARNER
-                                           : letter == 'j' ? RAFT_SPEC_JOINING
-                                                           : RAFT_SPEC_GONE;
+            enum raft_spec_member member = RAFT_SPEC_GONE;
+            if (letter == 'v') {
+                member = RAFT_SPEC_VOTER;
+            } else if (letter == 'l') {
+                member = RAFT_SPEC_LEARNER;
+            } else if (letter == 'j') {
+                member = RAFT_SPEC_JOINING;
+            }
             spec.founders[id - 1] = id;
             if (letter != '-') {
                 spec.nodes[spec.nodes_count++] =

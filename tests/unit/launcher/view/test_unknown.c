@@ -291,9 +291,13 @@ static void assert_checks(struct raft_view_checks *checks, const char *expected)
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         raft_live_result(checks->live, (enum raft_live_check)i, &result);
-        states[i] = result.state == RAFT_LIVE_OK          ? 'o'
-                    : result.state == RAFT_LIVE_UNCHECKED ? '-'
-                                                          : 'B';
+        if (result.state == RAFT_LIVE_OK) {
+            states[i] = 'o';
+        } else if (result.state == RAFT_LIVE_UNCHECKED) {
+            states[i] = '-';
+        } else {
+            states[i] = 'B';
+        }
         assert_true(states[i] != '-' || strstr(result.text, "of n1 is not known") != NULL);
     }
     assert_string_equal(states, expected);

@@ -57,9 +57,12 @@ static int ask(const char *text)
     char message[200] = "";
     struct raft_condition *condition = parse(text, 0, message, sizeof message);
     assert_non_null(condition);
-    int answer = raft_condition_holds(condition, &view) ? 'y'
-                 : raft_condition_may_hold(condition)   ? '?'
-                                                        : 'n';
+    int answer = 'n';
+    if (raft_condition_holds(condition, &view)) {
+        answer = 'y';
+    } else if (raft_condition_may_hold(condition)) {
+        answer = '?';
+    }
     raft_condition_free(&condition);
     return answer;
 }

@@ -38,9 +38,13 @@ static const char *read_node(const char *at, struct raft_view_node *node)
         ['s'] = RAFT_SHM_SILENT,         ['~'] = RAFT_SHM_LOOSE_TERM, ['x'] = RAFT_SHM_OTHER_VOTERS,
         ['f'] = RAFT_SHM_OTHER_FOUNDING, ['v'] = RAFT_SHM_NO_VOTERS,  ['a'] = RAFT_SHM_ANSWERED};
     struct raft_shm_node *record = &node->node;
-    record->role = *at == 'L'   ? RAFT_ROLE_LEADER
-                   : *at == 'C' ? RAFT_ROLE_CANDIDATE
-                                : RAFT_ROLE_FOLLOWER;
+    if (*at == 'L') {
+        record->role = RAFT_ROLE_LEADER;
+    } else if (*at == 'C') {
+        record->role = RAFT_ROLE_CANDIDATE;
+    } else {
+        record->role = RAFT_ROLE_FOLLOWER;
+    }
     record->unknown &= *at != '?' ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
     for (at++; *at > ' '; at++) {
         if (*at >= '1' && *at <= '9') {
@@ -56,7 +60,9 @@ static const char *read_node(const char *at, struct raft_view_node *node)
             }
         } else {
             record->unknown |= flags[(size_t)*at];
-            node->process = *at == 'd' ? RAFT_SHM_PROCESS_DOWN : node->process;
+            if (*at == 'd') {
+                node->process = RAFT_SHM_PROCESS_DOWN;
+            }
         }
         if (*at == 's') {
             node->cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_SILENT, .text = "silent"};
@@ -313,7 +319,13 @@ static void expect_condition(uint32_t lacks, const char *words, const char *text
     (void)build(lacks, words);
     raft_view_judge(&view);
     bool is_true = raft_condition_holds(condition, &view);
-    fputs(is_true ? "y " : raft_condition_may_hold(condition) ? "? " : "n ", file);
+    const char *answer = "n ";
+    if (is_true) {
+        answer = "y ";
+    } else if (raft_condition_may_hold(condition)) {
+        answer = "? ";
+    }
+    fputs(answer, file);
     raft_condition_explain(condition, &view, file);
     fclose(file);
     raft_condition_free(&condition);

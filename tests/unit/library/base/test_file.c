@@ -59,7 +59,13 @@ int fsync(int fd)
 {
     struct stat about;
     bool is_folder = fstat(fd, &about) == 0 && S_ISDIR(about.st_mode);
-    synced[strlen(synced)] = is_folder != (access(target, F_OK) == 0) ? '?' : is_folder ? 'd' : 'f';
+    if (is_folder != (access(target, F_OK) == 0)) {
+        synced[strlen(synced)] = '?';
+    } else if (is_folder) {
+        synced[strlen(synced)] = 'd';
+    } else {
+        synced[strlen(synced)] = 'f';
+    }
     errno = EIO;
     return strlen(synced) == failing_sync ? -1 : 0;
 }

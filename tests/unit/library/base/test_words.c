@@ -18,7 +18,13 @@
 static const char *find_value(const void *context, const char *name)
 {
     (void)context;
-    return strcmp(name, "a") == 0 ? "x y" : strcmp(name, "_B2") == 0 ? "$a" : NULL;
+    if (strcmp(name, "a") == 0) {
+        return "x y";
+    }
+    if (strcmp(name, "_B2") == 0) {
+        return "$a";
+    }
+    return NULL;
 }
 
 /* Returns each word after a |, or after a ! if it counts as quoted. */

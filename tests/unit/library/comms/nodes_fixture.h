@@ -40,7 +40,9 @@ static inline void receive(void *context, const struct raft_packet *packet,
 {
     struct node *node = context;
     (void)from;
-    node->term = packet->message.append.count > 0 ? packet->message.term : node->term;
+    if (packet->message.append.count > 0) {
+        node->term = packet->message.term;
+    }
 }
 
 static inline uint16_t find_free_port(void)

@@ -45,7 +45,9 @@ static inline void receive(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct fixture *fixture = context;
-    fixture->first_from = fixture->received == 0 ? *from : fixture->first_from;
+    if (fixture->received == 0) {
+        fixture->first_from = *from;
+    }
     fixture->received++;
     fixture->term = packet->kind == RAFT_PACKET_MESSAGE ? packet->message.term : 0;
     fixture->from = *from;

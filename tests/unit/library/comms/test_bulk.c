@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -70,8 +71,7 @@ static void carry(struct fixture *fixture, const struct flight *flight)
                                  raft_random_below(&fixture->random, fixture->jitter + 1);
     fixture->flights[place].order = ++fixture->order;
     fixture->in_flight++;
-    fixture->flying_most =
-        fixture->in_flight > fixture->flying_most ? fixture->in_flight : fixture->flying_most;
+    fixture->flying_most = MAX(fixture->flying_most, fixture->in_flight);
 }
 
 static void send_datagram(void *context, const struct raft_node_address *to,

@@ -95,7 +95,9 @@ static int setup(void **state)
                 (struct raft_endpoint){.id = id, .host = "127.0.0.1", .port = find_free_port()};
         }
         error = open_node(fixture, 1);
-        error = error == RAFT_OK ? open_node(fixture, 2) : error;
+        if (error == RAFT_OK) {
+            error = open_node(fixture, 2);
+        }
     }
     assert_int_equal(error, RAFT_OK);
     for (int i = 0; i < NODES; i++) {

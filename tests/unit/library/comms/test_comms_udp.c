@@ -3,6 +3,7 @@
  * UDP comms between nodes and clients that follow the protocol.
  */
 #include <fcntl.h>
+#include <sys/param.h>
 
 #include "checkout.h"
 #include "comms/bulk.h"
@@ -357,7 +358,7 @@ static unsigned count_arrived(const struct fixture *fixture, size_t *largest)
     unsigned count = 0;
     *largest = 0;
     for (ssize_t got; (got = recv(fixture->peer, buffer, sizeof buffer, 0)) > 0; count++) {
-        *largest = (size_t)got > *largest ? (size_t)got : *largest;
+        *largest = MAX(*largest, (size_t)got);
     }
     return count;
 }

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -79,7 +80,7 @@ static uint64_t run_link(struct link *link, uint32_t seconds)
         }
         struct piece piece = link->flight[link->first++];
         link->in_flight -= piece.bytes;
-        link->now = piece.at > link->now ? piece.at : link->now;
+        link->now = MAX(link->now, piece.at);
         if (!piece.is_lost) {
             arrived += piece.bytes;
             raft_flow_note(&link->flow, piece.bytes, piece.sent, link->now);

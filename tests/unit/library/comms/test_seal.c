@@ -149,8 +149,9 @@ static void a_restarted_node_gets_the_datagram_that_it_refused(void **state)
     deliver_all(world);
     const struct record *last = NULL;
     for (uint32_t i = 0; i < world->count; i++) {
-        last =
-            world->records[i].is_accepted && world->records[i].to == 2 ? &world->records[i] : last;
+        if (world->records[i].is_accepted && world->records[i].to == 2) {
+            last = &world->records[i];
+        }
     }
     assert_non_null(last);
     assert_int_equal(raft_bytes_get(last->data + CONTENT_AT, 8), content);
@@ -243,7 +244,9 @@ static void check_all_pairs(struct world *world, uint64_t seed)
             }
         }
         deliver_all(world); /* the greetings for recordings */
-        greetings = round == 0 ? world->greetings : greetings;
+        if (round == 0) {
+            greetings = world->greetings;
+        }
     }
     assert_int_equal(world->greetings, greetings);
 }

@@ -206,7 +206,9 @@ static void read_numbers(struct ends *ends, uint32_t *after_gap, uint32_t *last)
         (void)raft_stream_fill(&reader);
         while (raft_stream_next(&reader, &datagram) == RAFT_STREAM_DATAGRAM) {
             *last = (uint32_t)raft_bytes_get(datagram.data, 4);
-            *after_gap = *last != expected ? *last : *after_gap;
+            if (*last != expected) {
+                *after_gap = *last;
+            }
             expected = *last + 1;
         }
     } while (raft_stream_has_queue(&ends->stream) || reader.in.end > reader.in.first);

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/param.h>
 
 #include "base/random.h"
 #include "embed/raftctl_node.h"
@@ -168,7 +169,7 @@ static void close_all(void)
     }
     for (uint32_t i = 0; i < NODES; i++) {
         raftctl_close(places[i].node);
-        most = places[i].count > most ? places[i].count : most;
+        most = MAX(most, places[i].count);
     }
     assert_in_range(most, confirmed, confirmed + unknown);
 }

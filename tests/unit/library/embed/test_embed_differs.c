@@ -274,7 +274,9 @@ static void a_removed_node_is_told_so(void **state)
     (void)call_leader(cluster.servers, "abc");
     do { /* The leader may change meanwhile. */
         raft_id leader = find_leader(cluster.servers[gone % NODES]); /* not the removed one */
-        gone = gone != 0 ? gone : leader % NODES + 1;
+        if (gone == 0) {
+            gone = leader % NODES + 1;
+        }
         assert_int_equal(raft_server_post(cluster.servers[leader - 1], remove_member, &gone),
                          RAFT_OK);
         assert_int_equal(clock_gettime(CLOCK_REALTIME, &retry), 0);

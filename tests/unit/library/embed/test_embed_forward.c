@@ -212,7 +212,9 @@ static void flood_node(struct member *member)
             next++;
         }
         await_answers(member, next - first);
-        next = member->refused != 0 ? member->refused : next;
+        if (member->refused != 0) {
+            next = member->refused;
+        }
     }
 }
 

@@ -193,7 +193,9 @@ static void a_voter_that_has_just_ended_does_not_count(void **state)
     (void)state;
     grow_to_two(nodes);
     uint32_t leader = (uint32_t)raftctl_status_number(nodes[0], "leader");
-    leader = leader != 0 ? leader : 1;
+    if (leader == 0) {
+        leader = 1;
+    }
     raftctl_close(nodes[2 - leader]);
     (void)raftctl_remove(nodes[leader - 1], 9); /* Its loop has read the last replies. */
     assert_int_not_equal(raftctl_ask(nodes[leader - 1], "?", 1, 50, NULL, NULL), RAFTCTL_NO_ROOM);

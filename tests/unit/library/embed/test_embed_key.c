@@ -161,7 +161,9 @@ static bool is_in_memory(uint8_t (*byte_of)(size_t))
         char *rest;
         uint64_t at = strtoull(line, &rest, 16);
         uint64_t end = strtoull(rest + 1, &rest, 16);
-        end = strncmp(rest, " rw", 3) == 0 && end - at <= MAPPING_MAX ? end : at;
+        if (strncmp(rest, " rw", 3) != 0 || end - at > MAPPING_MAX) {
+            end = at;
+        }
         for (; at < end && pread(memory, page, sizeof page, (off_t)at) > 0; at += sizeof page) {
             bool may_match = found > 0 || memchr(page, byte_of(HALF), sizeof page) != NULL;
             for (size_t i = 0; may_match && found < HALF && i < sizeof page; i++) {

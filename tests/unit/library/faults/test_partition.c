@@ -145,7 +145,9 @@ static void test_random_is_halves_shuffled_by_the_seed(void **state)
                 bool same = ((side >> node) & 1) != 0;
                 assert_int_equal(heard_by(rows, count, node), same ? side : all & ~side);
             }
-            first = seed == 1 ? side : first;
+            if (seed == 1) {
+                first = side;
+            }
             different += side != first;
         }
         assert_true(count == 2 || different > 0);

@@ -321,9 +321,14 @@ static void small_writes_have_256_KiB_together_and_no_snapshot(void **state)
 static void expect_payload(void *context, const struct raft_packet *packet,
                            const struct raft_address *address)
 {
-    const struct raft_span payload = packet->kind == RAFT_PACKET_REPLY   ? packet->reply.result
-                                     : packet->kind == RAFT_PACKET_CHUNK ? packet->chunk.data
-                                                                         : packet->line.text;
+    struct raft_span payload;
+    if (packet->kind == RAFT_PACKET_REPLY) {
+        payload = packet->reply.result;
+    } else if (packet->kind == RAFT_PACKET_CHUNK) {
+        payload = packet->chunk.data;
+    } else {
+        payload = packet->line.text;
+    }
     (void)address;
     assert_memory_equal(payload.data, "old", 3);
     ++*(int *)context;

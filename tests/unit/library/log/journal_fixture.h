@@ -34,7 +34,9 @@ static inline void append_and_die(struct fixture *fixture, uint32_t count)
     pid_t child = fork();
     if (child == 0) {
         enum raft_error error = open_log(fixture);
-        error = error == RAFT_OK ? raft_log_load(fixture->log, &fixture->state) : error;
+        if (error == RAFT_OK) {
+            error = raft_log_load(fixture->log, &fixture->state);
+        }
         for (uint32_t i = 1; i <= count && error == RAFT_OK; i++) {
             error = append_one(fixture->log, fixture->state.last + i);
         }

@@ -170,8 +170,12 @@ static void check_image_after_crash(struct fixture *fixture, size_t bytes)
         for (raft_index index = 1; index <= ENTRIES && error == RAFT_OK; index++) {
             error = append_one(fixture->log, index);
         }
-        error = error == RAFT_OK ? raft_log_write(fixture->log, &commit, 1) : error;
-        error = error == RAFT_OK ? raft_log_compact(fixture->log, &snapshot, image, 3) : error;
+        if (error == RAFT_OK) {
+            error = raft_log_write(fixture->log, &commit, 1);
+        }
+        if (error == RAFT_OK) {
+            error = raft_log_compact(fixture->log, &snapshot, image, 3);
+        }
         const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
         bool is_in_journal = log->recent.image == 3;
         _exit(is_in_journal == (bytes <= RAFT_FRAME_IMAGE_MAX) ? (int)error : 99);

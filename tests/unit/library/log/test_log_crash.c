@@ -71,7 +71,9 @@ static void write_until_killed(struct fixture *fixture, int pipe_fd, uint64_t se
         enum raft_error error = installs
                                     ? raft_log_write(fixture->log, &change, 1)
                                     : raft_log_compact(fixture->log, &snapshot, image, last - 3);
-        last = installs ? last + 7 : last;
+        if (installs) {
+            last = last + 7;
+        }
         if (error != RAFT_OK || write(pipe_fd, &last, sizeof last) != sizeof last) {
             _exit(3);
         }

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -29,7 +30,7 @@ int fallocate(int fd, int mode, off_t offset, off_t bytes)
         errno = EOPNOTSUPP;
         return -1;
     }
-    largest_call = bytes > largest_call ? bytes : largest_call;
+    largest_call = MAX(largest_call, bytes);
     if (disk_bytes == 0 || offset + bytes <= disk_bytes) {
         return (int)syscall(SYS_fallocate, fd, (long)mode, (long)offset, (long)bytes);
     }

@@ -151,7 +151,9 @@ static bool write_both(struct raft_log *const logs[2], struct raft_log_state sta
             write->install = &snapshot;
             write->image = prepare_image(logs, &snapshot);
             write->keep_suffix = draw(2) == 0;
-            state.last = write->keep_suffix ? state.last : snapshot.index;
+            if (!write->keep_suffix) {
+                state.last = snapshot.index;
+            }
         } else if (draw(3) == 0 && state.last > 3) {
             state.last -= draw(4);
             write->truncate = state.last + 1;

@@ -76,7 +76,9 @@ static inline void deliver(raft_id from, struct raft_stamp stamp, struct raft_pa
 {
     packet.from = from;
     packet.to = 1;
-    packet.incarnation = packet.incarnation != 0 ? packet.incarnation : PROCESS;
+    if (packet.incarnation == 0) {
+        packet.incarnation = PROCESS;
+    }
     packet.stamp = stamp;
     if (packet.kind == RAFT_PACKET_MESSAGE) {
         packet.message.from = from;

@@ -10,7 +10,13 @@
 static void hear(raft_id from, char letter, struct raft_state state)
 {
     uint64_t folder = raft_folder_derive(OURS, from);
-    folder = letter == 'r' ? folder : letter == 'c' ? raft_folder_of_copy(folder, 7) : ~folder;
+    if (letter == 'r') {
+        folder = folder;
+    } else if (letter == 'c') {
+        folder = raft_folder_of_copy(folder, 7);
+    } else {
+        folder = ~folder;
+    }
     state.known = OWN_PROCESS;
     deliver(from, (struct raft_stamp){.founding = OURS, .folder = folder}, as_state(state));
 }

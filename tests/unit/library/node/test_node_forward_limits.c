@@ -38,7 +38,9 @@ static void deliver(struct raft_packet packet)
 {
     packet.from = 2;
     packet.to = 1;
-    packet.incarnation = packet.incarnation != 0 ? packet.incarnation : PROCESS;
+    if (packet.incarnation == 0) {
+        packet.incarnation = PROCESS;
+    }
     raft_comms_memory_deliver(f->comms, &packet, &(struct raft_address){.bytes = 0});
     complete_all(f);
 }
@@ -245,7 +247,9 @@ static void each_reply_has_its_outcome(void **state)
         memset(answers, 0, sizeof answers);
         send_commands(1, 0);
         struct raft_packet batch = await_batch(0);
-        batch = i % 2 == 1 ? await_batch(200000 + PART_HEAD) : batch;
+        if (i % 2 == 1) {
+            batch = await_batch(200000 + PART_HEAD);
+        }
         answer(&batch, 0, rows[i / 2].reply, 0);
         pass(PATIENCE);
         assert_int_equal(answers[i % 2 == 1 ? rows[i / 2].after_two : rows[i / 2].after_one], 1);

@@ -48,7 +48,9 @@ static void hear(const char *letters)
         const struct raft_state state = {.extent = letter == 'e' ? RAFT_EXTENT_NONE
                                                                  : RAFT_EXTENT_COMMITTED,
                                          .removed = letter == 'x'};
-        stamp.folder = letter == 'r' ? raft_folder_of_recovery(THEIRS) : stamp.folder;
+        if (letter == 'r') {
+            stamp.folder = raft_folder_of_recovery(THEIRS);
+        }
         if (letter != '-') {
             deliver(id, stamp, letter == 'l' ? make_append(1, 1) : as_state(state));
         }

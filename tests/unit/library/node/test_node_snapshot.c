@@ -2,6 +2,8 @@
  *
  * A node takes its snapshots in slices, and sends only durable ones to other nodes.
  */
+#include <sys/param.h>
+
 #include "node/snapshot/snapshot.h"
 #include "unit/library/node/snapshot_fixture.h"
 
@@ -122,7 +124,9 @@ static uint64_t place;
 static bool write_from_place(const struct raft_app *app, uint64_t *cursor, size_t bytes_max,
                              struct raft_app_sink *sink)
 {
-    place = *cursor == 0 ? 0 : place;
+    if (*cursor == 0) {
+        place = 0;
+    }
     *cursor = 1;
     return inner_ops->snapshot(app, &place, bytes_max, sink);
 }
@@ -170,7 +174,9 @@ static void note_abandoned(void *context, enum raft_trace_code code, raft_id pee
                            uint64_t b)
 {
     (void)peer, (void)b;
-    *(raft_index *)context = code == RAFT_TRACE_SNAPSHOT_ABANDONED ? a : *(raft_index *)context;
+    if (code == RAFT_TRACE_SNAPSHOT_ABANDONED) {
+        *(raft_index *)context = a;
+    }
 }
 
 /* Returns the index of the next snapshot that is abandoned. The app cannot freeze its state, so
@@ -317,7 +323,7 @@ static void a_large_state_is_written_less_often(void **state)
         uint64_t grown = bytes > 1024 * 1024 ? (bytes - 1024 * 1024) / 2 : 0;
         assert_true(entries >= EVERY && entries * (VALUE_BYTES + 100) >= grown);
         assert_true(grown > 0 || entries == EVERY);
-        longest = entries > longest ? entries : longest;
+        longest = MAX(longest, entries);
         last = f->stored.index;
         bytes = f->stored.bytes;
         assert_true(f->first + 2 + (entries - EVERY) / 8 >= last); /* and more entries are kept */

@@ -149,7 +149,9 @@ static void the_leader_counts_the_named_folder_only(void **state)
                                       .term = 2,
                                       .append_reply = {.ok = true, .index = 2, .last = 2}};
         for (unsigned j = 0; j < f->sent_count; j++) {
-            reply.id = f->sent[j].to == 2 ? f->sent[j].id : reply.id;
+            if (f->sent[j].to == 2) {
+                reply.id = f->sent[j].id;
+            }
         }
         deliver(2, (struct raft_stamp){folders[i], i > 0 ? OURS : 0, i > 0, 0}, as_message(reply));
         assert_int_equal(read_status().commit, i == 2 ? 2 : 1);

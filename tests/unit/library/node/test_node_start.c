@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -121,8 +122,8 @@ static void find_timeouts(bool pre_vote, raft_time *shortest, raft_time *longest
     for (options.seed = 1; options.seed <= 1000; options.seed++) {
         assert_int_equal(start_with(&options, 1, 0, &status), RAFT_OK);
         raft_time timeout = status.core.election_deadline;
-        *shortest = timeout < *shortest ? timeout : *shortest;
-        *longest = timeout > *longest ? timeout : *longest;
+        *shortest = MIN(*shortest, timeout);
+        *longest = MAX(*longest, timeout);
     }
 }
 

@@ -20,7 +20,9 @@ static inline void fx_take(struct fx *fx, raft_index index, raft_index first)
     assert_true(index <= fx->applied && index <= fx->status.durable);
     fx->disk.snapshot = fx_snapshot(index, fx->disk.log.terms[index]);
     fx->disk.first = first;
-    fx->disk.commit = fx->disk.commit > index ? fx->disk.commit : index;
+    if (fx->disk.commit <= index) {
+        fx->disk.commit = index;
+    }
     event.taken.snapshot = fx->disk.snapshot;
     event.taken.first = first;
     fx_step(fx, &event);

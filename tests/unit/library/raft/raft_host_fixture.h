@@ -229,7 +229,9 @@ static inline uint64_t fx_write_one(struct fx *fx)
         fx->disk.commit = p.install.index;
     }
     fx_append_log(&fx->disk.log, &p);
-    fx->disk.commit = p.commit > fx->disk.commit ? p.commit : fx->disk.commit;
+    if (p.commit > fx->disk.commit) {
+        fx->disk.commit = p.commit;
+    }
     assert_true(fx->disk.commit <= fx->disk.log.last);
     return p.seq;
 }

@@ -165,8 +165,12 @@ static inline void check_member(struct world *w, struct member *m)
             w->committed_in[i] = s->term;
         }
     }
-    m->commit = s->commit > m->commit ? s->commit : m->commit;
-    w->highest = s->commit > w->highest ? s->commit : w->highest;
+    if (s->commit > m->commit) {
+        m->commit = s->commit;
+    }
+    if (s->commit > w->highest) {
+        w->highest = s->commit;
+    }
     for (raft_index i = 1; i < FX_LOG_MAX && w->committed[i] != 0; i++) { /* Leader completeness. */
         if (s->role == RAFT_ROLE_LEADER && w->committed_in[i] < s->term && i + 1 >= s->first) {
             assert_true(i <= m->fx.log.last && m->fx.log.terms[i] == w->committed[i]);

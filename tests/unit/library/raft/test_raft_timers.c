@@ -4,6 +4,8 @@
  */
 #include "unit/library/raft/raft_fixture.h"
 
+#include <sys/param.h>
+
 static void pause_timers(struct fx *fx, uint32_t paused)
 {
     struct raft_event event = {.type = RAFT_EVENT_TIMERS, .timers = {.paused = paused}};
@@ -18,7 +20,7 @@ static void assert_running(const struct fx *fx, uint32_t running)
     raft_time next = UINT64_MAX;
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
         assert_int_equal(timers.at[i] != UINT64_MAX, running >> i & 1);
-        next = timers.at[i] < next ? timers.at[i] : next;
+        next = MIN(next, timers.at[i]);
     }
     assert_int_equal(timers.paused, 0);
     assert_true(fx->status.deadline == next);

@@ -48,7 +48,9 @@ static void check_first_answer(const char *path, const char *body, const char *w
     struct answer answer = call_with("POST", path, name, body, strlen(body));
     const char *found = find_header(&answer, "X-Raft-Warning");
     char word[16];
-    found = found != NULL ? found : "";
+    if (found == NULL) {
+        found = "";
+    }
     (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(found, ":"), found);
     assert_string_equal(word, warning);
     assert_string_equal(answer.body,

@@ -19,7 +19,9 @@ static uint32_t count_events(enum raft_shm_event_type type)
     struct raft_shm_event next;
     uint32_t count = 0;
     while (raft_shm_event_next(world.shm, &cursor, &next)) {
-        event = next.type == type ? next : event;
+        if (next.type == type) {
+            event = next;
+        }
         count += next.type == type;
     }
     return count;

@@ -5,6 +5,8 @@
  */
 #include "unit/simulator/history/history_fixture.h"
 
+#include <sys/param.h>
+
 enum { SMALL_MAX = 6, ROUNDS = 6000, STATE_BYTES = 1024 };
 
 /* Whether this order of the operations in the mask respects time and explains the results. */
@@ -18,7 +20,7 @@ static bool is_order(const struct raft_history_model *model, const operation *op
         if (next->done < newest_call || !model->step(state, next)) {
             return false;
         }
-        newest_call = next->call > newest_call ? next->call : newest_call;
+        newest_call = MAX(newest_call, next->call);
     }
     return true;
 }

@@ -53,7 +53,9 @@ static void test_our_raft_survives_each_story_with_any_steps_left_out(void **sta
         raft_random_seed(&random, seed);
         char *line = strstr(story, "start all\n") + strlen("start all\n");
         for (; *line != '\0'; line = strchr(line, '\n') + 1) {
-            *line = raft_random_below(&random, 3) == 0 ? '#' : *line;
+            if (raft_random_below(&random, 3) == 0) {
+                *line = '#';
+            }
         }
         (void)play_well(story);
         free(story);

@@ -124,7 +124,8 @@ static bool run_world(uint64_t seed, bool tell, bool *leads)
     const char *failure = raft_sim_failure(sim);
     (void)snprintf(expected, sizeof expected, "n%u's state differs", plan.node);
     bool good = failure != NULL && strstr(failure, expected) != NULL;
-    (void)judge_seed(good ? NULL : failure != NULL ? failure : "no node has found it");
+    const char *reason = failure != NULL ? failure : "no node has found it";
+    (void)judge_seed(good ? NULL : reason);
     raft_sim_destroy(&sim);
     return good;
 }

@@ -166,7 +166,16 @@ static unsigned list_cuts(void)
 static unsigned name_cuts(void)
 {
     unsigned cuts = list_cuts();
-    return cuts == 0202 ? 1 : cuts == 0050 ? 2 : cuts == 0252 ? 4 : 8;
+    if (cuts == 0202) {
+        return 1;
+    }
+    if (cuts == 0050) {
+        return 2;
+    }
+    if (cuts == 0252) {
+        return 4;
+    }
+    return 8;
 }
 
 static void a_node_is_cut_off_in_each_direction(void **state)

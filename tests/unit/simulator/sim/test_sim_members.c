@@ -221,7 +221,9 @@ static bool run_world(uint64_t seed, bool tell, struct totals *totals)
         raft_sim_run(sim, raft_sim_now(sim) + raft_random_below(&random, 300 * MS));
     }
     wrong = raft_sim_failure(sim) == NULL ? calm_down(sim) : raft_sim_failure(sim);
-    wrong = wrong == NULL ? compare_places(sim, &totals->places) : wrong;
+    if (wrong == NULL) {
+        wrong = compare_places(sim, &totals->places);
+    }
     bool good = judge_seed(wrong);
     raft_sim_destroy(&sim);
     return good;

@@ -182,9 +182,12 @@ static void a_second_cluster_does_not_harm_the_first(void **state)
 {
     const char *one = getenv("RAFT_SEED");
     const char *many = getenv("RAFT_SEEDS");
-    unsigned long long last = one != NULL    ? strtoull(one, NULL, 10)
-                              : many != NULL ? strtoull(many, NULL, 10)
-                                             : 20;
+    unsigned long long last = 20;
+    if (one != NULL) {
+        last = strtoull(one, NULL, 10);
+    } else if (many != NULL) {
+        last = strtoull(many, NULL, 10);
+    }
     (void)state;
     for (seed = one != NULL ? last : 1; seed <= last; seed++) {
         run_seed();

@@ -144,7 +144,13 @@ static void play(uint64_t seed, const char *text)
     }
     for (int i = 0; i < 20; i++) {
         for (raft_id id = 1; id <= NODES; id++) {
-            raft_sim_propose(sim, id, id == 1 ? "one" : id == 2 ? "two" : "three");
+            const char *text = "three";
+            if (id == 1) {
+                text = "one";
+            } else if (id == 2) {
+                text = "two";
+            }
+            raft_sim_propose(sim, id, text);
         }
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 20);
     }

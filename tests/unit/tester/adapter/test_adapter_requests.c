@@ -79,16 +79,24 @@ static void only_a_definite_error_says_that_nothing_was_written(void **state)
     begin();
     for (int code = 0; code <= 31; code++) {
         bool may_retry = code == 1 || code == 11 || code == 14 || code == 30;
-        int result = code == 20                 ? RAFT_KV_NOT_FOUND
-                     : code == 21 || code == 22 ? RAFT_KV_MISMATCH
-                     : code == 10 || code == 12 ? RAFT_KV_BAD
-                                                : -1;
+        int result = -1;
+        if (code == 20) {
+            result = RAFT_KV_NOT_FOUND;
+        } else if (code == 21 || code == 22) {
+            result = RAFT_KV_MISMATCH;
+        } else if (code == 10 || code == 12) {
+            result = RAFT_KV_BAD;
+        }
         submit(1, (uint64_t)code + 1, &put);
         raft_text_format(fields, sizeof fields, "'type':'error','code':%d", code);
         answer(fields);
-        assert_int_equal(reply->status, may_retry     ? RAFT_REPLY_NO_LEADER
-                                        : result >= 0 ? RAFT_REPLY_OK
-                                                      : RAFT_REPLY_UNKNOWN);
+        int status = RAFT_REPLY_UNKNOWN;
+        if (may_retry) {
+            status = RAFT_REPLY_NO_LEADER;
+        } else if (result >= 0) {
+            status = RAFT_REPLY_OK;
+        }
+        assert_int_equal(reply->status, status);
         assert_true(result < 0 || host.result[0] == result);
         int writes = host.writes;
         submit(1, (uint64_t)code + 1, &put);

@@ -113,10 +113,9 @@ static void each_name_of_a_type_has_each_ending(void **state)
         (void)snprintf(type, sizeof type, "%s%s", names[i / ENDINGS], endings[ending]);
         (void)read_body(&message, type,
                         ending == ENDINGS - 1 ? "\"in_reply_to\": 0, \"term\": 1" : "\"term\": 1");
-        assert_int_equal(message.meaning.type,
-                         ending < FIRST_REPLY
-                             ? (is_vote ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_APPEND)
-                             : (is_vote ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY));
+        int request_type = is_vote ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_APPEND;
+        int reply_type = is_vote ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY;
+        assert_int_equal(message.meaning.type, ending < FIRST_REPLY ? request_type : reply_type);
         raft_program_message_finish(&message);
     }
 }

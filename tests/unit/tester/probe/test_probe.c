@@ -181,7 +181,9 @@ static void run(struct mock *mock, struct raft_probe_request request)
 {
     request.url = request.argv == NULL ? mock->url : NULL;
     request.folder = "/";
-    request.timeout_ms = request.timeout_ms != 0 ? request.timeout_ms : 600000;
+    if (request.timeout_ms == 0) {
+        request.timeout_ms = 600000;
+    }
     request.done = note_answer;
     request.context = mock;
     mock->is_done = false;

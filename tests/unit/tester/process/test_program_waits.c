@@ -182,16 +182,24 @@ static void a_system_call_reads_the_clock_of_the_program(void **state)
     int64_t time[2];
     (void)state;
     for (int i = 0; i < 3; i++) {
-        begin(0,
-              i == 0   ? SYS_clock_gettime
-              : i == 1 ? SYS_gettimeofday
-                       : SYS_time,
-              i == 0 ? CLOCK_MONOTONIC : AT(time), i == 0 ? AT(time) : 0);
+        long number = SYS_time;
+        if (i == 0) {
+            number = SYS_clock_gettime;
+        } else if (i == 1) {
+            number = SYS_gettimeofday;
+        }
+        begin(0, number, i == 0 ? CLOCK_MONOTONIC : AT(time), i == 0 ? AT(time) : 0);
         inside.shown += 7000;
         time[1] = -1;
         assert_false(enter());
         assert_int_equal(time[0], i == 0 ? UP : DATE + SHOWN);
-        assert_int_equal(time[1], i == 0 ? 7000 : i == 1 ? 7 : -1);
+        long fraction = -1;
+        if (i == 0) {
+            fraction = 7000;
+        } else if (i == 1) {
+            fraction = 7;
+        }
+        assert_int_equal(time[1], fraction);
         assert_int_equal(registers.rax, i == 2 ? DATE + SHOWN : 0);
         assert_true((long)registers.orig_rax == -1);
     }

@@ -30,7 +30,9 @@ static void *run_thread(void *context)
     long words[7];
     while (read(thread->ends[1], words, sizeof words) == sizeof words) {
         long result = syscall(words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
-        result = result < 0 ? -errno : result;
+        if (result < 0) {
+            result = -errno;
+        }
         (void)!write(thread->ends[1], &result, sizeof result);
     }
     return NULL;

@@ -61,7 +61,9 @@ static void add_field(const char *key, char *value)
             *term = 0;
             ADD(body_text, ",'%s':%s", keys[i][2], term + 1);
         }
-        key = strcmp(key, keys[i][0]) == 0 ? keys[i][1] : key;
+        if (strcmp(key, keys[i][0]) == 0) {
+            key = keys[i][1];
+        }
     }
     ADD(body_text, ",'%s':%s", key, value);
 }

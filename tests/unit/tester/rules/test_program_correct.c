@@ -204,7 +204,9 @@ static void read_lines(struct program *program, raft_time until)
     while (program->count > 0) {
         uint32_t first = 0;
         for (uint32_t i = 1; i < program->count; i++) {
-            first = program->lines[i].due < program->lines[first].due ? i : first;
+            if (program->lines[i].due < program->lines[first].due) {
+                first = i;
+            }
         }
         if (program->lines[first].due > until) {
             return;

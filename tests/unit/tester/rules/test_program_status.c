@@ -388,7 +388,13 @@ static void a_restart_keeps_term_and_vote(void **state)
         program_start(&p, 1, 3, &promised);
         ask(-3, term, 1, 1);
         vote(3, term, true);
-        end_with(term == 6 ? RULE(TERM_KEPT) : term == 7 ? RULE(VOTE_KEPT) : NONE);
+        enum raft_program_rule broken = NONE;
+        if (term == 6) {
+            broken = RULE(TERM_KEPT);
+        } else if (term == 7) {
+            broken = RULE(VOTE_KEPT);
+        }
+        end_with(broken);
         program_start(&p, 1, 3, &promised);
         exchange(-3, (struct append){1, term, 0, 0, 1, 0}, true);
         end_with(term == 6 ? RULE(TERM_KEPT) : NONE);

@@ -77,8 +77,9 @@ static void serve(uint32_t count)
         } else {
             snprintf(result + 1, sizeof result - 1, "%.1f", (double)*value);
         }
-        answer.outcome =
-            (store.ignored >> request.action & 1) != 0 ? RAFT_CLIENT_UNKNOWN : answer.outcome;
+        if ((store.ignored >> request.action & 1) != 0) {
+            answer.outcome = RAFT_CLIENT_UNKNOWN;
+        }
         answer.result = (struct raft_span){result, strlen(result + 1) + 1};
         (void)chaos_answers_end(&store.answers, 0, &answer, i);
     }

@@ -182,7 +182,13 @@ static void the_guard_stays_if_a_fault_cannot_be_undone(void **state)
 static void change_leaders(void)
 {
     uint64_t second = (world.ms - begin_ms) / 1000;
-    set_leader(second == 2 ? 0 : second < 4 ? 4 : 7);
+    raft_id leader = 7;
+    if (second == 2) {
+        leader = 0;
+    } else if (second < 4) {
+        leader = 4;
+    }
+    set_leader(leader);
     node_of(4)->node.term = second == 0 ? 0 : 3; /* Its first known term is no change. */
     node_of(7)->node.term = second < 5 ? 3 : 5;
 }

@@ -49,7 +49,9 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
 {
     (void)watched;
     if (count == 0) {
-        pause_ms = ms != 0 ? ms : pause_ms; /* 0 follows a cas that must fail. */
+        if (ms != 0) {
+            pause_ms = ms; /* 0 follows a cas that must fail. */
+        }
         (void)sem_post(&has_paused);
         (void)sem_wait(&may_send);
     }
@@ -109,7 +111,9 @@ static enum raft_kv_status apply(const struct raft_kv_command *kv, char *text, s
         return RAFT_KV_MISMATCH;
     }
     bool is_lost = is_cas ? mistake == CAS_WRITES_NOTHING : mistake == LOSES_SECOND_PUT && *value;
-    *value = is_lost ? *value : read_number(kv->value);
+    if (!is_lost) {
+        *value = read_number(kv->value);
+    }
     server.written_ms = world.ms;
     return RAFT_KV_OK;
 }

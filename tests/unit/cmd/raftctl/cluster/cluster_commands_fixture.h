@@ -62,7 +62,12 @@ static inline void change_members(const struct raft_json *members, bool is_commi
     for (size_t i = 0; i < raft_json_count(members); i++) {
         char as = raft_json_string(raft_json_at(members, i), "as", "")[0];
         raft_id id = (raft_id)raft_json_integer(raft_json_at(members, i), "id", 0);
-        uint32_t flags = as == 'l' ? RAFT_MEMBER_LEARNER : as == 'n' ? 0 : RAFT_MEMBER_VOTER;
+        uint32_t flags = RAFT_MEMBER_VOTER;
+        if (as == 'l') {
+            flags = RAFT_MEMBER_LEARNER;
+        } else if (as == 'n') {
+            flags = 0;
+        }
         assert_true(raft_config_set(&records[1].config, id, flags));
     }
     records[1].config_committed = is_committed;

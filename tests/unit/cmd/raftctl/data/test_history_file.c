@@ -217,9 +217,13 @@ static void histories_get_their_verdicts(void **state)
         if (judge(cases[i].operations) != cases[i].code) {
             fail_msg("%s: not exit code %d: %s", cases[i].operations, cases[i].code, output);
         }
-        expect_output(cases[i].code == 0    ? "'ok':true,'result':'linearizable'"
-                      : cases[i].code == 10 ? "'ok':false,'result':'not linearizable'"
-                                            : "'ok':false,'result':'unknown'");
+        const char *expected = "'ok':false,'result':'unknown'";
+        if (cases[i].code == 0) {
+            expected = "'ok':true,'result':'linearizable'";
+        } else if (cases[i].code == 10) {
+            expected = "'ok':false,'result':'not linearizable'";
+        }
+        expect_output(expected);
     }
 }
 

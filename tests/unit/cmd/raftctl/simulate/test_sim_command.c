@@ -197,8 +197,20 @@ static void failed_trials_are_counted_and_described(void **state)
         struct sim_sum sum = {.failures = raft_json_array(), .real_s = 1};
         parse(is_json ? "--json" : "");
         for (int i = 0; i < 6; i++) {
-            result.verdict = i < 1 ? RAFT_SIM_OK : i < 3 ? RAFT_SIM_UNSAFE : RAFT_SIM_NOT_LIVE;
-            assert_int_equal(sim_report_exit(result.verdict), i < 1 ? 0 : i < 3 ? 10 : 12);
+            if (i < 1) {
+                result.verdict = RAFT_SIM_OK;
+            } else if (i < 3) {
+                result.verdict = RAFT_SIM_UNSAFE;
+            } else {
+                result.verdict = RAFT_SIM_NOT_LIVE;
+            }
+            int exit_code = 12;
+            if (i < 1) {
+                exit_code = 0;
+            } else if (i < 3) {
+                exit_code = 10;
+            }
+            assert_int_equal(sim_report_exit(result.verdict), exit_code);
             sim_sum_add(&sum, &trial, &result);
         }
         assert_int_equal(raft_json_count(sum.failures), 5);

@@ -5,6 +5,8 @@
  */
 #include "unit/output_fixture.h"
 
+#include <sys/param.h>
+
 #include "simulate/sim_stories.h"
 #include "status/log_fetch.h"
 
@@ -61,7 +63,7 @@ static void set_log(raft_id id, const char *terms, raft_index commit)
     record->last = strlen(terms);
     record->last_term = record->last > 0 ? (raft_term)(terms[record->last - 1] - '0') : 0;
     record->commit = commit;
-    view.commit = commit > view.commit ? commit : view.commit;
+    view.commit = MAX(view.commit, commit);
 }
 
 /* Three followers of term 9 with empty logs. No slot is the position of its node. */

@@ -134,7 +134,13 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     top_model_update(model, TF_NOW);
     present.changes = false;
     if (notes_frames) {
-        note("read", needs->messages ? " messages" : needs->entries > 0 ? " logs" : "");
+        const char *subject = "";
+        if (needs->messages) {
+            subject = " messages";
+        } else if (needs->entries > 0) {
+            subject = " logs";
+        }
+        note("read", subject);
     }
 }
 

@@ -39,10 +39,14 @@ static inline void top_picture_cell(FILE *file, const struct top_palette *palett
         front = palette->colours[BACKGROUND];
     }
     text[top_cell_encode(cell, text)] = '\0';
-    const char *shown = cell->rune == '<'   ? "&lt;"
-                        : cell->rune == '&' ? "&amp;"
-                        : cell->rune == ' ' ? ""
-                                            : text;
+    const char *shown = text;
+    if (cell->rune == '<') {
+        shown = "&lt;";
+    } else if (cell->rune == '&') {
+        shown = "&amp;";
+    } else if (cell->rune == ' ') {
+        shown = "";
+    }
     if (shown[0] != '\0') {
         fprintf(file, "<text x='%d' y='%d' fill='%s'%s>%s</text>\n", x * CELL_X, y * CELL_Y + 13,
                 front, cell->style & TOP_BOLD ? " font-weight='bold'" : "", shown);
