@@ -286,7 +286,7 @@ extern const struct command command_up, command_down, command_ls, command_use, c
 extern const struct command command_start, command_stop, command_restart, command_member,
     command_transfer, command_campaign, command_snapshot;
 extern const struct command command_kill, command_pause, command_resume, command_partition,
-    command_link, command_heal, command_faults, command_chaos;
+    command_link, command_disk, command_heal, command_faults, command_chaos;
 extern const struct command command_freeze, command_thaw, command_step, command_held, command_break,
     command_continue, command_rate, command_poke;
 extern const struct command command_status, command_top, command_events, command_timeline,

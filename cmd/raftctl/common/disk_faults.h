@@ -7,8 +7,6 @@
 
 #include "common/command.h"
 
-extern const struct command command_disk;
-
 bool disk_faults_are_on(const struct call *call);
 
 /* Ends the program unless the cluster has disk faults. */
