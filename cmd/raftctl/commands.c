@@ -3,7 +3,6 @@
  * The table of all commands, and the options that all of them have.
  */
 #include "common/command.h"
-#include "common/disk_faults.h"
 
 const struct command *const commands[] = {
     &command_up,       &command_down,      &command_ls,        &command_use,
