@@ -42,10 +42,12 @@ run_lines() {
   assert_equal "$(raftctl -q bank query)" 10
 }
 
-@test "the examples of raftctl-faults(7) work" {
-  cluster_up 5
+@test "the examples of raftctl-faults(7) work, and leave the reader's cluster as it is" {
+  cluster_up 1
+  must_put key mine
   cd "$BATS_TEST_DIRNAME/../.."
   run_lines "$(examples raftctl-faults.7 EXAMPLES)"
+  assert_equal "$(raftctl get key)" mine
 }
 
 @test "the breakpoint of raftctl-time(7) stops at a vote request" {

@@ -45,14 +45,17 @@ agrees_with_etcdctl() {
   assert_equal "$(raftctl get colour)" blue
 }
 
-@test "the examples of raftctl-servers(7) work" {
+@test "the examples of raftctl-servers(7) work, and leave the reader's cluster as it is" {
   local line code
+  cluster_up 1
+  must_put colour mine
   while IFS= read -r line <&9; do
     code=0
     eval "$line" || code=$?
     assert_equal "$line: $code" "$line: $(sed -nE 's/.*# exit code ([0-9]+).*/\1/p; t; c0' <<< "$line")"
   done 9< <(read_program raftctl-servers.7 EXAMPLES)
   assert [ -n "${old-}" ] # The examples have set it.
+  assert_equal "$(raftctl get colour)" mine
 }
 
 @test "the bats test of raftctl-servers(7) passes" {
@@ -71,7 +74,7 @@ exec python3 "$BATS_TEST_DIRNAME/../servers/http_raft.py" "\$2" "\${ports[*]}"
 END
   chmod +x server
   eval "$(read_program raftctl-servers.7 "YOUR OWN SERVER" 1)"
-  raftctl down --wipe --yes
+  raftctl down -c try-server --wipe --yes
   read_program raftctl-servers.7 "YOUR OWN SERVER" 2 > raftctl.yaml
   raftctl up -d
   run -1 raftctl get colour
