@@ -1,0 +1,9 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# disks [SECONDS [SEED]]
+#     kills, empties, adds and removes nodes from exported files (3600), see tests/systems/disks
+
+# shellcheck source=tests/soak/common.bash
+source "$(dirname "$0")/common.bash"
+
+run_system disks --save "$build/soak" "$@"
