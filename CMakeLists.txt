@@ -24,7 +24,7 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Release")
     check_ipo_supported(RESULT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
 endif()
 
-include(lib/dependencies.cmake)
+include(lib/package/dependencies.cmake)
 
 add_library(raft_flags INTERFACE)
 target_compile_definitions(raft_flags INTERFACE _GNU_SOURCE)
@@ -84,12 +84,12 @@ set(published
 foreach(header ${published})
     string(APPEND RAFTCTL_INCLUDES "#include \"${header}\"\n")
 endforeach()
-configure_file(lib/raftctl.h.in ${PROJECT_BINARY_DIR}/raftctl.h @ONLY)
+configure_file(lib/package/raftctl.h.in ${PROJECT_BINARY_DIR}/raftctl.h @ONLY)
 
 # The number of the binary interface is the library's soname. tests/compat/interface raises it when a
 # published struct, enum or function changes.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lib/interface.txt)
-file(STRINGS lib/interface.txt interface LIMIT_COUNT 1 REGEX "^interface [0-9]+$")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lib/package/interface.txt)
+file(STRINGS lib/package/interface.txt interface LIMIT_COUNT 1 REGEX "^interface [0-9]+$")
 string(REPLACE "interface " "" interface "${interface}")
 
 add_library(raftctl_library)
@@ -131,7 +131,7 @@ set(RAFTCTL_INCLUDES "")
 foreach(header ${published_for_tests})
     string(APPEND RAFTCTL_INCLUDES "#include \"${header}\"\n")
 endforeach()
-configure_file(lib/raftctl_test.h.in ${PROJECT_BINARY_DIR}/raftctl_test.h @ONLY)
+configure_file(lib/package/raftctl_test.h.in ${PROJECT_BINARY_DIR}/raftctl_test.h @ONLY)
 add_library(raftctl_test STATIC $<TARGET_OBJECTS:raft_history> $<TARGET_OBJECTS:raft_check>
     "$<FILTER:$<TARGET_OBJECTS:raft_sim>,EXCLUDE,/(minimise|start_state_draw|play|swarm|trial)[.]c>")
 add_library(raftctl::test ALIAS raftctl_test)
@@ -206,7 +206,7 @@ endif()
 # `up --lab`, `up --like` and `lab` find their files in the build folder as they do when they are installed.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/raftctl)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/own/labrpc ${PROJECT_BINARY_DIR}/share/raftctl/lab SYMBOLIC)
-file(CREATE_LINK ${PROJECT_SOURCE_DIR}/tests/cli/raftctl.bash ${PROJECT_BINARY_DIR}/share/raftctl/raftctl.bash SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/testing/raftctl.bash ${PROJECT_BINARY_DIR}/share/raftctl/raftctl.bash SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/recipes ${PROJECT_BINARY_DIR}/share/raftctl/recipes SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/exercises ${PROJECT_BINARY_DIR}/share/raftctl/exercises SYMBOLIC)
 
@@ -227,8 +227,8 @@ set_source_files_properties(cmd/raftctl/cmd_version.c PROPERTIES
 set_property(SOURCE cmd/raftctl/cmd_version.c cmd/raftctl/record/report.c cmd/raftnode/process.c
     APPEND PROPERTY COMPILE_DEFINITIONS RAFTCTL_VERSION="${PROJECT_VERSION}")
 
-include(tests/variants.cmake)
-include(lib/install.cmake)
+include(lib/package/variants.cmake)
+include(lib/package/install.cmake)
 if(RAFT_TESTS)
     enable_testing()
     add_subdirectory(tests EXCLUDE_FROM_ALL)

@@ -182,11 +182,13 @@ add_custom_target(cli)
 add_dependencies(cli raftctl raftnode raftadapter raftserver raftctl_library raftctl_node raftctl_test completion_bash completion_zsh completion_fish
     raftctl_m36 raftctl_m37 load_queue check_history steady everyday)
 
-# Programs that use the library. Those of compat/programs were written for an older version: the folder has the name
-# of its commit. The bats tests build them again with the installed library.
-file(GLOB programs CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} embed/*.c compat/programs/*/*.c)
+# Programs that use the library. Those of compat/programs were written for an older version: the folder has its
+# number. The bats tests build them again with the installed library.
+file(GLOB programs CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+    ${PROJECT_SOURCE_DIR}/clusters/embed/*.c embed/*.c compat/programs/*/*.c)
 foreach(source ${programs})
     string(REGEX REPLACE "[/.]" "_" program ${source})
+    string(REGEX REPLACE "^_+" "" program ${program})
     add_executable(${program} ${source})
     target_link_libraries(${program} PRIVATE raft_flags raftctl_test)
 endforeach()

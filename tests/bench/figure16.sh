@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # Measures the failover times that the guide shows: the four clusters of Figure 16, and our nodes beside etcd at
-# 1,000 ms. All run side by side, for about four minutes. Prints the guide's tables and draws man/figure16.svg anew.
+# 1,000 ms. All run side by side, for about four minutes. Prints the guide's tables and draws man/pictures/figure16.svg anew.
 # Two more clusters compare `bench failover` with a shell loop. RESULTS names a folder that keeps the JSON files.
 set -eu -o pipefail
 # shellcheck source=tests/bench/common.bash
@@ -42,7 +42,7 @@ for job in "${jobs[@]}"; do wait "$job"; done
 
 files=()
 for range in "${ranges[@]}"; do files+=(--compare "$results/$range.json"); done
-"$RAFTCTL" bench failover --times 0 "${files[@]}" --report "$root/man/figure16.svg"
+"$RAFTCTL" bench failover --times 0 "${files[@]}" --report "$root/man/pictures/figure16.svg"
 echo
 "$RAFTCTL" bench failover --times 0 --compare="$results"/{raftctl,raftctl-paper,etcd}.json
 etcd --version | sed -n 1p

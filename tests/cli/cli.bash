@@ -15,8 +15,8 @@ unset library part
 
 export RAFTCTL_BIN=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
 export RAFTCTL_SHOW_LOGS=1
-# shellcheck source=tests/cli/raftctl.bash
-source "$BATS_TEST_DIRNAME/raftctl.bash"
+# shellcheck source=clusters/testing/raftctl.bash
+source "$BATS_TEST_DIRNAME/../../clusters/testing/raftctl.bash"
 
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.

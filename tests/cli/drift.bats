@@ -18,7 +18,7 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 }
 
 @test "each section of the manual has the usage line and the options of its command" {
-  "$ROOT/man/update" --check
+  "$ROOT/man/tools/update" --check
   # The same again without that script, which could lose an option.
   for name in $(commands); do
     found=$(manual | sed -n "/^### $name\$/,/^##/{/^- \`-/s/\`: .*//p}" | grep -oE -- '--[a-z][a-z-]*' | sort -u)

@@ -19,9 +19,9 @@ setup() {
 }
 teardown() { cluster_down; }
 
-# compile PROGRAM: in a directory of its own, with what was installed and nothing of the checkout.
+# compile PROGRAM [FOLDER]: in a directory of its own, with what was installed and nothing of the checkout.
 compile() {
-  cp "$BATS_TEST_DIRNAME/../embed/$1.c" "$RAFTCTL_HOME/program/"
+  cp "$BATS_TEST_DIRNAME/../../${2:-clusters/embed}/$1.c" "$RAFTCTL_HOME/program/"
   cd "$RAFTCTL_HOME/program" || return
   # shellcheck disable=SC2046 # words are what pkg-config prints
   "$compiler" -std=c11 -Wall -Wextra -Werror "$1.c" -o "$1" $(pkg-config --cflags --libs raftctl)
@@ -51,7 +51,7 @@ run_program() {
 
 # build_project LINE..: builds solo.c as a CMake project that gets raftctl with these lines, and runs it.
 build_project() {
-  cp "$BATS_TEST_DIRNAME/../embed/solo.c" "$RAFTCTL_HOME/program/"
+  cp "$BATS_TEST_DIRNAME/../../clusters/embed/solo.c" "$RAFTCTL_HOME/program/"
   cd "$RAFTCTL_HOME/program" || return
   printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(solo C)" "$@" "add_executable(solo solo.c)" \
     "target_link_libraries(solo PRIVATE raftctl::raftctl)" > CMakeLists.txt
@@ -150,7 +150,7 @@ kill_after() {
 }
 
 @test "embed: a program keeps its limit of open files and its functions with libraft's names" {
-  compile guest
+  compile guest tests/embed
   run_program guest "$RAFTCTL_HOME/data"
   assert_success
   assert_output "200 open files"

@@ -27,10 +27,10 @@ teardown() {
   cluster_down
 }
 
-# compile PROGRAM [OPTION..]: with what was installed and nothing of the checkout.
+# compile FOLDER/PROGRAM [OPTION..]: with what was installed and nothing of the checkout.
 compile() {
   # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -std=gnu11 -Wall -Wextra -Werror "$root/tests/embed/$1.c" -o "$1" "${@:2}" \
+  "$compiler" -std=gnu11 -Wall -Wextra -Werror "$root/$1.c" -o "${1##*/}" "${@:2}" \
     $(pkg-config --cflags --libs raftctl-node) -pthread
 }
 
@@ -144,7 +144,7 @@ C
 
 @test "embed: each node of a counter takes commands, and kill -9 of a leader loses and repeats none" {
   local count leader
-  compile counterd
+  compile clusters/embed/counterd
   start_nodes counterd
   assert_equal "$(say 1 inc) $(say 2 inc) $(say 3 inc) $(say 2 get)" "ok 1 ok 2 ok 3 ok 3"
   read -r _ _ leader _ <<< "$(say 1 status)"
@@ -157,7 +157,7 @@ C
 @test "embed: a program with an event loop of its own is a replicated cache in C++" {
   type -P g++ > /dev/null || skip "no C++ compiler here"
   # shellcheck disable=SC2046 # words are what pkg-config prints
-  g++ -std=c++17 -Wall -Wextra -Werror "$root/tests/embed/cache.cpp" -o cache \
+  g++ -std=c++17 -Wall -Wextra -Werror "$root/clusters/embed/cache.cpp" -o cache \
     $(pkg-config --cflags --libs raftctl-node libevent_core)
   start_nodes cache
   assert_equal "$(say 1 "set colour deep green" "get colour")" $'ok\nok deep green'
@@ -169,7 +169,7 @@ C
   sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.1" | awk '/[at]san/ { print $3 }')
   python=$(python3 -c 'import sys; print(sys.executable)') # python3 may be a shell script, which breaks with a sanitizer
   for _ in {1..20}; do # another process may have a port
-    run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 "$python" "$root/tests/embed/dict.py" "$RAFTCTL_HOME/dict" $((16000 - RANDOM % 6000))
+    run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 "$python" "$root/clusters/embed/dict.py" "$RAFTCTL_HOME/dict" $((16000 - RANDOM % 6000))
     [[ $output == *"in use"* ]] || break
   done
   assert_success
@@ -177,7 +177,7 @@ C
 put red after green
 put blue after red
 get ['blue', 'blue', 'blue']"
-  run -0 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/tests/embed" "$python" -B -c '
+  run -0 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/clusters/embed" "$python" -B -c '
 from unittest.mock import Mock
 import dict as example
 example.lib = Mock(**{"raftctl_config_new.return_value": 1, "raftctl_open.return_value": 1})
@@ -189,7 +189,7 @@ for image in example.lib.raftctl_write.call_args[0][1], b"{\"b\": 2}":
     print(new.state)'
   assert_output "{1: 'x', 'a': 'y'}
 {'b': 2}"
-  run -1 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/tests/embed" "$python" -B -c 'import dict; dict.Dict(keyfile="key")'
+  run -1 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/clusters/embed" "$python" -B -c 'import dict; dict.Dict(keyfile="key")'
   assert_line --partial "ValueError: keyfile: there is no such field"
 }
 
@@ -203,7 +203,7 @@ run_grown() {
 
 @test "embed: programs run with a library whose structs have grown, and with an older one" {
   local later=$RAFTCTL_HOME/later
-  compile grown
+  compile tests/embed/grown
   # A later version: each struct has another field, which the library reads or sets.
   cp -r "$root/lib/library/embed" "$RAFTCTL_HOME/embed"
   mkdir "$later"

@@ -69,11 +69,11 @@ usr/share/zsh/vendor-completions/_raftctl 644")"
   mkdir "$RAFTCTL_HOME/build"
   cd "$RAFTCTL_HOME/build" || return
   find "$RAFTCTL_HOME/root" -type f ! -name notes -printf '/%P\n' > install_manifest.txt
-  DESTDIR=$RAFTCTL_HOME/root run -0 cmake -P "$BATS_TEST_DIRNAME/../../lib/uninstall.cmake"
+  DESTDIR=$RAFTCTL_HOME/root run -0 cmake -P "$BATS_TEST_DIRNAME/../../lib/package/uninstall.cmake"
   run -0 find "$RAFTCTL_HOME/root" -type f -o -name raftctl
   assert_output "$usr/share/doc/raftctl
 $usr/share/doc/raftctl/notes"
-  run ! cmake -P "$BATS_TEST_DIRNAME/../../lib/uninstall.cmake"
+  run ! cmake -P "$BATS_TEST_DIRNAME/../../lib/package/uninstall.cmake"
   assert_output --partial "nothing was installed from this build folder"
 }
 

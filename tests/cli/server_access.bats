@@ -124,7 +124,7 @@ END
 }
 
 @test "the fixture for pytest starts a cluster, and deletes it also after a failure" {
-  cp "$BATS_TEST_DIRNAME/raftctl_pytest.py" conftest.py
+  cp "$BATS_TEST_DIRNAME/../../clusters/testing/raftctl_pytest.py" conftest.py
   cat > test_app.py << 'END'
 def test_failover(cluster):
     cluster.up(3, "--timing", "lan")

@@ -161,7 +161,7 @@ EOF
 # Its nodes ended at each snapshot of a large queue.
 @test "upgrade: a queue whose nodes could not start any more opens with all its messages" {
   printf 'x%.0s' {1..50000} > "$BATS_TEST_TMPDIR/message"
-  open_data "$BATS_TEST_DIRNAME/../compat/data/3d487b1/ended.tar.xz"
+  open_data "$BATS_TEST_DIRNAME/../compat/data/0.2-early/ended.tar.xz"
   assert_success
   run -0 raftctl -c ended wait converged
   for node in n1 n2 n3; do
@@ -177,7 +177,7 @@ EOF
 }
 
 @test "upgrade: data of an older version is kept when a journal is added, also after kill -9" {
-  open_data "$BATS_TEST_DIRNAME/../compat/data/b1dec21/kv.tar.xz"
+  open_data "$BATS_TEST_DIRNAME/../compat/data/0.1/kv.tar.xz"
   assert_success
   until [ -s "$RAFTCTL_HOME/data/kv/n2/journal" ]; do raftctl -c kv -q put more "$((++more))"; done
   raftctl -c kv -q put last value
@@ -238,7 +238,7 @@ compile() {
 @test "upgrade: embedded nodes go on with the data and the added member of an older version" {
   unshare -rn true 2> /dev/null || skip "this user may not make network namespaces"
   install_library
-  compile "$BATS_TEST_DIRNAME/../compat/programs/76b01ab1/grown.c"
+  compile "$BATS_TEST_DIRNAME/../compat/programs/0.2/grown.c"
   for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/grown.tar.xz; do
     data=$(mktemp -d "$BATS_TEST_TMPDIR/data.XXXXXX")
     tar -C "$data" -xf "$archive"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The seals of the first release (3d487b1), which only sign. Its nodes and those of this version
+ * The seals of early builds of version 0.2, which only sign. Its nodes and those of this version
  * form one cluster while it is upgraded. So this file changes only if that version is given up.
  */
 #ifndef FORMER_SEAL_H

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# lib/interface.txt lists the binary interface of libraftctl. A change of a published struct, enum or function needs a
+# lib/package/interface.txt lists the binary interface of libraftctl. A change of a published struct, enum or function needs a
 # new soname, so that older programs are not loaded with a library that does not fit.
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"

@@ -5,13 +5,13 @@
 source "$(dirname "$0")/../common.bash"
 
 {
-  list_sources '\.[ch]' lib cmd tests | xargs -r awk '
+  list_sources '\.[ch]' lib cmd clusters tests | xargs -r awk '
     FNR == 1 && !/^\/\* SPDX-License-Identifier: MIT/ { print FILENAME ":1: no licence line" }
     FNR == 3 && FILENAME ~ /^lib.*\.h$/ && !/^ \* [A-Z]/ { print FILENAME ":3: a header starts with a description of its purpose" }'
   list_sources '\.(go|py|sh)' clusters tests/own | xargs -r awk '
     FNR <= 2 && /SPDX-License-Identifier: MIT/ { nextfile }
     FNR == 3 { print FILENAME ":1: no licence line"; nextfile }'
-  list_sources '' bin .ci tests/house/rules tests/house/can-fail tests/cli tests/tui tests/bench | xargs -r awk '
+  list_sources '' bin .ci tests/house/rules tests/house/can-fail tests/cli tests/tui tests/bench tests/soak | xargs -r awk '
     FILENAME ~ /\.md$/ { nextfile }
     FNR == 1 { found = /SPDX-License-Identifier: MIT/; script = /^#/ }
     FNR == 2 && script && !found && !/^# SPDX-License-Identifier: MIT/ { print FILENAME ":2: no licence line" }'

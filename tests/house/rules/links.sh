@@ -43,7 +43,7 @@ check_mentions() {
 }
 
 {
-  { ls ./*.md && list_sources '\.md' clusters cmd lib man tests; } 2>/dev/null | sed 's|^\./||' | while read -r page; do
+  { ls ./*.md && list_sources '\.md' .github clusters cmd lib man tests; } 2>/dev/null | sed 's|^\./||' | while read -r page; do
     check_links "$page"
   done
   check_mentions

@@ -27,5 +27,5 @@ check_script() {
 }
 export -f check_script
 
-list_sources '' bin .ci tests | tr '\n' '\0' |
+list_sources '' bin .ci man/tools tests | tr '\n' '\0' |
   xargs -0 -r -P "$(nproc)" -n 16 bash -c 'for script; do check_script "$script"; done' _ | sort | conclude

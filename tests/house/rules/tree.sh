@@ -8,18 +8,18 @@ source "$(dirname "$0")/../common.bash"
 {
   find . -mindepth 1 -maxdepth 1 -printf '%P\n' | sort | while read -r name; do
     case $name in
-    .ci | .clang-format | .clang-tidy | .devcontainer | .dockerignore | .editorconfig | .git | .gitignore | build*) ;;
+    .ci | .clang-format | .clang-tidy | .devcontainer | .dockerignore | .editorconfig | .git | .github | .gitignore | build*) ;;
     CMakeLists.txt | CMakePresets.json | LICENSE | README.md) ;;
     bin | clusters | cmd | lib | man | tests) ;;
     *) echo "$name:1: does not belong at the top of the tree" ;;
     esac
   done
   # libraft.c is built only where the library is installed.
-  list_sources '\.c' lib cmd tests | grep -v '^tests/bench/throughput/libraft\.c$' | while read -r source; do
+  list_sources '\.c' lib cmd clusters tests | grep -v '^tests/bench/throughput/libraft\.c$' | while read -r source; do
     grep -qF "/$source\"" "$build/compile_commands.json" || echo "$source:1: this file is not built"
   done
-  headers=$(list_sources '\.h' lib cmd tests)
-  used=$(list_sources '\.[ch]' lib cmd tests | xargs -r grep -hoE '^ *# *include *"[^"]+"' |
+  headers=$(list_sources '\.h' lib cmd clusters tests)
+  used=$(list_sources '\.[ch]' lib cmd clusters tests | xargs -r grep -hoE '^ *# *include *"[^"]+"' |
     sed 's/.*"\(.*\)"/\1/; s/.*\///' | sort -u)
   for header in $headers; do
     grep -qxF "${header##*/}" <<<"$used" || echo "$header:1: this header is not included"

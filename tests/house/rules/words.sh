@@ -6,7 +6,7 @@
 source "$(dirname "$0")/../common.bash"
 
 {
-  list_sources '\.[ch]' lib cmd tests | xargs -r awk '
+  list_sources '\.[ch]' lib cmd clusters tests | xargs -r awk '
     /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }
     {
       gsub(/\\"/, "")
@@ -24,7 +24,7 @@ source "$(dirname "$0")/../common.bash"
           $0 ~ /(^|[^A-Za-z0-9_>.])(fork|vfork|execl|execlp|execle|execv|execvp|execve|execvpe|fexecve)\(/)
         print FILENAME ":" FNR ": processes are forked in spawn.c and keeper.c only"
     }'
-  list_sources '\.(bats|bash|sh)' bin tests/cli tests/tui tests/bench .ci | xargs -r awk '
+  list_sources '\.(bats|bash|sh)' bin tests/cli tests/tui tests/bench tests/soak clusters/testing .ci | xargs -r awk '
     /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }
     /^ *#|^poll_pause\(\) / { next }
     /(^ *|[;&|({] *|do |then )sleep [0-9.]/ { print FILENAME ":" FNR ": a test waits for a condition, it does not sleep" }'

@@ -80,13 +80,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
-                                  CHECKOUT "/tests/compat/data/3d487b1/datagrams"),
+                                  CHECKOUT "/tests/compat/data/0.2-early/datagrams"),
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
-                                  CHECKOUT "/tests/compat/data/76b01ab1/datagrams"),
+                                  CHECKOUT "/tests/compat/data/0.2/datagrams"),
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
-                                  CHECKOUT "/tests/compat/data/74a9e478/datagrams"),
+                                  CHECKOUT "/tests/compat/data/0.3-early/datagrams"),
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
-                                  CHECKOUT "/tests/compat/data/05e8b478/datagrams"),
+                                  CHECKOUT "/tests/compat/data/0.3/datagrams"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

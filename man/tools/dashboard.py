@@ -5,7 +5,7 @@
 Starts a cluster of five nodes under load, opens the dashboard in tmux, and kills the leader a few times.
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:
 
-    man/dashboard.py [RAFTCTL]      (default: bin/raftctl)
+    man/tools/dashboard.py [RAFTCTL]      (default: bin/raftctl)
 """
 import html
 import os
@@ -16,6 +16,7 @@ import tempfile
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+PICTURES = f'{HERE}/../pictures'
 COLUMNS, LINES = 104, 32
 CELL_X, CELL_Y, MARGIN = 8.4, 17, 14  # pixels
 BACKGROUND, TEXT = '#10151c', '#d3dae3'
@@ -176,7 +177,7 @@ def draw(frames, columns, still):
 
 
 def main():
-    raftctl = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else f'{HERE}/../bin/raftctl')
+    raftctl = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else f'{HERE}/../../bin/raftctl')
     with tempfile.TemporaryDirectory() as folder:
         os.environ.update(RAFTCTL_HOME=folder, RAFTCTL_CLUSTER='demo', LC_ALL='C.UTF-8')
         os.environ.pop('NO_COLOR', None)
@@ -184,10 +185,10 @@ def main():
         subprocess.run(['chromium', '--headless', '--disable-gpu', '--disable-lcd-text', '--hide-scrollbars',
                         '--disable-background-networking', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND',
                         *['--no-sandbox'] * (os.geteuid() == 0), f'--user-data-dir={folder}/browser', '--window-size=1120,790',
-                        f'--screenshot={HERE}/report.png', f'file://{folder}/report.html'], check=True, capture_output=True)
-    subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{HERE}/report.png'], check=True)
+                        f'--screenshot={PICTURES}/report.png', f'file://{folder}/report.html'], check=True, capture_output=True)
+    subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{PICTURES}/report.png'], check=True)
     for name, picture in ('dashboard', draw(frames, COLUMNS, STILL)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
-        with open(f'{HERE}/{name}.svg', 'w', encoding='utf-8') as file:
+        with open(f'{PICTURES}/{name}.svg', 'w', encoding='utf-8') as file:
             file.write(picture)
 
 

@@ -9,7 +9,7 @@ install(TARGETS raftctl raftnode raftadapter raftserver RUNTIME)
 if(TARGET raftshim)
     install(TARGETS raftshim RUNTIME)
 endif()
-install(FILES tests/cli/raftctl.bash tests/cli/raftctl_pytest.py DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
+install(FILES clusters/testing/raftctl.bash clusters/testing/raftctl_pytest.py DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
 install(FILES lib/library/server/grafana.json DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
 # For `up --lab`, which looks in ../share beside its own folder. Small systems install nothing in the folder doc.
 install(DIRECTORY clusters/own/labrpc/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl/lab)
@@ -17,17 +17,17 @@ install(DIRECTORY clusters/exercises clusters/recipes DESTINATION ${CMAKE_INSTAL
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev RENAME copyright COMPONENT development)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-node1 RENAME copyright COMPONENT node)
-install(FILES tests/embed/cache.cpp tests/embed/counterd.c tests/embed/dict.py tests/embed/disk.c tests/embed/solo.c
-    tests/embed/trio.c DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev/examples COMPONENT development)
+install(DIRECTORY clusters/embed/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev/examples COMPONENT development
+    PATTERN ".*" EXCLUDE PATTERN __pycache__ EXCLUDE)
 # The examples keep the folders of the sources, so the manual's commands and the scripts work in both.
 install(DIRECTORY clusters DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
     FILES_MATCHING PATTERN "*.yaml" PATTERN "*.json" PATTERN "*.py" PATTERN "*.go" PATTERN "go.mod" PATTERN "*.sh"
-    PATTERN exercises EXCLUDE PATTERN recipes EXCLUDE)
+    REGEX "/clusters/(embed|exercises|recipes|testing)$" EXCLUDE)
 install(DIRECTORY tests/scripts tests/stories DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/tests
     FILES_MATCHING PATTERN "*.raft" PATTERN "*.yaml" PATTERN "*.story")
 foreach(component raftctl development)
     install(CODE "set(man_component ${component})\nset(man_dir [[${CMAKE_INSTALL_MANDIR}]])" COMPONENT ${component})
-    install(SCRIPT man/install.cmake COMPONENT ${component})
+    install(SCRIPT lib/package/man.cmake COMPONENT ${component})
 endforeach()
 
 # completion(SHELL FOLDER NAME): the program prints the completion from its own tables.
@@ -57,7 +57,7 @@ endforeach()
 
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/raftctl-config-version.cmake COMPATIBILITY AnyNewerVersion)
-install(FILES lib/raftctl-config.cmake lib/dependencies.cmake ${PROJECT_BINARY_DIR}/raftctl-config-version.cmake
+install(FILES lib/package/raftctl-config.cmake lib/package/dependencies.cmake ${PROJECT_BINARY_DIR}/raftctl-config-version.cmake
     DESTINATION ${config_dir} COMPONENT development)
 install(EXPORT raftctl-targets NAMESPACE raftctl:: DESTINATION ${config_dir} COMPONENT development)
 
@@ -73,13 +73,13 @@ if(NOT LMDB_FOUND) # it has no lmdb.pc
 endif()
 file(RELATIVE_PATH to_prefix ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
 string(REGEX REPLACE "/$" "" to_prefix "${to_prefix}")
-configure_file(lib/raftctl.pc.in ${PROJECT_BINARY_DIR}/raftctl.pc @ONLY)
-configure_file(lib/raftctl-test.pc.in ${PROJECT_BINARY_DIR}/raftctl-test.pc @ONLY)
-configure_file(lib/raftctl-node.pc.in ${PROJECT_BINARY_DIR}/raftctl-node.pc @ONLY)
+configure_file(lib/package/raftctl.pc.in ${PROJECT_BINARY_DIR}/raftctl.pc @ONLY)
+configure_file(lib/package/raftctl-test.pc.in ${PROJECT_BINARY_DIR}/raftctl-test.pc @ONLY)
+configure_file(lib/package/raftctl-node.pc.in ${PROJECT_BINARY_DIR}/raftctl-node.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/raftctl.pc ${PROJECT_BINARY_DIR}/raftctl-test.pc ${PROJECT_BINARY_DIR}/raftctl-node.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
-add_custom_target(uninstall COMMAND ${CMAKE_COMMAND} -P ${PROJECT_SOURCE_DIR}/lib/uninstall.cmake
+add_custom_target(uninstall COMMAND ${CMAKE_COMMAND} -P ${PROJECT_SOURCE_DIR}/lib/package/uninstall.cmake
     WORKING_DIRECTORY ${PROJECT_BINARY_DIR} VERBATIM)
 
 set(CPACK_GENERATOR DEB)

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: MIT
+# raftctl.bash: Raft clusters in bats tests. This writes a first test that loads it, and runs it:
+#
+#   raftctl help bats > first.bats
+#   bats first.bats
+#
+# Each test has a home of its own (RAFTCTL_HOME in a fresh temporary folder), so tests may run side
+# by side under `bats --jobs`. Nothing here sleeps: everything waits through raftctl itself.
+#
+#   cluster_home              a home without a cluster in it; cluster_up calls it if need be
+#   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
+#   cluster_down              ends all clusters of the home and removes it; fails if a process, a socket
+#                             or a lock is left; after a failed test it shows the status and the last changes
+#   leader, followers         print n3; n1 n2 ..
+#   node_pid NODE             the pid of a node
+#   supervisor_pid            the pid of the supervisor
+#   kill_leader               kills it, waits for the next one, prints the killed one
+#   seq_of COMMAND..          runs a changing command and prints its seq, for wait --after
+#   wait_for COND..           raftctl wait, with the status on failure
+#   must_put KEY VALUE        writes it; an unknown outcome is a failure
+#
+# put, del and cas go on until they know: also while a leader is killed, each runs once, so a test may
+# count on every exit status but 7 (unknown when the time was over).
+#
+# RAFTCTL_BIN names the program; without it the raftctl of PATH is used, or else the one that this
+# file came with. With RAFTCTL_SHOW_LOGS=1 a failed test also shows the nodes' logs and all types of events.
+
+# This file is in clusters/testing of a checkout or in share/raftctl of an installation: bin is two levels up.
+if [[ -z ${RAFTCTL_BIN:-} ]] && ! type -P raftctl > /dev/null; then
+  PATH=$PATH:$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../bin")
+  type -P raftctl > /dev/null ||
+    echo "raftctl.bash: raftctl is not in PATH; set RAFTCTL_BIN to its path, such as CHECKOUT/bin/raftctl" >&2
+fi
+
+raftctl() { command "${RAFTCTL_BIN:-raftctl}" "$@"; }
+
+cluster_home() {
+  RAFTCTL_HOME=$(mktemp -d "${BATS_TEST_TMPDIR:-${TMPDIR:-/tmp}}/raftctl.XXXXXX") || return 1
+  export RAFTCTL_HOME
+  CLUSTER_HOME=$RAFTCTL_HOME
+  # No test gets a port of a cluster that another test has stopped.
+  export RAFTCTL_PORT_COUNTER=${RAFTCTL_PORT_COUNTER:-${BATS_RUN_TMPDIR:-$RAFTCTL_HOME}/raftctl-ports}
+  unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED RAFTCTL_TIMING RAFTCTL_APP
+}
+
+cluster_up() {
+  [[ -n ${CLUSTER_HOME:-} && $CLUSTER_HOME == "${RAFTCTL_HOME:-}" ]] || cluster_home || return 1
+  raftctl up "${@:-3}" --detach > /dev/null
+}
+
+# Processes of this home, whoever started them.
+cluster_processes() {
+  local pid
+  grep -lzxsF "RAFTCTL_HOME=$CLUSTER_HOME" /proc/[0-9]*/environ | while read -r pid; do
+    pid=${pid#/proc/}
+    pid=${pid%/environ}
+    [[ $(readlink "/proc/$pid/exe") == */raft* ]] && echo "$pid"
+  done
+  return 0
+}
+
+# If chaos is killed or cannot undo a fault, its guard process does that after chaos has ended.
+cluster_await_guards() {
+  local pid guards=
+  for pid in $(cluster_processes); do
+    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    *' supervise '*) ;;
+    ' raftctl -c '*' restore '*) guards+=" $pid" ;;
+    */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
+    esac
+  done
+  for pid in $guards; do timeout 60 tail --pid="$pid" -s 0.01 -f /dev/null || true; done
+}
+
+# Shows the cluster after a failure.
+_raftctl_show() {
+  raftctl status
+  if [[ -n ${RAFTCTL_SHOW_LOGS:-} ]]; then
+    raftctl logs -n 20
+    raftctl events | tail -n 20
+  else
+    raftctl events --type command,process,fault,role,cause,program | tail -n 8
+    echo "RAFTCTL_SHOW_LOGS=1 shows the logs too."
+  fi
+}
+
+cluster_down() {
+  [[ -n ${CLUSTER_HOME:-} ]] || return 0
+  local status=0 left pid
+  [[ -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_show >&2 || true
+  cluster_await_guards
+  raftctl down --all > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
+  left=$(cluster_processes)
+  if [[ -n $left ]]; then
+    echo "cluster_down: left behind: $(for pid in $left; do tr '\0' ' ' < "/proc/$pid/cmdline"; echo; done)" >&2
+    # shellcheck disable=SC2086
+    kill -9 $left
+    status=1
+  fi
+  [[ ! -e $CLUSTER_HOME/run ]] || {
+    echo "cluster_down: left behind:" >&2
+    ls -R "$CLUSTER_HOME/run" >&2
+    status=1
+  }
+  rm -rf "$CLUSTER_HOME"
+  unset CLUSTER_HOME
+  return $status
+}
+
+# Who was elected may be gone before we ask who it is.
+leader() {
+  while raftctl wait leader; do
+    raftctl status leader -o id 2> /dev/null && return
+  done
+  return 1
+}
+
+followers() { raftctl status followers -o id; }
+
+# status prints the pid and exits with 1 while there is no leader.
+node_pid() { raftctl status "$1" -o pid || (($? == 1)); }
+
+supervisor_pid() {
+  local pid
+  for pid in $(cluster_processes); do
+    if tr '\0' ' ' < "/proc/$pid/cmdline" | grep -q ' supervise '; then echo "$pid"; fi
+  done
+}
+
+seq_of() { raftctl -q "$@"; }
+
+kill_leader() {
+  local killed seq
+  killed=$(leader) || return
+  seq=$(seq_of kill "$killed") || return
+  wait_for leader --after "$seq" || return
+  echo "$killed"
+}
+
+wait_for() {
+  local status=0
+  raftctl wait "$@" || status=$?
+  [[ $status -eq 0 ]] || raftctl status >&2 || true
+  return $status
+}
+
+must_put() { raftctl put "$1" "$2" > /dev/null; }
