@@ -4,6 +4,10 @@
  *
  * Its numbers and its data say what happened. Its text is for people and may be reworded or cut:
  * no program decides anything by it. shm.h has the functions that write and read events.
+ *
+ * With RAFT_NAMED_EVENTS defined, each kind of event has its own names for its four numbers.
+ * raftctl is compiled so. Without it they are a, b, c and d, as older programs and their
+ * initialisers need.
  */
 #ifndef RAFT_SHM_EVENT_H
 #define RAFT_SHM_EVENT_H
@@ -12,29 +16,21 @@
 
 enum { RAFT_SHM_TEXT = 120, RAFT_SHM_DETAIL = 512, RAFT_SHM_PROOFS = 2 };
 
-/* The comment of each type explains its numbers a to d. */
 #define RAFT_SHM_EVENTS(X)                                                                         \
-    X(ROLE, "role")         /* a: from, b: to, c: term, d: 1 = the term is not known */            \
-    X(SUBSTATE, "substate") /* a: substate, b: role, c: term, d: times it was omitted before */    \
-    X(LEADER, "leader")     /* a: leader id or 0, c: term; as this node sees it. b: 1 = its role   \
-                               is not known, 2 + role = it is known again. d: as for ROLE */       \
-    X(TRACE, "trace")       /* a: enum raft_trace_code, b: peer, c, d: its numbers. The trace      \
-                               TIMEOUT has more in b and d, VOTE_REFUSED in the upper half of      \
-                               c: see timers.h */                                                  \
-    X(PROCESS, "process")   /* a: enum raft_shm_process, b: pid, c: exit code, d: exit signal */   \
-    X(FAULT, "fault")       /* a: fault id, b: 1 made, 0 ended */                                  \
-    X(COMMAND, "command")   /* a: pid of its sender, 0 = unknown; text: the command of a user */   \
-    X(STORAGE, "storage")   /* a: 1 full, 0 room again, 2 a snapshot was dropped */                \
-    X(FREEZE, "freeze")     /* a: 1 frozen, 0 thawed, b: mask of slots, 0 = the cluster;           \
-                               a: 2: a node loses messages because too many wait */                \
-    X(BREAK, "break")       /* a: breakpoint id, b: enum raft_point, c: peer, d: message type;     \
-                               a node has hit it. Node 0: it was added or removed */               \
-    X(EDIT, "edit")         /* `poke`; a: 1 = b is the new vote, c the term */                     \
-    X(CLUSTER, "cluster")   /* text: created, adopted, supervisor started ... */                   \
-    X(CAUSE, "cause")       /* a: enum raft_shm_cause_kind, 0 = it is over; see cause.h */         \
-    X(PROGRAM, "program")   /* text: an error of a user's program; a: 0, or 1 + enum               \
-                               raft_live_check; with a = 0, b: mask of unread fields, d: 1 = they  \
- hide the leader */
+    X(ROLE, "role")                                                                                \
+    X(SUBSTATE, "substate")                                                                        \
+    X(LEADER, "leader")                                                                            \
+    X(TRACE, "trace")                                                                              \
+    X(PROCESS, "process")                                                                          \
+    X(FAULT, "fault")                                                                              \
+    X(COMMAND, "command")                                                                          \
+    X(STORAGE, "storage")                                                                          \
+    X(FREEZE, "freeze")                                                                            \
+    X(BREAK, "break")                                                                              \
+    X(EDIT, "edit")                                                                                \
+    X(CLUSTER, "cluster")                                                                          \
+    X(CAUSE, "cause")                                                                              \
+    X(PROGRAM, "program")
 
 enum raft_shm_event_type {
 #define X(name, text) RAFT_SHM_EVENT_##name,
@@ -44,49 +40,84 @@ enum raft_shm_event_type {
 };
 const char *raft_shm_event_type_name(uint32_t type);
 
-/* What happened, for the types that have data: its name, and its words in a sentence. */
-#define RAFT_SHM_CHANGES(X)                                                                        \
-    X(NONE, "none", "")                                                                            \
-    X(MADE, "made", "made")              /* FAULT */                                               \
-    X(EXTENDED, "extended", "holds for") /* CLUSTER: fault a holds for this new node too */        \
-    X(HEALED, "healed", "healed")        /* FAULT */                                               \
-    X(REPLACED, "replaced", "replaced")                                                            \
-    X(EXPIRED, "expired", "ended by itself")                                                       \
-    X(NODE_LEFT, "node_left", "ended with its node") /* FAULT and BREAK */                         \
-    X(ADDED, "added", "added")                       /* BREAK */                                   \
-    X(REMOVED, "removed", "removed")                                                               \
-    X(REMOVED_BY_THAW, "removed_by_thaw", "removed by thaw")                                       \
-    X(HIT, "hit", "")                                                                              \
-    X(FROZEN, "frozen", "frozen") /* FREEZE */                                                     \
-    X(THAWED, "thawed", "thawed")                                                                  \
-    X(MEMBER, "member", "")     /* CLUSTER: a change of this node is committed */                  \
-    X(CAMPAIGN, "campaign", "") /* COMMAND: this node is told to begin an election */              \
-    X(VERDICT, "verdict", "")   /* PROGRAM: it has broken a rule of Raft in term c */
+/* The subtypes of events: number, name, and words for a sentence. Recorded runs have the numbers,
+ * so they never change. */
+#define RAFT_SHM_SUBTYPES(X)                                                                       \
+    X(NONE, 0, "none", "")                                                                         \
+    X(MADE, 1, "made", "made")              /* FAULT */                                            \
+    X(EXTENDED, 2, "extended", "holds for") /* CLUSTER: a fault holds for this new node too */     \
+    X(HEALED, 3, "healed", "healed")        /* FAULT */                                            \
+    X(REPLACED, 4, "replaced", "replaced")                                                         \
+    X(EXPIRED, 5, "expired", "ended by itself")                                                    \
+    X(NODE_LEFT, 6, "node_left", "ended with its node") /* FAULT and BREAK */                      \
+    X(ADDED, 7, "added", "added")                       /* BREAK */                                \
+    X(REMOVED, 8, "removed", "removed")                                                            \
+    X(REMOVED_BY_THAW, 9, "removed_by_thaw", "removed by thaw")                                    \
+    X(HIT, 10, "hit", "")                                                                          \
+    X(FROZEN, 11, "frozen", "frozen") /* FREEZE */                                                 \
+    X(THAWED, 12, "thawed", "thawed")                                                              \
+    X(MEMBER, 13, "member", "")       /* CLUSTER: a change of this node is committed */            \
+    X(CAMPAIGN, 14, "campaign", "")   /* COMMAND: this node is told to begin an election */        \
+    X(VERDICT, 15, "verdict", "")     /* PROGRAM: it has broken a rule of Raft */                  \
+    X(WATCHER, 64, "watcher", "")     /* PROCESS: it is the process that probes the node */        \
+    X(ANEW, 65, "anew", "")           /* CLUSTER: earlier terms may be those of another cluster */ \
+    X(DROPPED, 66, "dropped", "")     /* COMMAND: a held message */                                \
+    X(STALE, 67, "stale", "")         /* CLUSTER: no majority is seen to follow this leader */     \
+    X(FOLLOWED, 68, "followed", "")   /* CLUSTER: a majority follows it again */                   \
+    X(VOTERS, 69, "voters", "")       /* CLUSTER: a server shows other voters */                   \
+    X(UNSURE, 70, "unsure", "")       /* CLUSTER: a majority may not follow it */                  \
+    X(PROBED, 71, "probed", "")       /* CLUSTER: probes replace messages */                       \
+    X(POWER_CUT, 96, "power_cut", "") /* CLUSTER: what this node has lost by it */
 
 enum raft_shm_change {
-#define X(name, text, words) RAFT_SHM_CHANGE_##name,
-    RAFT_SHM_CHANGES(X)
+#define X(name, number, text, words) RAFT_SHM_CHANGE_##name = number,
+    RAFT_SHM_SUBTYPES(X)
 #undef X
-        RAFT_SHM_CHANGE_COUNT
 };
-/* More changes. They are outside the table above, because its count is part of the ABI. */
-enum {
-    RAFT_SHM_CHANGE_WATCHER = 64, /* PROCESS: it is the process that probes the node */
-    RAFT_SHM_CHANGE_ANEW,         /* CLUSTER: earlier terms may be those of another cluster */
-    RAFT_SHM_CHANGE_DROPPED,      /* COMMAND: the held message d from b to c; 0 = a client */
-    RAFT_SHM_CHANGE_STALE,        /* CLUSTER: no majority is seen to follow this leader */
-    RAFT_SHM_CHANGE_FOLLOWED,     /* CLUSTER: a majority follows it again */
-    RAFT_SHM_CHANGE_VOTERS,       /* CLUSTER: a server shows other voters; a: not all are nodes */
-    RAFT_SHM_CHANGE_UNSURE,       /* CLUSTER: it is not known whether a majority follows it */
-    RAFT_SHM_CHANGE_PROBED        /* CLUSTER: probes replace messages; a: `unknown` until then */
+
+enum raft_shm_cuts {
+    RAFT_SHM_CUTS_NONE,
+    RAFT_SHM_CUTS_SHOWN, /* exactly the links between the sides are cut */
+    RAFT_SHM_CUTS_HIDDEN /* more links are cut than the sides show */
+};
+
+/* Has a command caused the end of a process? An older supervisor does not tell. */
+enum raft_shm_down { RAFT_SHM_DOWN_UNTOLD, RAFT_SHM_DOWN_ASKED, RAFT_SHM_DOWN_UNASKED };
+
+enum raft_shm_storage {
+    RAFT_SHM_STORAGE_ROOM,
+    RAFT_SHM_STORAGE_FULL,
+    RAFT_SHM_SNAPSHOT_DROPPED /* that of `raftctl snapshot` was not stored */
+};
+
+enum raft_shm_freezing {
+    RAFT_SHM_THAWED,
+    RAFT_SHM_FROZEN,
+    RAFT_SHM_OVERFLOW /* the node loses messages because too many wait */
+};
+
+enum raft_shm_role_news {
+    RAFT_SHM_ROLE_SAME,
+    RAFT_SHM_ROLE_UNKNOWN,
+    RAFT_SHM_ROLE_BASE /* + enum raft_role: it is known again */
 };
 
 /* Fields that do not belong to the change are 0, and take no space in the table. */
 struct raft_shm_event_data {
-    uint32_t change;     /* enum raft_shm_change */
-    uint32_t action;     /* HIT: enum raft_break_action; DROPPED: the type of the message */
-    uint32_t member_was; /* MEMBER: flags of enum raft_member_flag; 0 = no member.
-                            PROCESS: RAFT_SHM_PROCESS_PAUSED if the node was paused before */
+    uint32_t change; /* enum raft_shm_change */
+#ifdef RAFT_NAMED_EVENTS
+    union {
+        uint32_t action;       /* HIT: enum raft_break_action */
+        uint32_t message_type; /* DROPPED */
+        uint32_t down;         /* PROCESS: enum raft_shm_down */
+    };
+    union {
+        uint32_t member_was;  /* MEMBER: flags of enum raft_member_flag; 0 = no member */
+        uint32_t process_was; /* PROCESS: RAFT_SHM_PROCESS_PAUSED, or 0 for any other state */
+    };
+#else
+    uint32_t action, member_was;
+#endif
     uint32_t member_now;
     struct {
         int64_t id;               /* msg_id */
@@ -95,9 +126,23 @@ struct raft_shm_event_data {
     char kind[RAFT_FAULT_KIND];   /* of a fault: "halves" */
     char detail[RAFT_SHM_DETAIL]; /* for people: the links of a fault, a breakpoint, what has hit
                                      it, or the whole of a text that is cut */
-    struct raft_sides nodes;   /* the sides that a fault makes; FREEZE: the nodes, without sides */
+#ifdef RAFT_NAMED_EVENTS
+    union {
+        struct raft_sides nodes; /* the sides that a fault makes; FREEZE: the nodes, all on one */
+        struct {                 /* a configuration; count 0 = not known */
+            uint32_t unused, count;
+            raft_id ids[RAFT_NODES_MAX];
+            uint8_t flags[RAFT_NODES_MAX];
+        } members;
+    };
     struct raft_sides network; /* the sides that all faults make after this change */
-    uint32_t has_cuts;         /* 1: links are cut then; 2: more than `network` shows */
+    union {
+        uint32_t cuts, has_cuts;
+    }; /* enum raft_shm_cuts, after this change */
+#else
+    struct raft_sides nodes, network;
+    uint32_t has_cuts;
+#endif
 };
 
 struct raft_shm_event {
@@ -106,9 +151,114 @@ struct raft_shm_event {
     uint64_t time; /* cluster time, microseconds */
     uint32_t type;
     raft_id node; /* 0 = the cluster or a person */
+#ifdef RAFT_NAMED_EVENTS
+    /* The members are named after the type or the subtype. Each has four words, because an
+     * initialiser need not clear the rest of a union. */
+    union {
+        uint64_t numbers[4]; /* for code that stores or prints any event */
+        struct {
+            uint64_t a, b, c, d;
+        };
+        struct {
+            uint64_t from, to, term, lacks_term;
+        } role;
+        struct {
+            uint64_t state, role, term;
+            uint64_t omitted; /* such events since the last one */
+        } substate;
+        struct {
+            uint64_t id;        /* as this node sees it; 0 = none */
+            uint64_t role_news; /* enum raft_shm_role_news; if there is any, id says nothing */
+            uint64_t term, lacks_term;
+        } leader;
+        struct { /* RAFT_TRACES and shm/timers.h say which numbers each code has. */
+            uint64_t code, peer;
+            union {
+                uint64_t first, term, index, votes, refusal, step_down, silence_ms, hung_ms;
+            };
+            union {
+                uint64_t second, is_pre, voters, peer_left_ms;
+            };
+        } trace;
+        struct {
+            uint64_t state, pid; /* enum raft_shm_process */
+            union {
+                int64_t exit_code;   /* real nodes; -1 = none */
+                uint64_t is_restart; /* simulated nodes: the end before it has no event */
+            };
+            uint64_t exit_signal;
+        } process;
+        struct {
+            uint64_t id, is_made, unused[2];
+        } fault; /* also EXTENDED */
+        struct {
+            uint64_t pid, unused[3]; /* of its sender; 0 = unknown */
+        } command;
+        struct {
+            uint64_t unused, from, to, id; /* from and to: 0 = a client */
+        } dropped;
+        struct {
+            uint64_t state, unused[3]; /* enum raft_shm_storage */
+        } storage;
+        struct {
+            uint64_t state;        /* enum raft_shm_freezing */
+            uint64_t slots;        /* mask; 0 = the cluster */
+            uint64_t former_slots; /* those that were frozen alone */
+            uint64_t was_running;  /* THAWED: the cluster as a whole was not frozen */
+        } freeze;
+        struct {
+            uint64_t id, point, peer, message_type;
+        } breakpoint; /* BREAK */
+        struct {
+            uint64_t has_state, vote, term, unused; /* after `poke` */
+        } edit;
+        struct {
+            uint64_t kind, unused[3]; /* enum raft_shm_cause_kind; NONE = it is over */
+        } cause;
+        struct {
+            uint64_t check_number; /* VERDICT: 1 + enum raft_live_check; 0 = another error */
+            uint64_t unread;       /* mask of the fields that its messages do not show */
+            uint64_t term, hides_leader;
+        } program;
+        struct {
+            uint64_t has_others, unused[3]; /* not all voters are nodes of this cluster */
+        } voters;
+        struct {
+            uint64_t unknown_before, unused[3]; /* mask of fields (raft/known.h) */
+        } probed;
+        struct {
+            uint64_t files, bytes;
+            uint64_t is_blind, unused; /* all was kept, because its syncs cannot be seen */
+        } power_cut;
+        struct {
+            uint64_t unused, pid, unused_too[2];
+        } stray; /* CLUSTER: the supervisor has killed a process that is no node any more */
+    };
+#else
     uint64_t a, b, c, d;
+#endif
     char text[RAFT_SHM_TEXT]; /* a sentence for people, or its beginning; NUL-terminated */
     struct raft_shm_event_data data;
 };
+
+/* For older programs: the first subtypes, whose numbers can index a table. Add nothing here. */
+#define RAFT_SHM_CHANGE_COUNT ((enum raft_shm_change)16)
+#define RAFT_SHM_CHANGES(X)                                                                        \
+    X(NONE, "none", "")                                                                            \
+    X(MADE, "made", "made")                                                                        \
+    X(EXTENDED, "extended", "holds for")                                                           \
+    X(HEALED, "healed", "healed")                                                                  \
+    X(REPLACED, "replaced", "replaced")                                                            \
+    X(EXPIRED, "expired", "ended by itself")                                                       \
+    X(NODE_LEFT, "node_left", "ended with its node")                                               \
+    X(ADDED, "added", "added")                                                                     \
+    X(REMOVED, "removed", "removed")                                                               \
+    X(REMOVED_BY_THAW, "removed_by_thaw", "removed by thaw")                                       \
+    X(HIT, "hit", "")                                                                              \
+    X(FROZEN, "frozen", "frozen")                                                                  \
+    X(THAWED, "thawed", "thawed")                                                                  \
+    X(MEMBER, "member", "")                                                                        \
+    X(CAMPAIGN, "campaign", "")                                                                    \
+    X(VERDICT, "verdict", "")
 
 #endif

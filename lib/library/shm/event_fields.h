@@ -7,9 +7,6 @@
 
 #include "shm/shm.h"
 
-/* LEADER: b is 0, or it reports that the node's role has become unknown or is known again. */
-enum { RAFT_SHM_ROLE_UNKNOWN = 1, RAFT_SHM_ROLE_BASE = 2 /* + enum raft_role */ };
-
 /* ROLE, SUBSTATE, LEADER, a verdict, and the traces of terms, elections and granted votes */
 static inline raft_term raft_shm_term_of(const struct raft_shm_event *event)
 {
@@ -28,10 +25,6 @@ static inline uint64_t raft_shm_process_of(const struct raft_shm_event *event)
     return event->a;
 }
 
-/* PROCESS, if the node is DOWN: data.action says whether a command has caused that. It is 0 in the
- * events of an older supervisor. */
-enum { RAFT_SHM_DOWN_ASKED = 1, RAFT_SHM_DOWN_UNASKED };
-
 /* PROCESS, if the node is DOWN: has it ended while no supervisor ran? Then the event has no pid,
  * exit code or signal, and its time is not that of the end. */
 static inline bool raft_shm_is_found_dead(const struct raft_shm_event *event)
@@ -46,13 +39,6 @@ static inline bool raft_shm_is_routine(uint64_t substate)
            substate == RAFT_SUBSTATE_COMMITTED || substate == RAFT_SUBSTATE_SENT_HEARTBEAT ||
            substate == RAFT_SUBSTATE_SENT_ENTRIES || substate == RAFT_SUBSTATE_SENT_COMMIT;
 }
-
-/* STORAGE: this value of a says that the node has not stored the snapshot of `raftctl snapshot`. */
-enum { RAFT_SHM_SNAPSHOT_DROPPED = 2 };
-
-/* CLUSTER: a further change. A power cut has taken b bytes from a files of this node. c: 1 = all
- * was kept, because its syncs cannot be seen. */
-enum { RAFT_SHM_CHANGE_POWER_CUT = 96 };
 
 /* TRACE: enum raft_trace_code */
 static inline uint64_t raft_shm_trace_of(const struct raft_shm_event *event)
