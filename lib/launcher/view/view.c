@@ -67,6 +67,33 @@ static bool has_answered(const struct raft_view_node *node)
            ((unknown & RAFT_SHM_ANSWERED) != 0 || knows_a_field);
 }
 
+/* Many servers print their state only when their role changes. Then a follower's line from before
+ * the newest term does not show its present term or leader. All nodes run the same program, so one
+ * node that has printed more proves that such lines are current. */
+static void forget_printed_terms(struct raft_view *view)
+{
+    raft_term newest = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (!raft_view_knows(node, RAFT_KNOWN_TERM)) {
+            continue;
+        }
+        if ((node->node.unknown & RAFT_SHM_SKIPS_TERMS) == 0) {
+            return;
+        }
+        newest = MAX(newest, node->node.term);
+    }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
+            raft_view_knows(node, RAFT_KNOWN_TERM) && node->node.term < newest) {
+            node->node.unknown |= RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER;
+            node->node.term = 0;
+            node->node.leader = 0;
+        }
+    }
+}
+
 void raft_view_judge(struct raft_view *view)
 {
     qsort(view->nodes, view->nodes_count, sizeof view->nodes[0], compare_nodes);
@@ -77,6 +104,7 @@ void raft_view_judge(struct raft_view *view)
             view->up++;
         }
     }
+    forget_printed_terms(view);
     raft_view_find_members(view);
     find_leader(view);
     raft_view_judge_quorum(view);

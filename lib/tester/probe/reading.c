@@ -259,6 +259,14 @@ static void update_pairing(struct raft_probe_source *next, const struct raft_pro
     }
 }
 
+/* Does the probe show the role leader or candidate? */
+static bool leads_or_campaigns(const struct raft_recipe *recipe,
+                               const struct raft_probe_source *source)
+{
+    enum raft_role role = RAFT_ROLE_FOLLOWER;
+    return read_role(recipe, source->values[RAFT_RECIPE_ROLE], &role) && role != RAFT_ROLE_FOLLOWER;
+}
+
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
                      struct raft_probe_text *text)
 {
@@ -289,6 +297,11 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         reading->is_term_old = !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == NO_PROBE;
     } else if (has_term) {
         reading->is_term_old = false;
+    }
+    bool stays_follower = !leads_or_campaigns(recipe, source) && !leads_or_campaigns(recipe, &next);
+    if (is_line && stays_follower && (source->had & BIT(TERM)) != 0 &&
+        is_changed(reading, index, &next, RAFT_RECIPE_TERM)) {
+        reading->logs_terms = true;
     }
     /* A line keeps the older values, but not the leader if the line has a role. */
     next.has = found;
@@ -456,5 +469,9 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     status->unknown = RAFT_KNOWN_ALL & ~known;
     if (is_term_loose && has_term) {
         status->unknown |= RAFT_SHM_LOOSE_TERM;
+    }
+    if (term_probe != NO_PROBE && reading->recipe->probes[term_probe].source == RAFT_RECIPE_FILE &&
+        !reading->logs_terms) {
+        status->unknown |= RAFT_SHM_SKIPS_TERMS;
     }
 }

@@ -62,6 +62,7 @@ struct raft_probe_reading {
     struct raft_probe_source sources[RAFT_RECIPE_STEPS_MAX];
     char selves[RAFT_NODES_MAX][RAFT_PROBE_VALUE_BYTES]; /* `self` of spec->nodes; "" = unknown */
     bool is_term_old; /* the term may be from before the last change of the role or the leader */
+    bool logs_terms;  /* a line has shown a new term of a node that stayed a follower */
 };
 
 /* Takes an answer to the probe with this index, or a line of its file. Returns false if nothing was

@@ -36,7 +36,8 @@ static const char *read_node(const char *at, struct raft_view_node *node)
 {
     static const uint32_t flags[] = {
         ['s'] = RAFT_SHM_SILENT,         ['~'] = RAFT_SHM_LOOSE_TERM, ['x'] = RAFT_SHM_OTHER_VOTERS,
-        ['f'] = RAFT_SHM_OTHER_FOUNDING, ['v'] = RAFT_SHM_NO_VOTERS,  ['a'] = RAFT_SHM_ANSWERED};
+        ['f'] = RAFT_SHM_OTHER_FOUNDING, ['v'] = RAFT_SHM_NO_VOTERS,  ['a'] = RAFT_SHM_ANSWERED,
+        ['p'] = RAFT_SHM_SKIPS_TERMS};
     struct raft_shm_node *record = &node->node;
     if (*at == 'L') {
         record->role = RAFT_ROLE_LEADER;
@@ -142,6 +143,15 @@ static void the_term_decides_between_local_servers(void **state)
     expect(LOCAL, "L3 L3 ?",
            "unknown, n11 is stale, n12 is stale. It is not known who leads: several nodes say that "
            "they lead. (more)");
+}
+
+static void an_old_line_of_a_follower_is_not_its_present_state(void **state)
+{
+    (void)state;
+    expect(LOCAL, "L3p F1p F2p>2", "healthy, n11 leads");
+    assert_false(raft_view_knows(&view.nodes[1], RAFT_KNOWN_TERM));
+    expect(LOCAL, "L3p F1p F3", "degraded, n11 leads. n12: not seen to follow the leader");
+    expect(LOCAL, "L3p F4p F4p", "no_leader, n11 is stale. No leader is known.");
 }
 
 static void without_sure_terms_only_the_followers_decide(void **state)
@@ -437,6 +447,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_term_decides_between_local_servers),
+        cmocka_unit_test(an_old_line_of_a_follower_is_not_its_present_state),
         cmocka_unit_test(without_sure_terms_only_the_followers_decide),
         cmocka_unit_test(a_watched_server_may_be_of_another_cluster),
         cmocka_unit_test(servers_may_disagree_about_the_voters),

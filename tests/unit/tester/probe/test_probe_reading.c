@@ -76,6 +76,19 @@ static void test_a_leader_has_only_the_term_of_its_line(void **state)
     assert_false(knows(RAFT_KNOWN_ROLE));
 }
 
+static void test_a_log_may_skip_terms_until_a_follower_prints_one(void **state)
+{
+    (void)state;
+    add_probe((struct raft_recipe_step){RAFT_RECIPE_FILE, .rules = {"^(\\w+)", "term (\\d+)"}});
+    give(0, "follower in term 1");
+    give(0, "candidate in term 2");
+    give(0, "candidate in term 3");
+    give(0, "follower in term 4");
+    assert_true((status.unknown & RAFT_SHM_SKIPS_TERMS) != 0);
+    give(0, "follower in term 5");
+    assert_true((status.unknown & RAFT_SHM_SKIPS_TERMS) == 0);
+}
+
 static void test_a_leader_has_no_term_of_another_probe(void **state)
 {
     (void)state;
@@ -439,6 +452,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_a_leader_has_only_the_term_of_its_line),
         TEST(test_a_leader_has_no_term_of_another_probe),
+        TEST(test_a_log_may_skip_terms_until_a_follower_prints_one),
         TEST(test_a_second_answer_confirms_a_leader),
         TEST(test_names_of_a_leader),
         TEST(test_a_host_is_not_the_end_of_another),
