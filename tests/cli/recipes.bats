@@ -125,6 +125,23 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   raftctl up 1 -d -f web.yaml
 }
 
+@test "--each and --join make a command a server, and the error without them names them" {
+  # shellcheck disable=SC2016 # for the node's shell
+  local server=(sh -c 'echo "$# $0" >index.html; shift "$0"; exec python3 -S -m http.server -b 127.0.0.1 "$1"' '{index}' '{all}')
+  run -1 raftctl up 2 -d -- "${server[@]}"
+  assert_output --partial "{index} was not replaced"
+  assert_output --partial "{port}, --each or --join, or a recipe"
+  raftctl down --wipe --yes
+  raftctl up 2 -d --each '{port}' --join ' ' -- "${server[@]}"
+  assert_equal "$(fetch port n2)" "2 1"
+  run -2 raftctl up 2 -d --join + -- "${server[@]}"
+  assert_output --partial "--join ' ', not +"
+  run -2 raftctl up 2 --each '{prot}' -- "${server[@]}"
+  assert_output --partial "--each: unknown word {prot}"
+  run -2 raftctl up 2 --join +
+  assert_output --partial "--join needs the command of a server"
+}
+
 @test "what a server cannot do is refused" {
   # shellcheck disable=SC2016 # for the node's shell
   raftctl up 2 -d -- sh -c 'port={port}; exec python3 -S -m http.server -b {host} ${port}'

@@ -53,6 +53,16 @@ static const struct option_row up_options[] = {
      .choices = "udp|tcp"},
     TEXT_OPTION(0, "folder", "DIR", "folders",
                 "where a PROGRAM runs (default: each node has its own folder)"),
+    {.kind = OPTION_TEXT,
+     .name = "each",
+     .metavar = "TEXT",
+     .since = 5,
+     .help = "one node in {all} and {peers} of a server ({host}:{port})"},
+    {.kind = OPTION_TEXT,
+     .name = "join",
+     .metavar = "TEXT",
+     .since = 5,
+     .help = "what separates these nodes (a comma); ' ' makes separate arguments"},
     LIKE_OPTION,
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and run the solution of MIT's Raft lab in DIR"),
     FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
@@ -153,6 +163,7 @@ static int run_up(struct call *call)
         (void)unlink(call->paths.current);
     }
     read_file(&up);
+    up_read_recipe(&up);
     if (!fresh) {
         refuse_watched(call);
     }

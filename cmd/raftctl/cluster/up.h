@@ -20,6 +20,7 @@ struct up {
     const struct raft_spec_file *file;     /* its content; NULL = none */
     char program[RAFT_SPEC_PROGRAM_BYTES]; /* as in raft_spec; "" = none */
     char folder[PATH_MAX];                 /* where the program runs; "" = not given */
+    char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
     bool runs;                             /* the cluster ran when the command began */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
@@ -32,6 +33,17 @@ int up_read_program(struct up *up);
 /* Describes how the program of a stored cluster differs from the wanted one; false: it does not. */
 bool up_program_differs(const struct up *up, const struct raft_spec *stored, char *text,
                         size_t bytes);
+
+/* Makes up->recipe of the options that stand for fields of a recipe. Call it after the program and
+ * the file are read. */
+void up_read_recipe(struct up *up);
+
+/* Describes how such an option differs from the recipe of a stored cluster; false: none does. */
+bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char *text,
+                       size_t bytes);
+
+/* For a program that did not start: says if its command line seems meant for a server. */
+void up_hint_at_recipes(const struct call *call);
 
 /* Whether two recipes differ at most in how raftctl asks the servers for their state and data. */
 bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stored);

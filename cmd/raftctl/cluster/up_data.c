@@ -84,6 +84,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         .snapshot_every = (uint32_t)options_number(given, "snapshot-every", 0),
         .program = up->program[0] != 0 ? up->program : NULL,
         .program_folder = up->folder[0] != 0 ? up->folder : NULL,
+        .recipe = up->recipe[0] != 0 ? up->recipe : NULL,
         .sockets = &up->sockets};
     if (options.program != NULL && up->file != NULL && up->file->has_starts) {
         call_warn(call, RAFT_STARTS_IGNORED);
@@ -198,7 +199,8 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
         snprintf(text, bytes, "no --lease-reads");
     } else if (options_given(options, "paper") && (spec->pre_vote || spec->check_quorum)) {
         snprintf(text, bytes, "no --paper");
-    } else if (up_program_differs(up, spec, text, bytes)) {
+    } else if (up_program_differs(up, spec, text, bytes) ||
+               up_recipe_differs(up, spec, text, bytes)) {
         return true;
     } else if (up->file != NULL && !is_like_stored(up, spec) &&
                raft_spec_file_differs(up->file, spec, text, bytes)) {

@@ -1,12 +1,104 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides whether an edited recipe fits the data that the servers have stored. */
+/* The recipe of `up`: makes it of options, and compares it with that of a stored cluster. */
 #include "cluster/up.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/quote.h"
 #include "spec/recipe.h"
+
+/* Copies an option into the field of the same name, which has `bytes` with its NUL. */
+static void add_option(const struct up *up, struct raft_json *recipe, const char *name,
+                       size_t bytes)
+{
+    const char *text = options_text(&up->call->options, name, NULL);
+    if (text == NULL) {
+        return;
+    }
+    if (up->file != NULL && up->file->spec.recipe[0] != 0) {
+        fatal(up->call, EXIT_USAGE, "%s has a recipe: leave out --%s, and set the field %s there",
+              up->path, name, name);
+    }
+    if (up->program[0] == 0) {
+        fatal(up->call, EXIT_USAGE,
+              "--%s needs the command of a server: raftctl up 3 --%s %s -- PROGRAM {peers}", name,
+              name, raft_quote_word(text).text);
+    }
+    if (text[0] == 0 || strlen(text) >= bytes) {
+        fatal(up->call, EXIT_USAGE, "--%s needs a text of 1 to %zu bytes", name, bytes - 1);
+    }
+    raft_json_add_string(recipe, name, text);
+}
+
+void up_read_recipe(struct up *up)
+{
+    const struct options *options = &up->call->options;
+    char why[256];
+    if (!options_given(options, "each") && !options_given(options, "join")) {
+        return;
+    }
+    if (!raft_recipe_check_words(options_text(options, "each", ""), 0, why, sizeof why)) {
+        fatal(up->call, EXIT_USAGE, "--each: %s", why);
+    }
+    if (!raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, why, sizeof why)) {
+        fatal(up->call, EXIT_USAGE, "%s", why);
+    }
+    struct raft_json *recipe = raft_json_object();
+    add_option(up, recipe, "each", RAFT_RECIPE_TEXT_BYTES);
+    add_option(up, recipe, "join", RAFT_RECIPE_RULE_BYTES);
+    char *text = raft_json_text(recipe);
+    (void)snprintf(up->recipe, sizeof up->recipe, "%s", text);
+    free(text);
+    raft_json_free(&recipe);
+}
+
+static bool option_differs(const struct up *up, const char *name, const char *stored, char *text,
+                           size_t bytes)
+{
+    const char *wanted = options_text(&up->call->options, name, stored);
+    if (strcmp(wanted, stored) == 0) {
+        return false;
+    }
+    (void)snprintf(text, bytes, "--%s %.90s, not %.90s", name, raft_quote_word(stored).text,
+                   raft_quote_word(wanted).text);
+    return true;
+}
+
+bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char *text,
+                       size_t bytes)
+{
+    if (up->recipe[0] == 0) {
+        return false;
+    }
+    if (stored->recipe[0] == 0) {
+        (void)snprintf(text, bytes, "a program on stdin, not a server");
+        return true;
+    }
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool differs = raft_recipe_read(stored, "recipe", recipe, text, bytes) != RAFT_OK ||
+                   option_differs(up, "each", recipe->each, text, bytes) ||
+                   option_differs(up, "join", recipe->join, text, bytes);
+    free(recipe);
+    return differs;
+}
+
+void up_hint_at_recipes(const struct call *call)
+{
+    static struct raft_spec spec;
+    if (call_spec(call, &spec) != EXIT_DONE || spec.recipe[0] != 0) {
+        return;
+    }
+    const char *word = raft_recipe_find_node_word(spec.program);
+    if (word != NULL) {
+        say(call,
+            "{%s} was not replaced: the command counts as a program on stdin. A server with "
+            "its own sockets needs {port}, --each or --join, or a recipe (man raftctl-servers). "
+            "raftctl -c %s down --wipe deletes this cluster for the next try",
+            word, call->paths.name);
+    }
+}
 
 static bool starts_same_servers(const struct raft_recipe *a, const struct raft_recipe *b)
 {

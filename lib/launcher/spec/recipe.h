@@ -130,6 +130,9 @@ const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 /* Returns the highest N of the words {port} to {portN} in a text; 0 if it has none. */
 uint32_t raft_recipe_count_ports(const char *text);
 
+/* Returns the name of the first word in a text that stands for a node or all nodes; NULL = none. */
+const char *raft_recipe_find_node_word(const char *text);
+
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
     RAFT_RECIPE_IN_NODE = 1,   /* {folder}, {all}, {peers} */

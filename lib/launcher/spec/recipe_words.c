@@ -99,6 +99,18 @@ uint32_t raft_recipe_count_ports(const char *text)
     return count;
 }
 
+const char *raft_recipe_find_node_word(const char *text)
+{
+    char name[16];
+    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+        enum word word = read_word(text, at, name);
+        if (word < KEY) {
+            return names[word];
+        }
+    }
+    return NULL;
+}
+
 bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, char *why,
                              size_t why_bytes)
 {

@@ -139,6 +139,7 @@ struct raft_spec_options {
     uint32_t snapshot_every;           /* 0 = from the file, or the default */
     const char *program;               /* a line of program.h; NULL = from the file, or none */
     const char *program_folder;        /* NULL = from the file, or one for each node */
+    const char *recipe;                /* JSON (recipe.h); NULL = from the file, or none */
     struct raft_spec_sockets *sockets; /* NULL = the ports are not kept reserved */
 };
 

@@ -83,6 +83,9 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     if (options->program_folder != NULL) {
         snprintf(spec->program_folder, sizeof spec->program_folder, "%s", options->program_folder);
     }
+    if (options->recipe != NULL) {
+        snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
+    }
     if (spec->recipe[0] == 0 && raft_recipe_count_ports(spec->program) > 0) {
         snprintf(spec->recipe, sizeof spec->recipe, "{}");
     }
