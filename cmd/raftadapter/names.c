@@ -55,10 +55,10 @@ void adapter_take_lesson(struct raft_adapter *common, const struct raft_program_
         (void)fdatasync(file); /* After an error only this process knows it. */
     }
     if (lesson->unread != 0) {
-        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
-                                       .node = common->id,
-                                       .b = lesson->unread,
-                                       .d = lesson->hides_leader};
+        struct raft_shm_event event = {
+            .type = RAFT_SHM_EVENT_PROGRAM,
+            .node = common->id,
+            .program = {.unread = lesson->unread, .hides_leader = lesson->hides_leader}};
         char text[sizeof lesson->text];
         raft_text_escape((struct raft_span){lesson->text, strlen(lesson->text)}, text, sizeof text);
         (void)fprintf(stderr, "n%u: %s (see program_fields)\n", common->id, text);

@@ -118,8 +118,7 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     }
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                    .node = node,
-                                   .a = check + 1, /* 0 would mean an error that is no verdict */
-                                   .c = verdict->term,
+                                   .program = {.check_number = check + 1, .term = verdict->term},
                                    .data.change = RAFT_SHM_CHANGE_VERDICT};
     for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
         event.data.proofs[i].from = verdict->proofs[i].id >= 0 ? verdict->proofs[i].from : 0;

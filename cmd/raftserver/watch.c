@@ -134,11 +134,11 @@ void watch_leaders(struct raft_json *note)
             spec->nodes[i].slot != adapter.slot && is_same_term && do_overlap && !may_be_restored;
         raft_json_free(&other);
         if (is_reported) {
-            struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
-                                           .node = adapter.common.id,
-                                           .a = RAFT_LIVE_ELECTION + 1, /* 1 + the check */
-                                           .c = led.term,
-                                           .data.change = RAFT_SHM_CHANGE_VERDICT};
+            struct raft_shm_event event = {
+                .type = RAFT_SHM_EVENT_PROGRAM,
+                .node = adapter.common.id,
+                .program = {.check_number = RAFT_LIVE_ELECTION + 1, .term = led.term},
+                .data.change = RAFT_SHM_CHANGE_VERDICT};
             (void)snprintf(event.text, sizeof event.text, "n%u and n%u both lead term %llu",
                            spec->nodes[i].id, event.node, (unsigned long long)led.term);
             (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);

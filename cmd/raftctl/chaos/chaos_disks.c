@@ -43,8 +43,9 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
     struct raft_json *lost = raft_json_add_object(json, "lost");
     bool is_shown = !raft_json_bool(json, "ok", false) || chaos->call->verbose;
     while (raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
-        bool is_blind = event.c != 0;
-        if (event.data.change == RAFT_SHM_CHANGE_POWER_CUT && (event.a > 0 || is_blind)) {
+        bool is_blind = event.power_cut.is_blind;
+        if (event.data.change == RAFT_SHM_CHANGE_POWER_CUT &&
+            (event.power_cut.files > 0 || is_blind)) {
             char node[16] = "";
             char text[RAFT_SHM_SENTENCE];
             append(node, sizeof node, "n%u", event.node);

@@ -165,17 +165,17 @@ static bool find_event(const struct chaos *chaos, char *text)
     struct raft_shm_cursor cursor = {.next = chaos->test_seq + 1};
     struct raft_shm_event event;
     while (raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
-        if (event.type == RAFT_SHM_EVENT_PROCESS && is_halted(event.a) &&
+        if (event.type == RAFT_SHM_EVENT_PROCESS && is_halted(event.process.state) &&
             takes_part(chaos, event.node)) {
             (void)snprintf(text, CHAOS_FOREIGN_BYTES, "n%u was %s", event.node,
-                           raft_shm_process_name((uint32_t)event.a));
+                           raft_shm_process_name((uint32_t)event.process.state));
             return true;
         }
-        if ((event.type == RAFT_SHM_EVENT_FAULT && event.b == 1 &&
-             !is_mild(chaos->call->view, event.a)) ||
-            (event.type == RAFT_SHM_EVENT_FREEZE && event.a == 1) ||
+        if ((event.type == RAFT_SHM_EVENT_FAULT && event.fault.is_made &&
+             !is_mild(chaos->call->view, event.fault.id)) ||
+            (event.type == RAFT_SHM_EVENT_FREEZE && event.freeze.state == RAFT_SHM_FROZEN) ||
             (event.type == RAFT_SHM_EVENT_BREAK && event.node != 0 &&
-             !is_mild_breakpoint(chaos, event.a, event.data.action))) {
+             !is_mild_breakpoint(chaos, event.breakpoint.id, event.data.action))) {
             raft_shm_event_text(&event, text, CHAOS_FOREIGN_BYTES);
             return true;
         }

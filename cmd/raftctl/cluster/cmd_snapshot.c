@@ -38,10 +38,11 @@ static bool is_stored_or_dropped(const struct raft_shm_event *event, const struc
     if (event->node != waiting->node) {
         return false;
     }
-    is_dropped = event->type == RAFT_SHM_EVENT_STORAGE && event->a == RAFT_SHM_SNAPSHOT_DROPPED;
-    return is_dropped || (event->type == RAFT_SHM_EVENT_TRACE &&
-                          raft_shm_trace_of(event) == RAFT_TRACE_SNAPSHOT_TAKEN &&
-                          raft_shm_index_of(event) >= waiting->index);
+    is_dropped =
+        event->type == RAFT_SHM_EVENT_STORAGE && event->storage.state == RAFT_SHM_SNAPSHOT_DROPPED;
+    return is_dropped ||
+           (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_SNAPSHOT_TAKEN &&
+            event->trace.index >= waiting->index);
 }
 
 static int run_snapshot(struct call *call)

@@ -94,9 +94,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
     char text[RAFT_SHM_SENTENCE];
     uint64_t missing = 0;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        /* a is 0 unless a rule was violated; b has a bit for each missing field. */
-        bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0;
-        uint64_t fields = is_warning ? event.b : 0;
+        bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.program.check_number == 0;
+        uint64_t fields = is_warning ? event.program.unread : 0;
         if ((fields & ~missing) != 0) {
             missing |= fields;
             raft_shm_event_text(&event, text, sizeof text);

@@ -46,7 +46,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
         await_supervisor_end(call);
         while (raft_shm_event_next(call->shm, &cursor, &event)) {
             if (event.type == RAFT_SHM_EVENT_COMMAND && event.node == 0 &&
-                (event.a == 0 || event.a == (uint64_t)getpid())) {
+                (event.command.pid == 0 || event.command.pid == (uint64_t)getpid())) {
                 return false;
             }
         }

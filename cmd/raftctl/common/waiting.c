@@ -195,8 +195,8 @@ bool waiting_test(struct call *call, struct raft_condition *condition,
 static bool was_asked(const struct call *call, const struct raft_shm_event *event, uint32_t slot)
 {
     struct raft_shm_service service;
-    if (event->data.action != 0) {
-        return event->data.action == RAFT_SHM_DOWN_ASKED;
+    if (event->data.down != RAFT_SHM_DOWN_UNTOLD) {
+        return event->data.down == RAFT_SHM_DOWN_ASKED;
     }
     return !raft_shm_service_read(call->shm, slot, &service) || service.id != event->node ||
            service.exit_asked != 0;
@@ -217,9 +217,11 @@ static void follow_events(struct wait_run *run)
             run->has_awaited_event ||
             (run->waiting->is_awaited != NULL && run->waiting->is_awaited(&event, run->waiting));
         /* A user's program has sent fields that cannot be read, so its leader stays unknown. */
-        run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM && event.a == 0 && event.d != 0;
+        run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM &&
+                             event.program.check_number == 0 && event.program.hides_leader;
         bool is_death = event.type == RAFT_SHM_EVENT_PROCESS &&
-                        (event.a == RAFT_SHM_PROCESS_DOWN || event.a == RAFT_SHM_PROCESS_BACKOFF);
+                        (event.process.state == RAFT_SHM_PROCESS_DOWN ||
+                         event.process.state == RAFT_SHM_PROCESS_BACKOFF);
         run->has_node_ended |=
             is_death && run->waiting->node != 0 && event.node == run->waiting->node;
         const struct raft_view_node *node = is_death && run->call->view != NULL

@@ -4,10 +4,11 @@
 
 void failover_election_event(struct failover_election *election, const struct raft_shm_event *event)
 {
-    bool changes_role = event->type == RAFT_SHM_EVENT_ROLE && event->a != event->b;
-    bool is_timeout = election->reports_timeouts
-                          ? event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_TIMEOUT
-                          : changes_role && event->b == RAFT_ROLE_CANDIDATE;
+    bool changes_role = event->type == RAFT_SHM_EVENT_ROLE && event->role.from != event->role.to;
+    bool is_timeout =
+        election->reports_timeouts
+            ? event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TIMEOUT
+            : changes_role && event->role.to == RAFT_ROLE_CANDIDATE;
     if (event->seq < election->hit_seq) {
         election->is_spoiled |= changes_role || is_timeout;
     } else if (event->seq == election->hit_seq) {
@@ -16,9 +17,9 @@ void failover_election_event(struct failover_election *election, const struct ra
         return;
     } else if (is_timeout && election->timeout_at == 0) {
         election->timeout_at = event->real;
-    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER) {
+    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER) {
         election->leader_at = event->real;
         election->leader = event->node;
-        election->term = event->c;
+        election->term = event->role.term;
     }
 }

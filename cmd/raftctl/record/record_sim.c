@@ -129,11 +129,13 @@ static void allow_for_clock(const struct record_sim *sim, struct raft_shm_event 
     if (clock->changed == 0) {
         return;
     }
-    if (trace->a == RAFT_TRACE_TIMEOUT && (clock->drift != 0 || age_us / 1000 <= trace->c)) {
-        trace->c = 0; /* the silence in ms; 0 = not known */
-    } else if (trace->a == RAFT_TRACE_STEPPED_DOWN && trace->c == RAFT_STEP_DOWN_QUORUM &&
+    if (trace->trace.code == RAFT_TRACE_TIMEOUT &&
+        (clock->drift != 0 || age_us / 1000 <= trace->trace.silence_ms)) {
+        trace->trace.silence_ms = 0; /* not known */
+    } else if (trace->trace.code == RAFT_TRACE_STEPPED_DOWN &&
+               trace->trace.step_down == RAFT_STEP_DOWN_QUORUM &&
                (clock->drift != 0 || age_us <= 2 * timeout)) {
-        trace->c = RAFT_REASONS_OWN_TIME;
+        trace->trace.step_down = RAFT_REASONS_OWN_TIME;
     }
 }
 

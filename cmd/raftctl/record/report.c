@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Collects the events and samples of a run, converts them to JSON, and writes this JSON into the
- * HTML page. shm/event.h explains the fields a to d of each event.
+ * HTML page.
  */
 #include "record/report.h"
 
@@ -53,26 +53,26 @@ void report_free(struct report *report)
     *report = (struct report){.interval = 0};
 }
 
-/* The fault's id is event->a, and b is 1 if it begins. Only the ids of a story may repeat. */
+/* Only the ids of a story may repeat. */
 void report_fault(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
     for (size_t i = report->faults_count; i > 0; i--) {
         struct raft_leaderless_fault *fault = &report->faults[i - 1];
-        if (fault->id == event->a && !report->is_simulated) {
-            fault->end = event->b == 1 ? 0 : time;
+        if (fault->id == event->fault.id && !report->is_simulated) {
+            fault->end = event->fault.is_made ? 0 : time;
             return;
         }
-        if (fault->id == event->a && fault->end == 0) {
+        if (fault->id == event->fault.id && fault->end == 0) {
             fault->end = time;
         }
     }
     /* Skips a simulated fault without a description: it cuts only spare nodes that never ran. */
-    if (event->b == 1 && (!report->is_simulated || event->data.detail[0] != '\0')) {
+    if (event->fault.is_made && (!report->is_simulated || event->data.detail[0] != '\0')) {
         report->faults = raft_array_reserve(report->faults, &report->faults_room,
                                             report->faults_count + 1, sizeof *report->faults);
         struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
         *fault = (struct raft_leaderless_fault){
-            .id = event->a, .begin = time, .sides = event->data.nodes};
+            .id = event->fault.id, .begin = time, .sides = event->data.nodes};
         raft_shm_event_fault_text(event, fault->text, sizeof fault->text);
     }
 }
@@ -80,7 +80,7 @@ void report_fault(struct report *report, const struct raft_shm_event *event, uin
 /* A breakpoint that acts on messages is a fault from its first hit to its last one. */
 static void add_hit(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
-    uint64_t id = ~event->a; /* differs from the ids of other faults */
+    uint64_t id = ~event->breakpoint.id; /* differs from the ids of other faults */
     for (size_t i = 0; i < report->faults_count; i++) {
         if (report->faults[i].id == id) {
             report->faults[i].end = time;
@@ -91,24 +91,28 @@ static void add_hit(struct report *report, const struct raft_shm_event *event, u
                                         report->faults_count + 1, sizeof *report->faults);
     struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
     *fault = (struct raft_leaderless_fault){.id = id, .begin = time, .end = time};
-    raft_text_format(fault->text, sizeof fault->text, "breakpoint b%" PRIu64 " (%s)", event->a,
+    raft_text_format(fault->text, sizeof fault->text, "breakpoint b%" PRIu64 " (%s)",
+                     event->breakpoint.id,
                      raft_break_action_name((enum raft_break_action)event->data.action));
 }
 
-/* A simulated restart is one event with c != 0; the end of the former process has none. */
+/* A simulated restart is one event; the end of the former process has none. */
 static bool is_restart(const struct report *report, const struct raft_shm_event *event)
 {
-    return report->is_simulated && event->type == RAFT_SHM_EVENT_PROCESS && event->c != 0;
+    return report->is_simulated && event->type == RAFT_SHM_EVENT_PROCESS &&
+           event->process.is_restart;
 }
 
 /* A node that ends with exit code 0, as a removed member does, has not failed. */
 static bool is_failure(const struct report *report, const struct raft_shm_event *event)
 {
-    bool ends = event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_BACKOFF;
-    bool has_code_or_signal = event->c != 0 || event->d != 0;
+    bool ends = event->process.state == RAFT_SHM_PROCESS_DOWN ||
+                event->process.state == RAFT_SHM_PROCESS_BACKOFF;
+    bool has_code_or_signal = event->process.exit_code != 0 || event->process.exit_signal != 0;
     bool crashes = ends && (report->is_simulated || has_code_or_signal);
     return event->type == RAFT_SHM_EVENT_PROCESS &&
-           (event->a == RAFT_SHM_PROCESS_PAUSED || is_restart(report, event) || crashes);
+           (event->process.state == RAFT_SHM_PROCESS_PAUSED || is_restart(report, event) ||
+            crashes);
 }
 
 void report_event(struct report *report, const struct raft_shm_event *event, uint64_t time)
@@ -116,7 +120,7 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
     time = raft_timeline_order(&report->timeline, time); /* not before the previous event */
     if (is_restart(report, event)) {
         struct raft_shm_event end = *event;
-        end.a = RAFT_SHM_PROCESS_DOWN;
+        end.process.state = RAFT_SHM_PROCESS_DOWN;
         raft_timeline_event(&report->timeline, &end, time);
         raft_elections_event(&report->elections, &end, time);
     }

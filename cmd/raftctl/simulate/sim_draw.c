@@ -128,7 +128,7 @@ static void add_event(void *context, const struct raft_shm_event *event)
     struct drawing *drawing = context;
     raft_timeline_event(&drawing->timeline, event, next_time(drawing));
     drawing->last_id = MAX(drawing->last_id, event->node);
-    if (event->type == RAFT_SHM_EVENT_PROCESS && event->a == RAFT_SHM_PROCESS_DOWN) {
+    if (event->type == RAFT_SHM_EVENT_PROCESS && event->process.state == RAFT_SHM_PROCESS_DOWN) {
         drawing->commits[event->node - 1] = 0;
     }
 }

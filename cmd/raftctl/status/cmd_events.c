@@ -65,7 +65,7 @@ static enum colour colour_of(const struct raft_shm_event *event)
     case RAFT_SHM_EVENT_FAULT:
         return YELLOW;
     case RAFT_SHM_EVENT_ROLE:
-        return event->b == RAFT_ROLE_LEADER ? GREEN : CYAN; /* b is the new role */
+        return event->role.to == RAFT_ROLE_LEADER ? GREEN : CYAN;
     case RAFT_SHM_EVENT_SUBSTATE:
     case RAFT_SHM_EVENT_TRACE:
         return DIM;

@@ -199,7 +199,7 @@ static void add_side(struct raft_json *to, const char *key, const struct raft_si
     }
 }
 
-/* Adds the keys that only some events have. shm/event.h explains the fields a to d. */
+/* Adds the keys that only some events have. */
 static void add_event_data(struct raft_json *json, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
@@ -219,10 +219,12 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
     } else if (data->change == RAFT_SHM_CHANGE_MEMBER) {
         raft_json_add_string(json, "was", raft_shm_member_name(data->member_was));
         raft_json_add_string(json, "now", raft_shm_member_name(data->member_now));
-    } else if (data->change == RAFT_SHM_CHANGE_VERDICT && event->a - 1 < RAFT_LIVE_COUNT) {
-        /* a is 1 + the check. For a = 0 the subtraction wraps, and the test fails. */
-        raft_json_add_string(json, "check", raft_live_name((enum raft_live_check)(event->a - 1)));
-        raft_json_add_count(json, "term", event->c);
+    } else if (data->change == RAFT_SHM_CHANGE_VERDICT &&
+               event->program.check_number - 1 < RAFT_LIVE_COUNT) {
+        /* For the number 0 the subtraction wraps, and the test fails. */
+        raft_json_add_string(
+            json, "check", raft_live_name((enum raft_live_check)(event->program.check_number - 1)));
+        raft_json_add_count(json, "term", event->program.term);
         struct raft_json *messages = raft_json_add_array(json, "messages");
         for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
             if (data->proofs[i].from != 0) {
@@ -247,13 +249,15 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     raft_shm_event_text(event, text, sizeof text);
     raft_json_add_string(json, "text", text);
     struct raft_json *numbers = raft_json_add_array(json, "numbers");
-    /* For a refused vote, c holds the reason and a time. Users get only the reason. */
-    bool is_refusal = event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_VOTE_REFUSED;
-    raft_json_add_integer(numbers, NULL, (int64_t)event->a);
-    raft_json_add_integer(numbers, NULL, (int64_t)event->b);
-    raft_json_add_known(numbers, NULL, !is_refusal || raft_refusal_has_reason(event->c),
-                        (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->c));
-    raft_json_add_known(numbers, NULL, event->d != RAFT_UNREAD, (int64_t)event->d);
+    /* A refusal holds the reason and a time. Users get only the reason. */
+    bool is_refusal =
+        event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_VOTE_REFUSED;
+    raft_json_add_integer(numbers, NULL, (int64_t)event->numbers[0]);
+    raft_json_add_integer(numbers, NULL, (int64_t)event->numbers[1]);
+    raft_json_add_known(numbers, NULL, !is_refusal || raft_refusal_has_reason(event->trace.refusal),
+                        (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->numbers[2]));
+    raft_json_add_known(numbers, NULL, event->numbers[3] != RAFT_UNREAD,
+                        (int64_t)event->numbers[3]);
     add_event_data(json, event);
     return json;
 }

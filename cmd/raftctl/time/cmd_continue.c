@@ -65,7 +65,7 @@ static void print_hit(const struct call *call, uint64_t after)
         if (call->json) {
             struct raft_json *json = new_object("raftctl.hit/1", call->paths.name);
             raft_json_add_count(json, "seq", event.seq);
-            raft_json_add_id(json, "break", 'b', event.a);
+            raft_json_add_id(json, "break", 'b', event.breakpoint.id);
             raft_json_add_id(json, "node", 'n', event.node);
             raft_json_add_string(json, "text", text);
             print_object(json);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Keeps the newest events for the dashboard, in one ring for notable events and one for routine
- * ones. shm/event.h explains the fields a to d of each event. */
+ * ones. */
 #include "top/eventlog.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "top/frame.h"
 #include "view/view.h"
@@ -13,10 +14,11 @@
 bool top_event_is_routine(const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_ROLE) {
-        return event->b != RAFT_ROLE_LEADER; /* b: the new role */
+        return event->role.to != RAFT_ROLE_LEADER;
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS) { /* UP or DOWN follows. */
-        return event->a == RAFT_SHM_PROCESS_STARTING || event->a == RAFT_SHM_PROCESS_STOPPING;
+        return event->process.state == RAFT_SHM_PROCESS_STARTING ||
+               event->process.state == RAFT_SHM_PROCESS_STOPPING;
     }
     if (event->type != RAFT_SHM_EVENT_TRACE) {
         return event->type == RAFT_SHM_EVENT_SUBSTATE || event->type == RAFT_SHM_EVENT_LEADER;
@@ -31,7 +33,7 @@ bool top_event_is_routine(const struct raft_shm_event *event)
         RAFT_TRACE_DISK_HANGS,
     };
     for (size_t i = 0; i < sizeof notable / sizeof notable[0]; i++) {
-        if (event->a == notable[i]) {
+        if (event->trace.code == notable[i]) {
             return false;
         }
     }
@@ -62,37 +64,41 @@ static bool update_set(raft_id *set, raft_id id, bool add)
 static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event *event)
 {
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
-    if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_TIMEOUT) {
+    if (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TIMEOUT) {
         return update_set(log->waiting, event->node, true);
     }
-    if (event->type == RAFT_SHM_EVENT_TRACE && event->a == RAFT_TRACE_STEPPED_DOWN) {
+    if (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_STEPPED_DOWN) {
         return !update_set(log->leading, event->node, false);
     }
-    if (event->type == RAFT_SHM_EVENT_PROCESS || (is_role && event->b != RAFT_ROLE_CANDIDATE)) {
+    if (event->type == RAFT_SHM_EVENT_PROCESS ||
+        (is_role && event->role.to != RAFT_ROLE_CANDIDATE)) {
         (void)update_set(log->waiting, event->node, false);
     }
-    if (is_role && event->b == RAFT_ROLE_LEADER) {
+    if (is_role && event->role.to == RAFT_ROLE_LEADER) {
         (void)update_set(log->leading, event->node, true);
     }
     return false;
 }
 
+static bool is_disk_trouble(uint64_t code)
+{
+    return code == RAFT_TRACE_SPACE_GONE || code == RAFT_TRACE_REPAIRING ||
+           code == RAFT_TRACE_DISK_HANGS;
+}
+
 static uint8_t choose_style(const struct raft_shm_event *event)
 {
-    uint64_t a = event->a;
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
-        return event->b == RAFT_ROLE_LEADER ? TOP_GREEN : TOP_PLAIN;
+        return event->role.to == RAFT_ROLE_LEADER ? TOP_GREEN : TOP_PLAIN;
     case RAFT_SHM_EVENT_PROCESS:
-        return a == RAFT_SHM_PROCESS_DOWN || a == RAFT_SHM_PROCESS_BACKOFF ? TOP_RED : TOP_PLAIN;
+        return raft_shm_has_ended(event) ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_FAULT:
-        return event->b != 0 ? TOP_RED : TOP_PLAIN; /* 0: the fault has ended */
+        return event->fault.is_made ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_STORAGE:
-        return a != 0 ? TOP_RED : TOP_PLAIN; /* 0: there is room again */
+        return event->storage.state != RAFT_SHM_STORAGE_ROOM ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_TRACE:
-        return a == RAFT_TRACE_SPACE_GONE || a == RAFT_TRACE_REPAIRING || a == RAFT_TRACE_DISK_HANGS
-                   ? TOP_RED
-                   : TOP_PLAIN;
+        return is_disk_trouble(event->trace.code) ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_COMMAND:
         return TOP_CYAN;
     default:

@@ -24,12 +24,13 @@ void top_model_init(struct top_model *model, const char *name, bool readonly)
     model->readonly = readonly;
 }
 
-/* Stores the seq of the event that stopped or paused a node, for undo. event->a is the state. */
+/* Stores the seq of the event that stopped or paused a node, for undo. */
 static void track_stop(struct top_model *model, uint32_t slot, const struct raft_shm_event *event)
 {
-    if (event->a == RAFT_SHM_PROCESS_DOWN || event->a == RAFT_SHM_PROCESS_PAUSED) {
+    if (event->process.state == RAFT_SHM_PROCESS_DOWN ||
+        event->process.state == RAFT_SHM_PROCESS_PAUSED) {
         model->stopped_seq[slot] = event->seq;
-    } else if (event->a == RAFT_SHM_PROCESS_UP) {
+    } else if (event->process.state == RAFT_SHM_PROCESS_UP) {
         model->stopped_seq[slot] = 0;
     }
 }
@@ -63,12 +64,11 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         track_freeze(model, false, event->real);
         model->timeline.term = 0;
     }
-    /* In a FREEZE event, a is 0 for a thaw, and b is a mask of nodes or 0 for the whole cluster. */
-    if (event->type == RAFT_SHM_EVENT_FREEZE && event->b == 0) {
-        track_freeze(model, event->a != 0, event->real);
+    if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
+        track_freeze(model, event->freeze.state != RAFT_SHM_THAWED, event->real);
     }
-    if (event->type == RAFT_SHM_EVENT_FAULT) { /* a is the fault's id; session.c needs it. */
-        model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->a : 0;
+    if (event->type == RAFT_SHM_EVENT_FAULT) { /* session.c needs its id. */
+        model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->fault.id : 0;
         model->healed_seq = event->seq;
     }
     uint64_t time = unfrozen_time(model, event->real);

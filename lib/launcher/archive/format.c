@@ -43,10 +43,10 @@ static const struct stored_field event_fields[] = {
     NUMBER("time", time),
     NUMBER("type", type),
     NUMBER("node", node),
-    NUMBER("a", a),
-    NUMBER("b", b),
-    NUMBER("c", c),
-    NUMBER("d", d),
+    NUMBER("a", numbers[0]),
+    NUMBER("b", numbers[1]),
+    NUMBER("c", numbers[2]),
+    NUMBER("d", numbers[3]),
     TEXT("text", text),
     NUMBER("change", data.change),
     NUMBER("action", data.action),
@@ -64,7 +64,7 @@ static const struct stored_field event_fields[] = {
     UP_TO("network_ids_count", data.network.nodes_count, RAFT_NODES_MAX),
     LIST("network_ids", data.network.ids, data.network.ids[0]),
     LIST("network_sides", data.network.sides, data.network.sides[0]),
-    NUMBER("has_cuts", data.has_cuts),
+    NUMBER("has_cuts", data.cuts),
     {.name = NULL}};
 #undef TYPE
 

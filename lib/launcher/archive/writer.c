@@ -118,7 +118,8 @@ static bool resume(struct raft_archive_writer *writer)
 static void add_event(struct raft_archive_writer *writer, struct raft_shm_event *event)
 {
     raft_id *steady = &writer->steady[event->node % RAFT_NODES_MAX];
-    bool is_routine = event->type == RAFT_SHM_EVENT_SUBSTATE && raft_shm_is_routine(event->a) &&
+    bool is_routine = event->type == RAFT_SHM_EVENT_SUBSTATE &&
+                      raft_shm_is_routine(event->substate.state) &&
                       event->seq > writer->position.gap_last;
     bool is_repeated = is_routine && *steady == event->node;
     *steady = is_routine ? event->node : 0;
@@ -127,8 +128,7 @@ static void add_event(struct raft_archive_writer *writer, struct raft_shm_event 
     }
     add_frame(writer, is_repeated ? RAFT_ARCHIVE_FRAME_ROUTINE : RAFT_ARCHIVE_FRAME_EVENT,
               event->real, event);
-    writer->needs_state |=
-        event->type == RAFT_SHM_EVENT_ROLE && raft_shm_role_of(event) == RAFT_ROLE_LEADER;
+    writer->needs_state |= event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER;
 }
 
 /* Returns false if events keep coming: the supervisor has other work too. */

@@ -11,7 +11,6 @@
  * 4. A win, another role or the end of the process ends the candidacy. After a win, `ending` and
  *    `until` of the same record describe the end of its time as a leader.
  *
- * The numbers a and b of a trace (raft/effect.h) are in the fields c and d of its event.
  */
 #include "recorder/elections.h"
 
@@ -74,8 +73,9 @@ static void take_process(struct raft_elections *elections, const struct raft_shm
                          uint64_t time)
 {
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
-    uint64_t process = raft_shm_process_of(event);
-    bool has_pid_or_signal = event->b != 0 || event->d != 0; /* A simulated node has neither. */
+    uint64_t process = event->process.state;
+    /* A simulated node has neither. */
+    bool has_pid_or_signal = event->process.pid != 0 || event->process.exit_signal != 0;
     if (process == RAFT_SHM_PROCESS_PAUSED) {
         ending.kind = RAFT_ENDING_PAUSED;
     } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
@@ -95,8 +95,8 @@ static void take_role(struct raft_elections *elections, const struct raft_shm_ev
                       uint64_t time)
 {
     const struct raft_candidacy *last = find_last(elections, event->node);
-    uint64_t role = raft_shm_role_of(event);
-    raft_term term = raft_shm_term_of(event);
+    uint64_t role = event->role.to;
+    raft_term term = event->role.term;
     bool has_led = last != NULL ? last->is_elected : elections->leader.id == event->node;
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
     if (role == RAFT_ROLE_FOLLOWER) {
@@ -120,9 +120,9 @@ static void take_role_known(struct raft_elections *elections, const struct raft_
 {
     struct raft_candidacy *last = find_last(elections, event->node);
     struct raft_elected *leader = &elections->leader;
-    bool leads = event->b == RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
-    raft_term term = raft_shm_term_of(event);
-    if (event->b == RAFT_SHM_ROLE_UNKNOWN) {
+    bool leads = event->leader.role_news == RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
+    raft_term term = event->leader.term;
+    if (event->leader.role_news == RAFT_SHM_ROLE_UNKNOWN) {
         end_or_pause(elections, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
     }
@@ -173,7 +173,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     struct raft_candidacy *candidacy = find_last(elections, event->node);
     bool is_same =
-        candidacy != NULL && candidacy->term == raft_shm_term_of(event) && !candidacy->is_elected;
+        candidacy != NULL && candidacy->term == event->trace.term && !candidacy->is_elected;
     bool has_failed_pre_vote =
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
     /* A new attempt after a failed pre-vote replaces the old one: removes that from the list. */
@@ -192,7 +192,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         end_or_pause(elections, event->node, time, &ending);
         candidacy = append_candidacy(elections);
         *candidacy = (struct raft_candidacy){.id = event->node,
-                                             .term = raft_shm_term_of(event),
+                                             .term = event->trace.term,
                                              .begin = time,
                                              .former = elections->leader,
                                              .trigger = node->trigger};
@@ -243,9 +243,9 @@ static void store_answer(struct raft_candidacy *candidacy, const struct raft_ans
 /* Handles a candidate's report that an answer has reached it. */
 static void take_arrived_answer(struct raft_candidacy *own, const struct raft_shm_event *event)
 {
-    bool is_pre = raft_shm_is_pre_vote(event);
-    bool is_granted = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_RECEIVED;
-    const struct raft_answered answer = {.voter = raft_shm_peer_of(event),
+    bool is_pre = event->trace.is_pre;
+    bool is_granted = event->trace.code == RAFT_TRACE_VOTE_RECEIVED;
+    const struct raft_answered answer = {.voter = (raft_id)event->trace.peer,
                                          .is_pre = is_pre,
                                          .has_arrived = true,
                                          .answer = is_granted ? RAFT_ANSWER_COUNTED
@@ -253,12 +253,12 @@ static void take_arrived_answer(struct raft_candidacy *own, const struct raft_sh
     /* A refusal with a lower term answers an older request, and is ignored. But a program may
      * refuse without raising its term: it counts if the voter has reported it too. */
     const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
-    if (is_granted || is_pre || raft_shm_term_of(event) >= own->term ||
+    if (is_granted || is_pre || event->trace.term >= own->term ||
         (reported != NULL && reported->answer == RAFT_ANSWER_REFUSED)) {
         store_answer(own, &answer);
     }
     if (is_granted && !is_pre) {
-        own->counted = (uint32_t)event->c; /* its votes so far */
+        own->counted = (uint32_t)event->trace.votes;
     }
 }
 
@@ -312,24 +312,24 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_e
 /* Handles a voter's report that it has granted or refused its vote. */
 static void take_given_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
-    struct raft_candidacy *candidate = find_last(elections, raft_shm_peer_of(event));
+    struct raft_candidacy *candidate = find_last(elections, (raft_id)event->trace.peer);
     const struct raft_candidacy *own = find_last(elections, event->node);
     struct raft_elections_node *voter = find_or_add_node(elections, event->node);
-    struct raft_answered answer = {.voter = event->node, .is_pre = raft_shm_is_pre_vote(event)};
-    if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED) {
+    struct raft_answered answer = {.voter = event->node, .is_pre = event->trace.is_pre};
+    if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
         if (!answer.is_pre) {
-            voter->term = raft_shm_term_of(event);
+            voter->term = event->trace.term;
         }
-        store_answer_in_term(elections, raft_shm_peer_of(event), (uint32_t)raft_shm_term_of(event),
+        store_answer_in_term(elections, (raft_id)event->trace.peer, (uint32_t)event->trace.term,
                              &answer);
         note_full_disk(elections, voter);
         return;
     }
     answer.answer = RAFT_ANSWER_REFUSED;
-    if (!raft_refusal_has_reason(event->c)) {
-        uint32_t request_term = (uint32_t)(event->c >> 32); /* in place of the reason */
-        store_answer_in_term(elections, raft_shm_peer_of(event), request_term, &answer);
+    if (!raft_refusal_has_reason(event->trace.refusal)) {
+        uint32_t request_term = (uint32_t)(event->trace.refusal >> 32); /* in place of the reason */
+        store_answer_in_term(elections, (raft_id)event->trace.peer, request_term, &answer);
         return;
     }
     answer.has_reason = true;
@@ -349,7 +349,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
 static void take_request(struct raft_elections *elections, const struct raft_shm_event *event,
                          uint64_t time)
 {
-    bool is_pre = raft_shm_trace_of(event) == RAFT_TRACE_PRE_VOTE_STARTED;
+    bool is_pre = event->trace.code == RAFT_TRACE_PRE_VOTE_STARTED;
     struct raft_candidacy *own = begin_candidacy(elections, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
@@ -372,9 +372,9 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
      * That matters only for the first timeout after the loss of a leader. */
     node->trigger = (struct raft_trigger){
         .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
-        .silence_ms = event->c,
-        .next = elections->has_timeout || is_command ? 0 : raft_shm_peer_of(event),
-        .next_ms = event->d};
+        .silence_ms = event->trace.silence_ms,
+        .next = elections->has_timeout || is_command ? 0 : (raft_id)event->trace.peer,
+        .next_ms = event->trace.peer_left_ms};
     node->commanded = 0;
     elections->has_timeout = true;
 }
@@ -391,15 +391,15 @@ static struct raft_candidacy *find_present(struct raft_elections *elections, raf
 static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
                      const struct raft_shm_event *event, uint64_t time)
 {
-    uint64_t votes = event->c;
-    uint32_t voters = (uint32_t)event->d;
+    uint64_t votes = event->trace.votes;
+    uint32_t voters = (uint32_t)event->trace.voters;
     if (!elections->has_changed) {
         elections->voters = voters;
     }
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
     /* A win names a peer only if a program acts as leader without an election that was seen. */
-    if (raft_shm_peer_of(event) != 0) {
+    if (event->trace.peer != 0) {
         end_or_pause(elections, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
     } else if (own != NULL) {
@@ -414,18 +414,18 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     /* A refusal may have raised the term already. find_present() would then miss the candidacy. */
-    struct raft_candidacy *own = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_DENIED
+    struct raft_candidacy *own = event->trace.code == RAFT_TRACE_VOTE_DENIED
                                      ? find_last(elections, event->node)
                                      : find_present(elections, event->node);
     struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
-                                 .reason = (enum raft_step_down_reason)event->c};
-    switch (raft_shm_trace_of(event)) {
+                                 .reason = (enum raft_step_down_reason)event->trace.step_down};
+    switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
         take_timeout(elections, event, time);
         break;
     case RAFT_TRACE_TRANSFER_ASKED:
-        node->trigger =
-            (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER, .leader = raft_shm_peer_of(event)};
+        node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER,
+                                              .leader = (raft_id)event->trace.peer};
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
@@ -443,26 +443,27 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        if (raft_shm_index_of(event) > 0) {
+        if (event->trace.index > 0) {
             elections->changes++;
         }
-        for (uint32_t i = 0; i < event->data.nodes.nodes_count; i++) { /* sides: member flags */
-            node = find_or_add_node(elections, event->data.nodes.ids[i]);
-            if (node->listed_since == 0 && (event->data.nodes.sides[i] & RAFT_MEMBER_VOTER) != 0) {
+        for (uint32_t i = 0; i < event->data.members.count; i++) {
+            node = find_or_add_node(elections, event->data.members.ids[i]);
+            if (node->listed_since == 0 &&
+                (event->data.members.flags[i] & RAFT_MEMBER_VOTER) != 0) {
                 node->listed_since = elections->changes;
             }
         }
         break;
     case RAFT_TRACE_SPACE_GONE:
     case RAFT_TRACE_SPACE_BACK:
-        node->is_full = raft_shm_trace_of(event) == RAFT_TRACE_SPACE_GONE;
+        node->is_full = event->trace.code == RAFT_TRACE_SPACE_GONE;
         note_full_disk(elections, node);
         break;
     case RAFT_TRACE_WON:
         take_win(elections, own, event, time);
         break;
     case RAFT_TRACE_TERM_SEEN:
-        node->term = raft_shm_term_of(event);
+        node->term = event->trace.term;
         break;
     case RAFT_TRACE_STEPPED_DOWN:
         end_or_pause(elections, event->node, time, &ending);

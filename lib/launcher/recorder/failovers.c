@@ -40,7 +40,7 @@ static struct raft_timeline_span last_span(const struct raft_timeline_node *node
 
 static bool is_trace(const struct raft_shm_event *event, enum raft_trace_code code)
 {
-    return event->type == RAFT_SHM_EVENT_TRACE && raft_shm_trace_of(event) == code;
+    return event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == code;
 }
 
 /* Keeps what the timeline does not: partitions, the number of voters, freezes and transfers. */
@@ -50,13 +50,15 @@ static void note_event(struct raft_failovers *failovers, const struct raft_shm_e
     bool is_of_leader = event->node == watch->next.old_leader;
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         failovers->network = event->data.network;
-    } else if (event->type == RAFT_SHM_EVENT_FREEZE) { /* b is 0 for the whole cluster. */
-        bool is_named = event->b != 0 && raft_sides_has(&event->data.nodes, watch->next.old_leader);
-        watch->is_frozen |= event->a == 1 && is_named;
-        watch->is_frozen &= event->a != 0 || (event->b != 0 && !is_named);
+    } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
+        bool is_named =
+            event->freeze.slots != 0 && raft_sides_has(&event->data.nodes, watch->next.old_leader);
+        watch->is_frozen |= event->freeze.state == RAFT_SHM_FROZEN && is_named;
+        watch->is_frozen &=
+            event->freeze.state != RAFT_SHM_THAWED || (event->freeze.slots != 0 && !is_named);
     } else if (is_trace(event, RAFT_TRACE_WON) ||
                (is_of_leader && is_trace(event, RAFT_TRACE_CONFIG_ADOPTED))) {
-        failovers->voters = (uint32_t)event->d;
+        failovers->voters = (uint32_t)event->trace.voters;
     } else if (is_of_leader && is_trace(event, RAFT_TRACE_TRANSFER_STARTED)) {
         watch->is_transferring = true;
         if (watch->next.cause == RAFT_FAILOVER_DOWN) { /* It was asked to stop, and hands over. */
@@ -66,7 +68,7 @@ static void note_event(struct raft_failovers *failovers, const struct raft_shm_e
         watch->is_transferring = false;
         watch->hung_us = 0;
     } else if (is_of_leader && is_trace(event, RAFT_TRACE_DISK_HANGS)) {
-        watch->hung_us = event->c * 1000;
+        watch->hung_us = event->trace.hung_ms * 1000;
     }
 }
 
@@ -127,12 +129,12 @@ static void watch_leader(struct raft_timeline *timeline, const struct raft_shm_e
     enum raft_failover_cause cause = find_cause(timeline);
     bool is_of_leader = event->node == watch->next.old_leader;
     if (is_of_leader && event->type == RAFT_SHM_EVENT_PROCESS &&
-        raft_shm_process_of(event) != RAFT_SHM_PROCESS_UP &&
-        raft_shm_process_of(event) != RAFT_SHM_PROCESS_PAUSED) {
+        event->process.state != RAFT_SHM_PROCESS_UP &&
+        event->process.state != RAFT_SHM_PROCESS_PAUSED) {
         watch->has_left = true;
         cause = raft_shm_is_found_dead(event) ? watch->next.cause : RAFT_FAILOVER_DOWN;
     } else if (is_of_leader && event->type == RAFT_SHM_EVENT_ROLE) {
-        watch->has_left = raft_shm_role_of(event) != RAFT_ROLE_LEADER;
+        watch->has_left = event->role.to != RAFT_ROLE_LEADER;
     }
     if (watch->next.cause == RAFT_FAILOVER_UNKNOWN || cause == RAFT_FAILOVER_UNKNOWN) {
         raft_time ago_us = cause == RAFT_FAILOVER_DISK ? MIN(watch->hung_us, event->time) : 0;
@@ -225,7 +227,7 @@ void raft_failovers_event(struct raft_timeline *timeline, const struct raft_shm_
     if (watch->next.old_leader != 0 && !watch->has_left) {
         watch_leader(timeline, event);
     }
-    if (event->type == RAFT_SHM_EVENT_ROLE && raft_shm_role_of(event) == RAFT_ROLE_CANDIDATE &&
+    if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_CANDIDATE &&
         watch->next.cause != RAFT_FAILOVER_UNKNOWN && !watch->next.has_candidate) {
         watch->next.has_candidate = true;
         watch->next.candidate_us = measure_us(watch, event->time);

@@ -273,7 +273,7 @@ static void mark_split(struct raft_flows *flows, const struct raft_sides *sides,
 }
 
 /* Marks the messages that users have dropped, and those that have met a former partition. The hit
- * of a breakpoint may keep an earlier message until the heal. shm/event.h explains the fields. */
+ * of a breakpoint may keep an earlier message until the heal. */
 static void mark_by_events(struct raft_flows *flows, const struct raft_shm *shm)
 {
     struct raft_shm_cursor cursor = {.next = 1};
@@ -292,8 +292,9 @@ static void mark_by_events(struct raft_flows *flows, const struct raft_shm *shm)
         for (size_t i = flows->count; i > 0 && event.data.change == RAFT_SHM_CHANGE_DROPPED; i--) {
             struct raft_message_flow *flow = &flows->list[i - 1];
             const struct raft_message *one = &flow->message;
-            if (one->from == event.b && one->to == event.c && one->id == event.d &&
-                one->type == event.data.action && flow->sent <= event.real) {
+            if (one->from == event.dropped.from && one->to == event.dropped.to &&
+                one->id == event.dropped.id && one->type == event.data.message_type &&
+                flow->sent <= event.real) {
                 flow->is_discarded = true;
                 break;
             }

@@ -13,7 +13,8 @@ bool raft_recording_has_pending_config(const struct raft_recording_table *table)
     for (size_t i = 0; i < table->events_count; i++) {
         const struct raft_shm_event *event = &table->events[i];
         has_change |= event->type == RAFT_SHM_EVENT_TRACE &&
-                      event->a == RAFT_TRACE_CONFIG_ADOPTED && event->c > 0; /* c: its index */
+                      event->trace.code == RAFT_TRACE_CONFIG_ADOPTED &&
+                      event->trace.index > 0; /* c: its index */
     }
     return has_change;
 }

@@ -105,11 +105,10 @@ void raft_recording_holds(struct raft_recording *recording, bool has_holds, uint
 static void record_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_shm_event_data *data = &event->data;
-    bool has_begun = event->b == 1;
+    bool has_begun = event->fault.is_made;
     struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !has_begun};
-    bool has_sides = data->network.count > 0;
-    /* has_cuts is no bool: 0 = no link is cut, 1 = some are, 2 = more than the sides show. */
-    bool has_hidden_cuts = has_sides ? data->has_cuts == 2 : data->has_cuts != 0;
+    bool has_hidden_cuts = data->cuts == RAFT_SHM_CUTS_HIDDEN ||
+                           (data->cuts == RAFT_SHM_CUTS_SHOWN && data->network.count == 0);
     bool makes_no_sides = data->nodes.count == 0;
     bool needs_text =
         makes_no_sides || has_hidden_cuts || (!has_begun && recording->has_hidden_cuts);
@@ -129,7 +128,8 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
         flight->wait.may_be_lost |= flight->wait.had_faults && !flight->is_held;
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
-        raft_recording_sideless(recording, event->a, has_begun && makes_no_sides && !is_elsewhere);
+        raft_recording_sideless(recording, event->fault.id,
+                                has_begun && makes_no_sides && !is_elsewhere);
     }
     update_bad_links(recording);
 }
@@ -138,7 +138,7 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
  * node that starts on no side has all its links, and connects the sides. */
 static void connect_sides(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    uint64_t process = raft_shm_process_of(event);
+    uint64_t process = event->process.state;
     bool runs = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
     if (runs && recording->sides.count > 0 && !raft_sides_has(&recording->sides, event->node)) {
         recording->sides = (struct raft_sides){.count = 0};
@@ -200,9 +200,9 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
 static void record_freeze(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_sides *named = &event->data.nodes;
-    bool is_all = event->b == 0; /* b: the mask of the nodes */
-    bool is_frozen = event->a == 1;
-    bool is_overflow = event->a > 1; /* too many messages wait */
+    bool is_all = event->freeze.slots == 0;
+    bool is_frozen = event->freeze.state == RAFT_SHM_FROZEN;
+    bool is_overflow = event->freeze.state == RAFT_SHM_OVERFLOW;
     uint32_t count = is_all ? recording->present.count : named->nodes_count;
     for (uint32_t i = 0; i < count && !is_overflow; i++) {
         raft_id id = is_all ? recording->present.nodes[i].id : named->ids[i];
@@ -213,14 +213,14 @@ static void record_freeze(struct raft_recording *recording, const struct raft_sh
 /* A user has dropped a held message. fact.node is its receiver, and fact.peer its sender. */
 static void record_drop(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_fact fact = {
-        .kind = RAFT_FACT_DROP, .node = (raft_id)event->c, .peer = (raft_id)event->b};
-    uint64_t message_id = event->d;
+    const struct raft_fact fact = {.kind = RAFT_FACT_DROP,
+                                   .node = (raft_id)event->dropped.to,
+                                   .peer = (raft_id)event->dropped.from};
     raft_facts_add(recording, &fact);
     for (size_t i = 0; i < recording->flights_count; i++) {
         const struct raft_message *one = &recording->flights[i].message;
-        if (one->from == fact.peer && one->to == fact.node && one->id == message_id &&
-            one->type == event->data.action) {
+        if (one->from == fact.peer && one->to == fact.node && one->id == event->dropped.id &&
+            one->type == event->data.message_type) {
             raft_recording_set_fate(recording, i, RAFT_RECORDING_HELD, recording->now);
             raft_recording_set_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
             break;
@@ -234,12 +234,12 @@ static void record_drop_hit(struct raft_recording *recording, const struct raft_
 {
     enum { PAUSE_NS = 1000000000 }; /* between two series */
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    bool is_sender = event->b == RAFT_POINT_BEFORE_SEND;
-    raft_id peer = (raft_id)event->c;
+    bool is_sender = event->breakpoint.point == RAFT_POINT_BEFORE_SEND;
+    raft_id peer = (raft_id)event->breakpoint.peer;
     const struct raft_fact fact = {.kind = RAFT_FACT_DROP,
                                    .node = is_sender ? peer : event->node,
                                    .peer = is_sender ? event->node : peer,
-                                   .dropped_by = (uint32_t)event->a};
+                                   .dropped_by = (uint32_t)event->breakpoint.id};
     if (info == NULL) {
         return;
     }
@@ -265,7 +265,7 @@ static void record_hit(struct raft_recording *recording, const struct raft_shm_e
     if (event->data.action != RAFT_BREAK_FREEZE) {
         return;
     }
-    recording->hit = event->a; /* the id of the breakpoint */
+    recording->hit = event->breakpoint.id;
     for (uint32_t i = 0; i < recording->present.count && !recording->is_simulated; i++) {
         raft_recording_freeze(recording, recording->present.nodes[i].id, true, recording->now);
     }
@@ -417,19 +417,13 @@ static void infer_configs(struct raft_recording *recording)
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event)
 {
-    const struct raft_sides *members = &event->data.nodes;
-    struct raft_config config = {.count = 0};
-    for (uint32_t i = 0; i < members->nodes_count; i++) {
-        /* In this event `sides` holds the member flags. All members fit. */
-        (void)raft_config_set(&config, members->ids[i], members->sides[i]);
-    }
+    const struct raft_config config = raft_shm_members_of(event);
     infer_configs(recording);
     /* A newer configuration whose members are not listed leaves the voters unknown. */
-    if (config.count == 0 && raft_shm_index_of(event) > recording->config_index) {
+    if (config.count == 0 && event->trace.index > recording->config_index) {
         raft_recording_hide_majorities(recording, true);
     }
-    raft_recording_config(recording, event->node, raft_shm_index_of(event), &config,
-                          recording->now);
+    raft_recording_config(recording, event->node, event->trace.index, &config, recording->now);
     /* This comes last: the call above may end an earlier step, which needs the former members. */
     raft_recording_info(recording, event->node)->config = config;
 }

@@ -12,10 +12,10 @@ void raft_recording_disk_fault(struct raft_recording *recording, const struct ra
     struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .node = event->node};
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         fact.disk = RAFT_FACT_DISK_FAULT;
-        fact.has_ended = event->b == 0;
+        fact.has_ended = !event->fault.is_made;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
-    } else if (event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->a > 0) {
+    } else if (event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->power_cut.files > 0) {
         char text[RAFT_SHM_SENTENCE];
         fact.disk = RAFT_FACT_DISK_LOSS;
         raft_shm_event_text(event, text, sizeof text);

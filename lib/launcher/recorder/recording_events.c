@@ -13,8 +13,6 @@
  *     steps. record_role() adds those that no trace makes.
  *   - Only its state is seen, as for a server that is probed. Then record_bare_role() makes a step
  *     of each change.
- *
- * shm/event.h explains the numbers a to d of an event.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -41,14 +39,15 @@ static void record_print(struct raft_recording *recording, const struct raft_shm
         .time = recording->now, .node = event->node, .text = raft_strdup(text)};
 }
 
-/* Records a `poke`: b is the new vote and c the term. Older versions send neither (a = 0). */
+/* Records a `poke`. Older versions do not tell the new state. */
 static void record_edit(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     raft_facts_add(recording, &(struct raft_fact){.kind = RAFT_FACT_EDIT, .node = node->id});
     raft_recording_doubt(recording, RAFT_INDEX_MAX);
-    if (event->a != 0) {
-        raft_recording_set_node(recording, node->id, node->role, event->c, (raft_id)event->b);
+    if (event->edit.has_state) {
+        raft_recording_set_node(recording, node->id, node->role, event->edit.term,
+                                (raft_id)event->edit.vote);
     }
     raft_facts_mark_end(recording);
 }
@@ -160,7 +159,7 @@ static enum raft_scene_role role_of(uint64_t role)
  * LEADER events only say whom the node follows. */
 static bool is_role_notice(const struct raft_shm_event *event)
 {
-    return event->type == RAFT_SHM_EVENT_LEADER && event->b != 0;
+    return event->type == RAFT_SHM_EVENT_LEADER && event->leader.role_news != RAFT_SHM_ROLE_SAME;
 }
 
 /* Records the role of a node whose votes are seen. It makes a step only if a leader steps down, or
@@ -169,8 +168,8 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    enum raft_scene_role role = role_of(raft_shm_role_of(event));
-    raft_term term = raft_shm_term_of(event) > node->term ? raft_shm_term_of(event) : node->term;
+    enum raft_scene_role role = role_of(event->role.to);
+    raft_term term = event->role.term > node->term ? event->role.term : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
     bool leads = role == RAFT_SCENE_LEADER;
     bool wins_unelected = leads && info->append_receiver != 0;
@@ -207,14 +206,16 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
-    bool names_leader = is_leader_event && event->a != 0;
+    bool names_leader = is_leader_event && event->leader.id != 0;
     bool reports_role = !is_leader_event || is_role_notice(event);
-    bool loses_role = is_leader_event && event->b == RAFT_SHM_ROLE_UNKNOWN;
+    bool loses_role = is_leader_event && event->leader.role_news == RAFT_SHM_ROLE_UNKNOWN;
     enum raft_scene_role role = node->role;
     if (loses_role) {
         role = RAFT_SCENE_FOLLOWER; /* The scene has no role "unknown"; lacks_role marks it. */
-    } else if (reports_role) {
-        role = role_of(event->b - (is_leader_event ? RAFT_SHM_ROLE_BASE : 0));
+    } else if (is_role_notice(event)) {
+        role = role_of(event->leader.role_news - RAFT_SHM_ROLE_BASE);
+    } else if (!is_leader_event) {
+        role = role_of(event->role.to);
     }
     bool is_known =
         reports_role ? !loses_role : names_leader || raft_scene_knows(node, RAFT_KNOWN_ROLE);
@@ -251,7 +252,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
     raft_term term = raft_shm_term_of(event);
-    uint64_t leader = event->a; /* of the event LEADER; 0 = none */
+    uint64_t leader = event->leader.id; /* of the event LEADER; 0 = none */
     bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
     if (!shows_votes || is_role_notice(event)) {
         record_bare_role(recording, event);
@@ -278,8 +279,8 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
 /* Stores in the fact how a process has ended. Only an error gets a text. */
 static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact)
 {
-    uint64_t signal = event->d;
-    int64_t code = (int64_t)event->c;
+    uint64_t signal = event->process.exit_signal;
+    int64_t code = event->process.exit_code;
     fact->process = signal != 0 ? RAFT_FACT_KILLED : RAFT_FACT_DOWN;
     if (raft_shm_is_found_dead(event)) {
         fact->process = RAFT_FACT_FOUND_DOWN;
@@ -300,7 +301,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
     struct raft_fact fact = {
         .kind = RAFT_FACT_PROCESS, .node = event->node, .has_led = sends_heartbeats};
     enum raft_scene_role role = node->role;
-    uint64_t process = raft_shm_process_of(event);
+    uint64_t process = event->process.state;
     bool is_up = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
     if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* The process only probes the node. */
         bool begins = is_up && role == RAFT_SCENE_DOWN;
@@ -323,8 +324,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
             fact.kind = RAFT_FACT_START;
         }
         fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
-        /* In a simulation, c = 1 marks a restart without an event for the former process's end. */
-        if (recording->is_simulated && event->c != 0) {
+        if (recording->is_simulated && event->process.is_restart) {
             fact.process = RAFT_FACT_REBOOTS;
         }
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
@@ -349,10 +349,10 @@ void raft_recording_vanished(struct raft_recording *recording, const struct raft
                              uint64_t now)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_shm_event found_dead = {.type = RAFT_SHM_EVENT_PROCESS,
-                                                  .node = view->nodes[i].id,
-                                                  .a = RAFT_SHM_PROCESS_DOWN,
-                                                  .c = UINT64_MAX}; /* no exit code */
+        const struct raft_shm_event found_dead = {
+            .type = RAFT_SHM_EVENT_PROCESS,
+            .node = view->nodes[i].id,
+            .process = {.state = RAFT_SHM_PROCESS_DOWN, .exit_code = -1}};
         const struct raft_scene_node *node = raft_scene_find(&recording->present, found_dead.node);
         if (node != NULL && node->role != RAFT_SCENE_DOWN &&
             raft_timeline_has_vanished(view, &view->nodes[i])) {

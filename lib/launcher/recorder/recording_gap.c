@@ -57,8 +57,8 @@ static void load_faults(struct raft_recording *recording, const struct raft_arch
     for (uint32_t i = 0; i < state->faults_count; i++) {
         const struct raft_shm_event *fault = &state->faults[i];
         recording->sides = fault->data.network;
-        recording->has_hidden_cuts = fault->data.has_cuts == 2; /* more than the sides show */
-        raft_recording_sideless(recording, fault->a,
+        recording->has_hidden_cuts = fault->data.cuts == RAFT_SHM_CUTS_HIDDEN;
+        raft_recording_sideless(recording, fault->fault.id,
                                 fault->data.nodes.count == 0 &&
                                     !raft_fault_is_disk(fault->data.kind));
     }

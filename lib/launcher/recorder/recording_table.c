@@ -51,7 +51,7 @@ static void resume_if_paused(struct raft_recording_table *table, raft_id id, uin
     const struct raft_scene_node *node = raft_scene_find(&table->recording->present, id);
     if (node != NULL && node->role == RAFT_SCENE_PAUSED) {
         const struct raft_shm_event up = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_UP};
+            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_event(table->recording, &up, time);
     }
 }
@@ -202,7 +202,7 @@ static void record_failures(struct raft_recording_table *table, const struct raf
         uint64_t found_ms = (uint64_t)raft_json_integer(verdict, "cluster_time_ms", 0);
         uint64_t answered = (uint64_t)raft_json_integer(verdict, "end_us", 0) * 1000;
         bool has_culprit = raft_json_string(verdict, "node", NULL) != NULL;
-        bool is_its_event = has_culprit && event != NULL && event->a == i + 1 &&
+        bool is_its_event = has_culprit && event != NULL && event->program.check_number == i + 1 &&
                             event->data.change == RAFT_SHM_CHANGE_VERDICT;
         bool is_old = found_ms < table->resumed / 1000;
         char text[sizeof table->recording->verdict.text];
@@ -211,7 +211,7 @@ static void record_failures(struct raft_recording_table *table, const struct raf
                          raft_json_string(verdict, "text", ""));
         const struct raft_recording_failure failure = {
             .node = is_its_event ? event->node : 0,
-            .term = is_its_event ? event->c : 0,
+            .term = is_its_event ? event->program.term : 0,
             .text = text,
             .rule = raft_json_string(verdict, "rule", raft_live_meaning(i)),
             .time = answered,
@@ -256,7 +256,7 @@ static uint32_t find_earlier_mask(const struct raft_recording_table *table, raft
 {
     for (size_t i = 0; i < table->events_count; i++) {
         if (table->events[i].node == id && table->events[i].data.change == RAFT_SHM_CHANGE_PROBED) {
-            return (uint32_t)table->events[i].a;
+            return (uint32_t)table->events[i].probed.unknown_before;
         }
     }
     return present;

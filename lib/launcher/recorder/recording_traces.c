@@ -34,7 +34,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     fact.kind = RAFT_FACT_ASK;
     fact.is_pre = is_pre;
     fact.node = event->node;
-    fact.term = raft_shm_term_of(event);
+    fact.term = event->trace.term;
     fact.has_other_members = info->config_index != recording->config_index;
     if (fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting) {
         fact.cause = RAFT_FACT_PRE_VOTES;
@@ -163,16 +163,16 @@ static void record_equal_answers(struct raft_recording *recording, const struct 
  * recorded after all if an equal answer of another voter is, so that the sentence names both. */
 static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_id id = raft_shm_peer_of(event); /* of the candidate */
+    raft_id id = (raft_id)event->trace.peer; /* of the candidate */
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     const struct raft_scene_node *candidate = find_candidate(recording, id);
-    bool is_yes = raft_shm_trace_of(event) == RAFT_TRACE_VOTE_GRANTED;
+    bool is_yes = event->trace.code == RAFT_TRACE_VOTE_GRANTED;
     const struct raft_scene_node *term_source = candidate != NULL ? candidate : node;
     struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,
-                             .is_pre = raft_shm_is_pre_vote(event),
+                             .is_pre = event->trace.is_pre,
                              .node = event->node,
                              .peer = id,
-                             .term = is_yes ? raft_shm_term_of(event) : term_source->term,
+                             .term = is_yes ? event->trace.term : term_source->term,
                              .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
                              .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
@@ -236,7 +236,7 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
 {
     raft_term term = raft_scene_find(&recording->present, event->node)->term;
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
-    if (raft_shm_is_pre_vote(event)) {
+    if (event->trace.is_pre) {
         return;
     }
     if (recording->split < term && is_split(&recording->present, term) &&
@@ -244,8 +244,8 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
         recording->split = term;
         raft_facts_add(recording, &split);
     }
-    if (raft_shm_trace_of(event) == RAFT_TRACE_VOTE_RECEIVED) {
-        raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, raft_shm_peer_of(event));
+    if (event->trace.code == RAFT_TRACE_VOTE_RECEIVED) {
+        raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, event->trace.peer);
         raft_facts_mark_end(recording);
     }
 }
@@ -255,8 +255,8 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
     const struct raft_fact fact = {.kind = RAFT_FACT_WON,
                                    .node = event->node,
                                    .term = raft_scene_find(&recording->present, event->node)->term,
-                                   .votes = event->c,
-                                   .voters = event->d};
+                                   .votes = event->trace.votes,
+                                   .voters = event->trace.voters};
     raft_facts_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
     raft_recording_info(recording, event->node)->was_stopped = false;
@@ -279,19 +279,18 @@ static enum raft_fact_cause find_timeout_cause(const struct raft_recording *reco
  * append. The event ROLE then records the win. */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_id peer = raft_shm_peer_of(event);
+    raft_id peer = (raft_id)event->trace.peer;
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    const struct raft_fact misfit = {.kind = RAFT_FACT_MISFIT,
-                                     .node = event->node,
-                                     .peer = peer,
-                                     .first = raft_shm_index_of(event)};
-    bool is_own_time = event->c == RAFT_STEP_DOWN_QUORUM && info->was_stopped;
+    const struct raft_fact misfit = {
+        .kind = RAFT_FACT_MISFIT, .node = event->node, .peer = peer, .first = event->trace.index};
+    bool is_own_time = event->trace.step_down == RAFT_STEP_DOWN_QUORUM && info->was_stopped;
     info->has_traces = true;
-    switch (raft_shm_trace_of(event)) {
+    switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
         info->input = recording->count; /* The timeout counts as its last input. */
-        info->timeout =
-            (struct raft_fact){.peer = peer, .silence_ms = event->c, .rival_left_ms = event->d};
+        info->timeout = (struct raft_fact){.peer = peer,
+                                           .silence_ms = event->trace.silence_ms,
+                                           .rival_left_ms = event->trace.peer_left_ms};
         info->timeout.cause = find_timeout_cause(recording, info);
         info->commanded = 0;
         break;
@@ -300,7 +299,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
-        record_request(recording, event, raft_shm_trace_of(event) == RAFT_TRACE_PRE_VOTE_STARTED);
+        record_request(recording, event, event->trace.code == RAFT_TRACE_PRE_VOTE_STARTED);
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
@@ -317,20 +316,21 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         }
         break;
     case RAFT_TRACE_TERM_SEEN:
-        raft_recording_set_term(recording, event->node, raft_shm_term_of(event));
+        raft_recording_set_term(recording, event->node, event->trace.term);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        info->step_down = 1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->c); /* 0 = none */
+        info->step_down =
+            1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->trace.step_down); /* 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_facts_record(recording, &misfit, NULL);
         break;
     case RAFT_TRACE_TRUNCATED:
-        info->deleted = raft_shm_index_of(event);
+        info->deleted = event->trace.index;
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        info->config_index = raft_shm_index_of(event);
+        info->config_index = event->trace.index;
         if (!recording->is_simulated) {
             raft_recording_config_event(recording, event);
         }

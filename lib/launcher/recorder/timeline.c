@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Builds each node's list of spans. A span is a time with one state and one term; term 0 = unknown.
- * raft_timeline_event() reads an event (shm/event.h explains its fields a to d), and
+ * raft_timeline_event() reads an event, and
  * raft_timeline_sample() the present state. Events make a leader "stale" in three ways:
  * - another node leads a higher term: add_role().
  * - the nodes show no terms, and another one became leader later: make_others_stale().
@@ -196,7 +196,7 @@ static void add_unseen_end(struct raft_timeline_node *node, uint64_t time)
 static void handle_process(struct raft_timeline *timeline, struct raft_timeline_node *node,
                            const struct raft_shm_event *event, uint64_t time)
 {
-    uint64_t process = raft_shm_process_of(event);
+    uint64_t process = event->process.state;
     enum raft_timeline_state last = last_state(node);
     raft_term term = last_term(node);
     bool runs = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_STARTING;
@@ -244,14 +244,14 @@ struct raft_timeline_node *raft_timeline_set(struct raft_timeline *timeline, raf
     return node;
 }
 
-/* An event LEADER names the node's leader (a), or says that its role is lost or known (b). */
+/* An event LEADER names the node's leader, or says that its role is lost or known. */
 static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_node *node,
                           const struct raft_shm_event *event, uint64_t time)
 {
     enum raft_timeline_state state = last_state(node);
-    bool lacks_term = event->d != 0;
-    bool reports_role = event->b != 0;
-    bool loses_role = event->b == RAFT_SHM_ROLE_UNKNOWN;
+    bool lacks_term = event->leader.lacks_term;
+    bool reports_role = event->leader.role_news != RAFT_SHM_ROLE_SAME;
+    bool loses_role = event->leader.role_news == RAFT_SHM_ROLE_UNKNOWN;
     if (reports_role) {
         node->lacks_role = loses_role;
     }
@@ -259,14 +259,16 @@ static void handle_leader(struct raft_timeline *timeline, struct raft_timeline_n
         forget_assumed_role(node);
     }
     if (reports_role && state != RAFT_TIMELINE_DOWN && state != RAFT_TIMELINE_PAUSED) {
-        state = loses_role
-                    ? RAFT_TIMELINE_UNKNOWN
-                    : raft_timeline_role(event->b - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
-    } else if (state == RAFT_TIMELINE_UNKNOWN && (event->a != 0 || (node->is_silent && event->c))) {
-        state = event->a == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
+        state = loses_role ? RAFT_TIMELINE_UNKNOWN
+                           : raft_timeline_role(event->leader.role_news - RAFT_SHM_ROLE_BASE,
+                                                RAFT_SUBSTATE_VOTING);
+    } else if (state == RAFT_TIMELINE_UNKNOWN &&
+               (event->leader.id != 0 || (node->is_silent && event->leader.term))) {
+        state = event->leader.id == node->id ? RAFT_TIMELINE_LEADER : RAFT_TIMELINE_FOLLOWER;
     }
     if (node->count > 0) {
-        add_role(timeline, node, time, state, lacks_term ? infer_term(node, state) : event->c);
+        add_role(timeline, node, time, state,
+                 lacks_term ? infer_term(node, state) : event->leader.term);
     }
 }
 
@@ -277,7 +279,7 @@ static void handle_cluster(struct raft_timeline *timeline, struct raft_timeline_
 {
     uint32_t change = event->data.change;
     timeline->has_voters |= change == RAFT_SHM_CHANGE_VOTERS;
-    timeline->has_others |= change == RAFT_SHM_CHANGE_VOTERS && event->a != 0;
+    timeline->has_others |= change == RAFT_SHM_CHANGE_VOTERS && event->voters.has_others;
     if (change != RAFT_SHM_CHANGE_STALE && change != RAFT_SHM_CHANGE_FOLLOWED &&
         change != RAFT_SHM_CHANGE_UNSURE) {
         return;
@@ -313,12 +315,12 @@ static void update_election(struct raft_timeline *timeline, const struct raft_sh
                             uint64_t time)
 {
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
-    if (is_role && raft_shm_role_of(event) != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
+    if (is_role && event->role.to != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
         timeline->contested = time;
     }
-    if (is_role && raft_shm_role_of(event) == RAFT_ROLE_LEADER) {
-        timeline->won =
-            (struct raft_timeline_election){timeline->contested, time, event->node, event->c};
+    if (is_role && event->role.to == RAFT_ROLE_LEADER) {
+        timeline->won = (struct raft_timeline_election){timeline->contested, time, event->node,
+                                                        event->role.term};
         timeline->contested = 0;
     } else if (!has_node_in(timeline, RAFT_TIMELINE_PRE_VOTE, RAFT_TIMELINE_CANDIDATE) &&
                has_node_in(timeline, RAFT_TIMELINE_LEADER, RAFT_TIMELINE_LEADER)) {
@@ -338,12 +340,13 @@ struct raft_timeline_election raft_timeline_election(const struct raft_timeline 
 static void handle_role(struct raft_timeline *timeline, struct raft_timeline_node *node,
                         const struct raft_shm_event *event, uint64_t time)
 {
-    uint64_t role = raft_shm_role_of(event);
+    uint64_t role = event->role.to;
     node->lacks_majority = false;
     node->is_unsure = false;
     node->is_undecided = role == RAFT_ROLE_CANDIDATE && last_state(node) != RAFT_TIMELINE_CANDIDATE;
-    add_role(timeline, node, time, raft_timeline_role(role, RAFT_SUBSTATE_VOTING), event->c);
-    if (event->d != 0 && role == RAFT_ROLE_LEADER && !timeline->is_watched) { /* d: no term */
+    add_role(timeline, node, time, raft_timeline_role(role, RAFT_SUBSTATE_VOTING),
+             event->role.term);
+    if (event->role.lacks_term && role == RAFT_ROLE_LEADER && !timeline->is_watched) {
         make_others_stale(timeline, node, time);
     }
 }
@@ -354,7 +357,7 @@ static bool shows_new_node(const struct raft_shm_event *event)
     return event->data.change == RAFT_SHM_CHANGE_EXTENDED ||
            (event->data.change == RAFT_SHM_CHANGE_MEMBER && event->data.member_was == 0) ||
            (event->type == RAFT_SHM_EVENT_PROCESS &&
-            raft_shm_process_of(event) == RAFT_SHM_PROCESS_STARTING);
+            event->process.state == RAFT_SHM_PROCESS_STARTING);
 }
 
 static void update_spans(struct raft_timeline *timeline, const struct raft_shm_event *event,
@@ -377,7 +380,7 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
         (!timeline->is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
-    if (event->type <= RAFT_SHM_EVENT_TRACE) {
+    if (raft_shm_is_own_act(event)) {
         node->seen = time; /* written by the node */
     }
     timeline->is_watched |= is_watcher || event->data.change == RAFT_SHM_CHANGE_ANEW;
@@ -401,17 +404,20 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
             node->spans[node->count - 1].state = RAFT_TIMELINE_PRE_VOTE;
         }
         node->is_undecided = false;
-        add_role(timeline, node, time, state_of_substate(node, event->b, event->a),
-                 is_candidate(node) && last_term(node) > event->c ? last_term(node) : event->c);
+        add_role(timeline, node, time,
+                 state_of_substate(node, event->substate.role, event->substate.state),
+                 is_candidate(node) && last_term(node) > event->substate.term
+                     ? last_term(node)
+                     : event->substate.term);
         break;
     case RAFT_SHM_EVENT_TRACE: /* The substate that follows may still have the old term. */
-        if (raft_shm_trace_of(event) == RAFT_TRACE_ELECTION_STARTED && is_candidate(node)) {
-            add_span(node, time, RAFT_TIMELINE_CANDIDATE, event->c);
+        if (event->trace.code == RAFT_TRACE_ELECTION_STARTED && is_candidate(node)) {
+            add_span(node, time, RAFT_TIMELINE_CANDIDATE, event->trace.term);
         }
         break;
     case RAFT_SHM_EVENT_LEADER:
-        if (event->b == 0) {
-            node->leader = (raft_id)event->a;
+        if (event->leader.role_news == RAFT_SHM_ROLE_SAME) {
+            node->leader = (raft_id)event->leader.id;
         }
         handle_leader(timeline, node, event, time);
         restore_majority_leader(timeline, time);
@@ -419,7 +425,7 @@ static void update_spans(struct raft_timeline *timeline, const struct raft_shm_e
     case RAFT_SHM_EVENT_PROCESS:
         if (!is_watcher) {
             handle_process(timeline, node, event, time);
-        } else if (raft_shm_process_of(event) != RAFT_SHM_PROCESS_UP) { /* No probes run. */
+        } else if (event->process.state != RAFT_SHM_PROCESS_UP) { /* No probes run. */
             add_span(node, time, RAFT_TIMELINE_UNKNOWN, last_term(node));
         }
         update_election(timeline, event, time);

@@ -202,7 +202,7 @@ static bool is_child(const struct raft_supervisor *supervisor, pid_t pid)
 static void end_stray(struct raft_supervisor *supervisor,
                       const struct raft_cluster_process *process)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .b = process->pid};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .stray.pid = process->pid};
     int pidfd = raft_process_find((pid_t)process->pid, process->start_ticks);
     struct pollfd watched = {.fd = pidfd, .events = POLLIN};
     if (pidfd < 0) {

@@ -24,8 +24,7 @@ static void apply_change(struct raft_supervisor *supervisor, const struct raft_b
                          enum raft_shm_change change)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
-                                   .a = breakpoint->id,
-                                   .b = breakpoint->point,
+                                   .breakpoint = {.id = breakpoint->id, .point = breakpoint->point},
                                    .data.change = change};
     snprintf(event.data.detail, sizeof event.data.detail, "%s", breakpoint->text);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);

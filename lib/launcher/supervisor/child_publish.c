@@ -43,19 +43,19 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
     bool is_watcher = raft_spec_is_watched(&supervisor->spec);
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
                                    .node = child->id,
-                                   .a = child->state,
-                                   .b = (uint64_t)child->process.pid,
-                                   .c = (uint64_t)(int64_t)child->exit_code,
-                                   .d = (uint64_t)child->exit_signal,
+                                   .process = {.state = child->state,
+                                               .pid = (uint64_t)child->process.pid,
+                                               .exit_code = child->exit_code,
+                                               .exit_signal = (uint64_t)child->exit_signal},
                                    .data.change = is_watcher ? RAFT_SHM_CHANGE_WATCHER : 0};
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
-        event.data.action =
+        event.data.down =
             raft_child_is_end_wanted(child) ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED;
     }
     struct raft_shm_service former; /* The new state is published after this event. */
     if (raft_shm_service_read(supervisor->shm, child->slot, &former) &&
         former.process == RAFT_SHM_PROCESS_PAUSED) {
-        event.data.member_was = RAFT_SHM_PROCESS_PAUSED;
+        event.data.process_was = RAFT_SHM_PROCESS_PAUSED;
     }
     raft_supervisor_report(supervisor, &event, "%s%s", is_watcher ? "watcher: " : "", text);
 }

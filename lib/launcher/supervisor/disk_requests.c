@@ -67,12 +67,11 @@ static bool cut_disk(struct raft_supervisor *supervisor, struct raft_child *chil
     if (!is_locked || !raft_power_cut(disk, folder, supervisor->spec.recipe[0] != 0, &loss)) {
         return false;
     }
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                         .node = child->id,
-                                         .a = loss.files,
-                                         .b = loss.bytes,
-                                         .c = loss.is_blind,
-                                         .data.change = RAFT_SHM_CHANGE_POWER_CUT};
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER,
+        .node = child->id,
+        .power_cut = {.files = loss.files, .bytes = loss.bytes, .is_blind = loss.is_blind},
+        .data.change = RAFT_SHM_CHANGE_POWER_CUT};
     raft_supervisor_report(supervisor, &event, "%s", loss.text);
     child->loss = loss;
     return true;

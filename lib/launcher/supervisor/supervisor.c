@@ -87,8 +87,9 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         raft_child_start(&supervisor, &supervisor.children[i]);
     }
     if (is_newly_frozen) { /* The event follows the starts, so that its readers know the nodes. */
-        const struct raft_shm_event event = {
-            .type = RAFT_SHM_EVENT_FREEZE, .a = 1, .data.change = RAFT_SHM_CHANGE_FROZEN};
+        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
+                                             .freeze.state = RAFT_SHM_FROZEN,
+                                             .data.change = RAFT_SHM_CHANGE_FROZEN};
         raft_shm_event_write(supervisor.shm, RAFT_SHM_RING_SUPERVISOR, &event);
     }
     raft_supervisor_record_start(&supervisor.run_record, &supervisor.paths, supervisor.shm);
@@ -109,9 +110,10 @@ static bool is_any_frozen(const struct raft_shm *shm)
 /* Thaws a frozen cluster that has no process left. Otherwise `up` would wait in vain. */
 static void end_freeze(struct raft_supervisor *supervisor)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
-                                         .c = raft_shm_frozen_slots(supervisor->shm),
-                                         .d = !raft_shm_is_frozen(supervisor->shm)};
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_FREEZE,
+        .freeze = {.former_slots = raft_shm_frozen_slots(supervisor->shm),
+                   .was_running = !raft_shm_is_frozen(supervisor->shm)}};
     if (is_any_frozen(supervisor->shm)) {
         raft_shm_freeze_slots(supervisor->shm, 0);
         raft_shm_thaw(supervisor->shm);

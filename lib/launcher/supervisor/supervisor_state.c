@@ -85,7 +85,8 @@ uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
                                         const struct raft_json *request)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND,
-                                         .a = (uint64_t)raft_json_integer(request, "pid", 0)};
+                                         .command.pid =
+                                             (uint64_t)raft_json_integer(request, "pid", 0)};
     const char *verb = raft_json_string(request, "verb", "");
     return raft_supervisor_report(supervisor, &event, "%s",
                                   raft_json_string(request, "text", verb));

@@ -45,8 +45,11 @@ static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, ui
                           uint64_t former)
 {
     struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_FREEZE, .a = is_frozen, .b = slots, .c = former};
-    event.d = !is_frozen && !raft_shm_is_frozen(supervisor->shm);
+        .type = RAFT_SHM_EVENT_FREEZE,
+        .freeze = {.state = is_frozen ? RAFT_SHM_FROZEN : RAFT_SHM_THAWED,
+                   .slots = slots,
+                   .former_slots = former}};
+    event.freeze.was_running = !is_frozen && !raft_shm_is_frozen(supervisor->shm);
     event.data.change = is_frozen ? RAFT_SHM_CHANGE_FROZEN : RAFT_SHM_CHANGE_THAWED;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];

@@ -280,20 +280,18 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     exchange_notes(checks, shm);
 }
 
-/* In a ROLE event, b is the new role and c the term. In a PROGRAM event, a is 1 + the check that
- * the program has broken, or 0. */
 void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_shm_event *event)
 {
     struct raft_live *live = checks->live;
     if (event->data.change == RAFT_SHM_CHANGE_ANEW) {
         raft_live_forget_terms(live);
-    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER) {
-        raft_live_leader(live, event->node, event->c);
-    } else if (event->type == RAFT_SHM_EVENT_PROGRAM && event->a > 0 &&
-               event->a <= RAFT_LIVE_COUNT) {
+    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER) {
+        raft_live_leader(live, event->node, event->role.term);
+    } else if (event->type == RAFT_SHM_EVENT_PROGRAM && event->program.check_number > 0 &&
+               event->program.check_number <= RAFT_LIVE_COUNT) {
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(event, text, sizeof text);
-        raft_live_found(live, (enum raft_live_check)(event->a - 1), text);
+        raft_live_found(live, (enum raft_live_check)(event->program.check_number - 1), text);
     }
 }
 

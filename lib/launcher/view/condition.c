@@ -16,6 +16,7 @@
 
 #include <string.h>
 
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
@@ -35,41 +36,41 @@ static bool has_seen(const struct raft_condition_term *term, raft_id id)
 }
 
 /* A breakpoint hit counts until the next thaw, also if it came before the event condition->after.
- * In a hit, event->a is the id of the breakpoint. */
+ */
 static void update_break_terms(struct raft_condition *condition, const struct raft_shm_event *event)
 {
-    bool is_thaw = event->type == RAFT_SHM_EVENT_FREEZE && event->a == 0;
+    bool is_thaw = event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.state == RAFT_SHM_THAWED;
     bool is_hit = event->type == RAFT_SHM_EVENT_BREAK && event->node != 0;
     for (uint32_t i = 0; (is_thaw || is_hit) && i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         if (term->kind == RAFT_CONDITION_BREAK) {
-            bool is_wanted_breakpoint = term->number == 0 || term->number == event->a;
+            bool is_wanted_breakpoint = term->number == 0 || term->number == event->breakpoint.id;
             term->seen = is_hit && (term->seen || is_wanted_breakpoint);
         }
     }
 }
 
-/* Notes the last leader and since when it leads (event.h explains a, b and c). Its election may be
+/* Notes the last leader and since when it leads. Its election may be
  * missing: the event was overwritten, or a server led at its first probe. Then the first event that
  * shows it as the leader gives the time, and is_role_older says that it may have led before. */
 static void update_leader_from_event(struct raft_condition *condition,
                                      const struct raft_shm_event *event)
 {
-    raft_term event_term = event->c;
-    bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->b == RAFT_ROLE_LEADER;
-    bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->b == RAFT_ROLE_LEADER;
-    bool follows = event->type == RAFT_SHM_EVENT_LEADER && event->a != 0;
+    raft_term event_term = raft_shm_term_of(event);
+    bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER;
+    bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->substate.role == RAFT_ROLE_LEADER;
+    bool follows = event->type == RAFT_SHM_EVENT_LEADER && event->leader.id != 0;
     if (is_election || ((leads || follows) && event_term > condition->role_term)) {
-        condition->role_leader = follows ? (raft_id)event->a : event->node;
+        condition->role_leader = follows ? (raft_id)event->leader.id : event->node;
         condition->role_term = event_term;
         condition->role_since = event->time;
-        bool keeps_role = event->a == event->b; /* ROLE: from a to b */
+        bool keeps_role = event->role.from == event->role.to;
         condition->is_role_older = !is_election || keeps_role;
     }
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
         condition->role_since = event->time; /* It did not lead during a pause. */
         /* The event UP may come after the first probe, so it does not show when the role began. */
-        condition->is_role_older &= event->a == RAFT_SHM_PROCESS_UP;
+        condition->is_role_older &= event->process.state == RAFT_SHM_PROCESS_UP;
     }
 }
 
@@ -97,7 +98,7 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
             term->seen = regexec(&term->regex, line, 0, NULL, 0) == 0;
         }
         if (term->kind == RAFT_CONDITION_SUBSTATE && event->type == RAFT_SHM_EVENT_SUBSTATE &&
-            event->a == term->number && term->seen_count < RAFT_NODES_MAX &&
+            event->substate.state == term->number && term->seen_count < RAFT_NODES_MAX &&
             !has_seen(term, event->node)) {
             term->seen_ids[term->seen_count++] = event->node;
         }

@@ -25,8 +25,9 @@ static bool is_in_minority(const struct raft_sides *network, raft_id id)
 void raft_succession_event(struct raft_succession *succession, const struct raft_shm_event *event,
                            struct raft_leadership leader)
 {
-    bool halts = event->type == RAFT_SHM_EVENT_PROCESS && event->a != RAFT_SHM_PROCESS_UP &&
-                 event->a != RAFT_SHM_PROCESS_STARTING &&
+    bool halts = event->type == RAFT_SHM_EVENT_PROCESS &&
+                 event->process.state != RAFT_SHM_PROCESS_UP &&
+                 event->process.state != RAFT_SHM_PROCESS_STARTING &&
                  event->data.change != RAFT_SHM_CHANGE_WATCHER;
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         succession->at_command = leader;
@@ -34,7 +35,7 @@ void raft_succession_event(struct raft_succession *succession, const struct raft
         note_hit(succession, leader);
     } else if (halts && event->node == succession->at_command.id) {
         note_hit(succession, succession->at_command); /* It has handed over before its exit. */
-    } else if (event->type == RAFT_SHM_EVENT_FAULT && event->b == 1) {
+    } else if (event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made) {
         succession->at_cut = leader;
         if (is_in_minority(&event->data.network, leader.id)) {
             note_hit(succession, leader);

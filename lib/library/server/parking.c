@@ -22,8 +22,6 @@
  * it sends SIGUSR1. */
 #define PARKED_SLEEP_NS UINT64_C(1000000000)
 
-enum { MESSAGES_LOST = 2 }; /* field `a` of the event FREEZE */
-
 static bool must_stop(const struct raft_server *server)
 {
     return raft_shm_is_gated(server->options.shm, server->options.slot);
@@ -62,7 +60,8 @@ void raft_parking_run_timers(struct raft_server *server)
 static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost)
 {
     struct raft_server_parking *parking = &server->parking;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE, .a = MESSAGES_LOST};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
+                                   .freeze.state = RAFT_SHM_OVERFLOW};
     if (held == 0) {
         parking->is_loss_reported = false;
     }

@@ -3,7 +3,7 @@
  * The note_ functions are the node's callbacks: they update the record, and most write an event.
  * At the end of a turn, raft_server_publish() fills the whole record and wakes the readers.
  *
- * shm/event.h explains the numbers a to d of each event. record.unknown is a mask of the fields
+ * record.unknown is a mask of the fields
  * that are not known (raft/known.h). It is 0 for our own Raft, but not for a user's program, nor
  * for a third-party server, whose state is read by probes (RAFT_SHM_POLLED). */
 #include <stdio.h>
@@ -29,8 +29,6 @@ enum { CAUSE_OVER_US = 2000000 };
  * interval. A busy node has three such substates, and needs a minute or more to fill its ring of
  * events with them. */
 enum { ROUTINE_BURST = 64, ROUTINE_US = 1000000 / 4 };
-
-enum { ROLE_UNKNOWN = 1, ROLE_KNOWN_BASE = 2 }; /* b of a LEADER event: 1, or 2 + the role */
 
 /* Writes the event to stderr, the process's own log, which remains when the table is gone. Skips
  * substates, of which there are thousands, and commands, which the supervisor logs. */
@@ -76,29 +74,28 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     return raft_shm_event_write(publisher->shm, publisher->slot, &own_event);
 }
 
-/* Publishes an event whose c is the term. A probe may show a role or a leader without a term. Then
- * c is 0, and d = 1 marks the term as unknown. */
-static void publish_with_term(struct raft_server_publisher *publisher, struct raft_shm_event *event)
+/* Returns false if the term is unknown: a probe may show a role or a leader without one. */
+static bool set_term(struct raft_shm_node *record, raft_term term)
 {
-    struct raft_shm_node *record = &publisher->record;
     bool zero_means_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
-    if (event->c == 0 && zero_means_unknown) {
+    if (term == 0 && zero_means_unknown) {
         record->unknown |= RAFT_KNOWN_TERM;
     }
-    record->term = event->c;
-    event->d = event->c == 0 && (record->unknown & RAFT_KNOWN_TERM) != 0;
-    (void)raft_server_publish_event(publisher, event);
+    record->term = term;
+    return term != 0 || (record->unknown & RAFT_KNOWN_TERM) == 0;
 }
 
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .a = from, .b = to, .c = term};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
+                                   .role = {.from = from, .to = to, .term = term}};
     publisher->record.role = to;
     if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
         publisher->record.substate = RAFT_SUBSTATE_SENT_HEARTBEAT; /* A program reports none. */
     }
-    publish_with_term(publisher, &event);
+    event.role.lacks_term = !set_term(&publisher->record, term);
+    (void)raft_server_publish_event(publisher, &event);
 }
 
 /* Returns whether an event of this substate may be written now (see ROUTINE_BURST). */
@@ -114,10 +111,10 @@ static void note_substate(void *context, enum raft_substate substate)
     struct raft_server_publisher *publisher = context;
     uint64_t *skipped = &publisher->skipped[substate];
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_SUBSTATE,
-                                   .a = substate,
-                                   .b = publisher->record.role,
-                                   .c = publisher->record.term,
-                                   .d = *skipped};
+                                   .substate = {.state = substate,
+                                                .role = publisher->record.role,
+                                                .term = publisher->record.term,
+                                                .omitted = *skipped}};
     publisher->record.substate = substate;
     if (!try_use_quota(publisher, substate)) {
         (*skipped)++;
@@ -131,7 +128,8 @@ static void note_substate(void *context, enum raft_substate substate)
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .a = leader, .c = term};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER,
+                                   .leader = {.id = leader, .term = term}};
     if (leader != 0) {
         publisher->has_led = leader == publisher->record.id;
     }
@@ -140,7 +138,8 @@ static void note_leader(void *context, raft_id leader, raft_term term)
         (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
         publisher->record.substate = leader != 0 ? RAFT_SUBSTATE_JOINED : RAFT_SUBSTATE_STARTING;
     }
-    publish_with_term(publisher, &event);
+    event.leader.lacks_term = !set_term(&publisher->record, term);
+    (void)raft_server_publish_event(publisher, &event);
 }
 
 /* Only fill_record() sets record.applied, together with the digest that belongs to it. */
@@ -177,16 +176,6 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     raft_shm_node_write(publisher->shm, publisher->slot, record);
 }
 
-/* Lists the members in the event, if the node's configuration is still that of this entry. */
-static void add_members(struct raft_shm_event *event, const struct raft_status *core,
-                        raft_index index)
-{
-    for (uint32_t i = 0; i < core->config.count && core->config_index == index; i++) {
-        event->data.nodes.ids[event->data.nodes.nodes_count++] = core->config.members[i].id;
-        event->data.nodes.sides[i] = (uint8_t)core->config.members[i].flags;
-    }
-}
-
 static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
                        uint64_t b)
 {
@@ -199,8 +188,8 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     if (code == RAFT_TRACE_TIMEOUT && publisher->has_led) {
         a = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
     }
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .a = code, .b = peer, .c = a, .d = b};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                   .trace = {.code = code, .peer = peer, .first = a, .second = b}};
     bool has_timer_fired = code == RAFT_TRACE_TIMEOUT &&
                            publisher->record.election_deadline <= raft_shm_now(publisher->shm);
     if (has_timer_fired) { /* A timeout may also come from `raftctl campaign`. */
@@ -210,7 +199,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         raft_shm_add_heard(&event, raft_shm_now(publisher->shm), status.core.heard);
     } else if (code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED) {
         raft_node_status(publisher->node, &status);
-        add_members(&event, &status.core, a);
+        if (status.core.config_index == event.trace.index) { /* It may have changed again. */
+            raft_shm_set_members(&event, &status.core.config);
+        }
     }
     if (code == RAFT_TRACE_TIMEOUT) {
         b = publisher->is_commanded; /* 1 = by a command */
@@ -382,7 +373,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
     if (!has_cause && (publisher->cause == RAFT_SHM_CAUSE_NONE || may_return)) {
         return;
     }
-    event.a = has_cause ? cause.kind : 0;
+    event.cause.kind = has_cause ? cause.kind : 0;
     raft_shm_event_set_text(&event, has_cause ? cause.text : end_texts[publisher->cause]);
     publisher->cause = has_cause ? cause.kind : RAFT_SHM_CAUSE_NONE;
     publisher->cause_seen = now;
@@ -399,8 +390,9 @@ static void report_role_known(struct raft_server_publisher *publisher)
     bool becomes_unknown = !is_known && !publisher->has_lost_role && is_probed;
     if (becomes_known || becomes_unknown) {
         raft_term term = (record->unknown & RAFT_SHM_LOOSE_TERM) == 0 ? record->term : 0;
-        uint64_t b = is_known ? ROLE_KNOWN_BASE + record->role : ROLE_UNKNOWN;
-        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER, .b = b, .c = term};
+        uint64_t news = is_known ? RAFT_SHM_ROLE_BASE + record->role : RAFT_SHM_ROLE_UNKNOWN;
+        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER,
+                                             .leader = {.role_news = news, .term = term}};
         publisher->has_lost_role = !is_known;
         (void)raft_server_publish_event(publisher, &event);
     }
@@ -411,7 +403,7 @@ static void report_dropped_snapshot(struct raft_server_publisher *publisher,
 {
     if (!status->taking_snapshot && status->core.snapshot.index < publisher->asked_snapshot) {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE,
-                                       .a = RAFT_SHM_SNAPSHOT_DROPPED,
+                                       .storage.state = RAFT_SHM_SNAPSHOT_DROPPED,
                                        .text = "has dropped the snapshot that was asked for"};
         publisher->asked_snapshot = 0;
         (void)raft_server_publish_event(publisher, &event);
@@ -494,7 +486,9 @@ void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft
 
 void raft_server_publish_space(struct raft_server_publisher *publisher, bool gone)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE, .a = gone ? 1 : 0};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE,
+                                   .storage.state =
+                                       gone ? RAFT_SHM_STORAGE_FULL : RAFT_SHM_STORAGE_ROOM};
     raft_shm_event_set_text(&event, gone ? RAFT_SERVER_NO_SPACE : "its disk has room again");
     (void)raft_server_publish_event(publisher, &event);
 }

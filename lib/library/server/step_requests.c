@@ -270,10 +270,10 @@ static void publish_drop(struct raft_server *server, const struct raft_gate_mess
     raft_id self = server->options.node.core.id;
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_COMMAND,
-        .b = message->is_outgoing ? self : message->peer, /* sender */
-        .c = message->is_outgoing ? message->peer : self, /* receiver */
-        .d = message->raft.id,
-        .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = message->raft.type}};
+        .dropped = {.from = message->is_outgoing ? self : message->peer,
+                    .to = message->is_outgoing ? message->peer : self,
+                    .id = message->raft.id},
+        .data = {.change = RAFT_SHM_CHANGE_DROPPED, .message_type = message->raft.type}};
     (void)snprintf(event.text, sizeof event.text, "held drop n%u.%llu", self,
                    (unsigned long long)message->id);
     (void)raft_server_publish_event(&server->publisher, &event);
@@ -420,9 +420,9 @@ static void publish_edit(struct raft_server *server)
     struct raft_node_status now;
     char vote[24] = "no vote";
     raft_node_status(server->node, &now);
-    /* a = 1 says that b and c hold the new vote and term. */
     struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_EDIT, .a = 1, .b = now.core.vote, .c = now.core.term};
+        .type = RAFT_SHM_EVENT_EDIT,
+        .edit = {.has_state = true, .vote = now.core.vote, .term = now.core.term}};
     if (now.core.vote != 0) {
         (void)snprintf(vote, sizeof vote, "vote n%u", now.core.vote);
     }

@@ -67,7 +67,8 @@ const char *raft_shm_event_type_name(uint32_t type);
     X(VOTERS, 69, "voters", "")       /* CLUSTER: a server shows other voters */                   \
     X(UNSURE, 70, "unsure", "")       /* CLUSTER: a majority may not follow it */                  \
     X(PROBED, 71, "probed", "")       /* CLUSTER: probes replace messages */                       \
-    X(POWER_CUT, 96, "power_cut", "") /* CLUSTER: what this node has lost by it */
+    X(POWER_CUT, 96, "power_cut", "") /* CLUSTER: what this node has lost by it */                 \
+    X(BEGUN, 97, "begun", "")         /* CLUSTER: the run begins, with these members */
 
 enum raft_shm_change {
 #define X(name, number, text, words) RAFT_SHM_CHANGE_##name = number,
@@ -136,9 +137,7 @@ struct raft_shm_event_data {
         } members;
     };
     struct raft_sides network; /* the sides that all faults make after this change */
-    union {
-        uint32_t cuts, has_cuts;
-    }; /* enum raft_shm_cuts, after this change */
+    uint32_t cuts;             /* enum raft_shm_cuts, after this change */
 #else
     struct raft_sides nodes, network;
     uint32_t has_cuts;
@@ -156,9 +155,6 @@ struct raft_shm_event {
      * initialiser need not clear the rest of a union. */
     union {
         uint64_t numbers[4]; /* for code that stores or prints any event */
-        struct {
-            uint64_t a, b, c, d;
-        };
         struct {
             uint64_t from, to, term, lacks_term;
         } role;
@@ -241,6 +237,7 @@ struct raft_shm_event {
     struct raft_shm_event_data data;
 };
 
+#ifndef RAFT_NAMED_EVENTS
 /* For older programs: the first subtypes, whose numbers can index a table. Add nothing here. */
 #define RAFT_SHM_CHANGE_COUNT ((enum raft_shm_change)16)
 #define RAFT_SHM_CHANGES(X)                                                                        \
@@ -260,5 +257,6 @@ struct raft_shm_event {
     X(MEMBER, "member", "")                                                                        \
     X(CAMPAIGN, "campaign", "")                                                                    \
     X(VERDICT, "verdict", "")
+#endif
 
 #endif

@@ -1,38 +1,41 @@
 /* SPDX-License-Identifier: MIT
  *
- * Names for the numbers a to d of an event. Each comment lists the types and traces that have it.
+ * Questions about an event that take more than one field.
  */
 #ifndef RAFT_SHM_EVENT_FIELDS_H
 #define RAFT_SHM_EVENT_FIELDS_H
 
+#include "raft/config.h"
 #include "shm/shm.h"
 
-/* ROLE, SUBSTATE, LEADER, a verdict, and the traces of terms, elections and granted votes */
+/* ROLE, SUBSTATE and LEADER have their term in the same place. */
 static inline raft_term raft_shm_term_of(const struct raft_shm_event *event)
 {
-    return event->c;
+    return event->role.term;
 }
 
-/* ROLE, SUBSTATE: the new enum raft_role */
-static inline uint64_t raft_shm_role_of(const struct raft_shm_event *event)
+/* Is it one of these three or a TRACE, which show that the node runs? */
+static inline bool raft_shm_is_own_act(const struct raft_shm_event *event)
 {
-    return event->b;
+    return event->type <= RAFT_SHM_EVENT_TRACE;
 }
 
-/* PROCESS: enum raft_shm_process */
-static inline uint64_t raft_shm_process_of(const struct raft_shm_event *event)
+/* PROCESS */
+static inline bool raft_shm_has_ended(const struct raft_shm_event *event)
 {
-    return event->a;
+    return event->process.state == RAFT_SHM_PROCESS_DOWN ||
+           event->process.state == RAFT_SHM_PROCESS_BACKOFF;
 }
 
 /* PROCESS, if the node is DOWN: has it ended while no supervisor ran? Then the event has no pid,
  * exit code or signal, and its time is not that of the end. */
 static inline bool raft_shm_is_found_dead(const struct raft_shm_event *event)
 {
-    return event->b == 0 && event->c == UINT64_MAX && event->d == 0;
+    return event->process.pid == 0 && event->process.exit_code == -1 &&
+           event->process.exit_signal == 0;
 }
 
-/* SUBSTATE: does the substate in a come with every write? */
+/* SUBSTATE: does this substate come with every write? */
 static inline bool raft_shm_is_routine(uint64_t substate)
 {
     return substate == RAFT_SUBSTATE_SYNCED || substate == RAFT_SUBSTATE_PREPARED ||
@@ -40,28 +43,23 @@ static inline bool raft_shm_is_routine(uint64_t substate)
            substate == RAFT_SUBSTATE_SENT_ENTRIES || substate == RAFT_SUBSTATE_SENT_COMMIT;
 }
 
-/* TRACE: enum raft_trace_code */
-static inline uint64_t raft_shm_trace_of(const struct raft_shm_event *event)
+static inline void raft_shm_set_members(struct raft_shm_event *event,
+                                        const struct raft_config *config)
 {
-    return event->a;
+    event->data.members.count = config->count;
+    for (uint32_t i = 0; i < config->count; i++) {
+        event->data.members.ids[i] = config->members[i].id;
+        event->data.members.flags[i] = (uint8_t)config->members[i].flags;
+    }
 }
 
-/* TRACE: the other node, such as the voter or the candidate; 0 = none */
-static inline raft_id raft_shm_peer_of(const struct raft_shm_event *event)
+static inline struct raft_config raft_shm_members_of(const struct raft_shm_event *event)
 {
-    return (raft_id)event->b;
-}
-
-/* The traces of votes */
-static inline bool raft_shm_is_pre_vote(const struct raft_shm_event *event)
-{
-    return event->d != 0;
-}
-
-/* The traces of entries and of members */
-static inline raft_index raft_shm_index_of(const struct raft_shm_event *event)
-{
-    return event->c;
+    struct raft_config config = {.count = 0};
+    for (uint32_t i = 0; i < event->data.members.count; i++) { /* All fit. */
+        (void)raft_config_set(&config, event->data.members.ids[i], event->data.members.flags[i]);
+    }
+    return config;
 }
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Formats events as sentences, and builds the events of faults and breakpoints. event.h explains
- * the fields a to d of each type of event.
+ * Formats events as sentences, and builds the events of faults and breakpoints.
  */
 #include "shm/event_text.h"
 
@@ -11,29 +10,24 @@
 
 #include "base/text.h"
 #include "faults/split.h"
-#include "shm/event_fields.h"
 
 static const struct {
-    const char *name;
+    const char *name;  /* NULL = no subtype has this number */
     const char *words; /* for a sentence */
 } changes[] = {
-#define X(name, text, words) {text, words},
-    RAFT_SHM_CHANGES(X)
+#define X(name, number, text, words) [number] = {text, words},
+    RAFT_SHM_SUBTYPES(X)
 #undef X
 };
 
+static bool is_change(uint32_t change)
+{
+    return change < sizeof changes / sizeof changes[0] && changes[change].name != NULL;
+}
+
 const char *raft_shm_change_name(uint32_t change)
 {
-    /* The changes outside RAFT_SHM_CHANGES, in their order from RAFT_SHM_CHANGE_WATCHER on. */
-    static const char *const more[] = {"watcher",  "anew",   "dropped", "stale",
-                                       "followed", "voters", "unsure",  "probed"};
-    if (change >= RAFT_SHM_CHANGE_WATCHER && change <= RAFT_SHM_CHANGE_PROBED) {
-        return more[change - RAFT_SHM_CHANGE_WATCHER];
-    }
-    if (change == RAFT_SHM_CHANGE_POWER_CUT) {
-        return "power_cut";
-    }
-    return change < RAFT_SHM_CHANGE_COUNT ? changes[change].name : "unknown";
+    return is_change(change) ? changes[change].name : "unknown";
 }
 
 const char *raft_shm_member_name(uint32_t flags)
@@ -64,17 +58,19 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
                                               const struct raft_fault *fault,
                                               enum raft_shm_change change)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FAULT,
-                                   .a = fault->id,
-                                   .b = change == RAFT_SHM_CHANGE_MADE,
-                                   .data.change = change};
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_FAULT,
+        .fault = {.id = fault->id, .is_made = change == RAFT_SHM_CHANGE_MADE},
+        .data.change = change};
     memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
-    event.data.has_cuts = raft_sides_of_network(faults, now, &event.data.network);
-    if (event.data.has_cuts != 0 && event.data.network.count == 0) { /* They form no clean sides. */
-        enum { MORE_CUTS_THAN_SHOWN = 2 };
-        event.data.has_cuts = MORE_CUTS_THAN_SHOWN;
+    if (!raft_sides_of_network(faults, now, &event.data.network)) {
+        event.data.cuts = RAFT_SHM_CUTS_NONE;
+    } else if (event.data.network.count > 0) {
+        event.data.cuts = RAFT_SHM_CUTS_SHOWN;
+    } else { /* They form no clean sides. */
+        event.data.cuts = RAFT_SHM_CUTS_HIDDEN;
         raft_sides_apart(faults, now, &event.data.network);
     }
     return event;
@@ -84,10 +80,10 @@ struct raft_shm_event raft_shm_event_of_hit(const struct raft_hit *hit)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_BREAK,
                                    .node = hit->moment.node,
-                                   .a = hit->id,
-                                   .b = hit->moment.point,
-                                   .c = hit->moment.peer,
-                                   .d = hit->moment.type,
+                                   .breakpoint = {.id = hit->id,
+                                                  .point = hit->moment.point,
+                                                  .peer = hit->moment.peer,
+                                                  .message_type = hit->moment.type},
                                    .data = {.change = RAFT_SHM_CHANGE_HIT, .action = hit->action}};
     (void)snprintf(event.data.detail, sizeof event.data.detail, "%s", hit->text);
     return event;
@@ -120,16 +116,16 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
     if (data->change == RAFT_SHM_CHANGE_MEMBER) {
         describe_member(event, text, bytes);
     } else if (data->change == RAFT_SHM_CHANGE_EXTENDED) {
-        SAY("f%" PRIu64 " %s n%u too: %s %s", event->a, words, event->node, data->kind,
+        SAY("f%" PRIu64 " %s n%u too: %s %s", event->fault.id, words, event->node, data->kind,
             data->detail);
     } else if (event->type == RAFT_SHM_EVENT_FAULT) {
-        SAY("f%" PRIu64 " %s", event->a, words);
+        SAY("f%" PRIu64 " %s", event->fault.id, words);
         if (data->detail[0] != '\0') {
             SAY(": %s %s", data->kind, data->detail);
         }
     } else if (event->type == RAFT_SHM_EVENT_BREAK) {
         bool is_hit = data->change == RAFT_SHM_CHANGE_HIT;
-        SAY("b%" PRIu64 " %s: %s", event->a,
+        SAY("b%" PRIu64 " %s: %s", event->breakpoint.id,
             is_hit ? raft_break_action_name((enum raft_break_action)data->action) : words,
             data->detail);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
@@ -142,11 +138,11 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
 
 static void describe_role(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    uint64_t from = event->a;
-    uint64_t to = event->b;
-    raft_term term = event->c;
-    bool has_term = event->d == 0; /* 1 = the term is not known */
-    if (from == to) {              /* A probe has read the same role again. */
+    uint64_t from = event->role.from;
+    uint64_t to = event->role.to;
+    raft_term term = event->role.term;
+    bool has_term = !event->role.lacks_term;
+    if (from == to) { /* A probe has read the same role again. */
         SAY("%s", name_role(to));
         has_term = has_term && term != 0;
     } else {
@@ -161,10 +157,10 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
 
 static void describe_leader(const struct raft_shm_event *event, char *text, size_t bytes)
 {
-    uint64_t leader = event->a;
-    uint64_t role_news = event->b; /* 0 = none; else ROLE_UNKNOWN, or ROLE_BASE + a role */
+    uint64_t leader = event->leader.id;
+    uint64_t role_news = event->leader.role_news;
     bool leads = leader != 0 && leader == event->node;
-    if (role_news != 0) { /* Then the event says nothing about a leader. */
+    if (role_news != RAFT_SHM_ROLE_SAME) { /* Then the event says nothing about a leader. */
         bool is_known = role_news != RAFT_SHM_ROLE_UNKNOWN;
         SAY("its role is %s", is_known ? name_role(role_news - RAFT_SHM_ROLE_BASE) : "not known");
         return;
@@ -174,8 +170,8 @@ static void describe_leader(const struct raft_shm_event *event, char *text, size
     } else {
         SAY("follows n%" PRIu64, leader);
     }
-    if (event->d == 0) { /* The term is known. */
-        SAY(" %s %" PRIu64, leads ? "term" : "in term", event->c);
+    if (!event->leader.lacks_term) {
+        SAY(" %s %" PRIu64, leads ? "term" : "in term", event->leader.term);
     }
 }
 
@@ -186,12 +182,13 @@ void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t 
         describe_role(event, text, bytes);
     } else if (event->type == RAFT_SHM_EVENT_LEADER) {
         describe_leader(event, text, bytes);
-    } else if (event->type == RAFT_SHM_EVENT_SUBSTATE && event->a < RAFT_SUBSTATE_COUNT) {
-        SAY("%s", raft_substate_name((enum raft_substate)event->a));
-        if (event->d > 0) { /* how often this event was omitted before */
-            SAY(" (%" PRIu64 " more before it)", event->d);
+    } else if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
+               event->substate.state < RAFT_SUBSTATE_COUNT) {
+        SAY("%s", raft_substate_name((enum raft_substate)event->substate.state));
+        if (event->substate.omitted > 0) {
+            SAY(" (%" PRIu64 " more before it)", event->substate.omitted);
         }
-    } else if (event->data.change != 0 && event->data.change < RAFT_SHM_CHANGE_COUNT) {
+    } else if (event->data.change != 0 && is_change(event->data.change)) {
         describe_change(event, text, bytes);
     }
     if (text[0] == '\0') {

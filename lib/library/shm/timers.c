@@ -41,13 +41,13 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
             first = other.election_deadline;
         }
     }
-    event->b = id;
-    event->d = id != 0 ? (first - now) / US_PER_MS : 0;
+    event->trace.peer = id;
+    event->trace.peer_left_ms = id != 0 ? (first - now) / US_PER_MS : 0;
 }
 
 void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time heard)
 {
     uint64_t ago = heard != 0 && now >= heard ? (now - heard) / US_PER_MS + 1 : 0;
-    /* The lower half of c keeps the reason of the refusal. */
-    event->c |= (ago < UINT32_MAX ? ago : UINT32_MAX) << 32;
+    /* The lower half keeps the reason of the refusal. */
+    event->trace.refusal |= (ago < UINT32_MAX ? ago : UINT32_MAX) << 32;
 }

@@ -2,18 +2,18 @@
  *
  * Adds information about election timers to the fields of two trace events:
  *
- * RAFT_TRACE_TIMEOUT, unless a command caused it or another voter is a candidate already: b is the
- * voter whose election timeout would have ended next, d the milliseconds that were left.
+ * RAFT_TRACE_TIMEOUT, unless a command caused it or another voter is a candidate already: `peer` is
+ * the voter whose election timeout would have ended next, and `peer_left_ms` its time left.
  *
- * RAFT_TRACE_VOTE_REFUSED with RAFT_VOTE_REASON_LEADER: the upper half of c is 1 + the milliseconds
- * since this node heard its leader, or 0 = unknown. So c is read with the two functions below.
+ * RAFT_TRACE_VOTE_REFUSED with RAFT_VOTE_REASON_LEADER: the upper half of `refusal` is 1 + the ms
+ * since this node heard its leader, or 0 = unknown. Read it with the two functions below.
  */
 #ifndef RAFT_SHM_TIMERS_H
 #define RAFT_SHM_TIMERS_H
 
 #include "shm/shm.h"
 
-/* Adds the fields b and d to the TIMEOUT event of the node in this slot, as described above. */
+/* Adds the next timer to the TIMEOUT event of the node in this slot, as described above. */
 void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
                              struct raft_shm_event *event);
 
@@ -23,12 +23,12 @@ void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time h
 
 static inline uint32_t raft_shm_vote_reason(const struct raft_shm_event *event)
 {
-    return (uint32_t)event->c; /* enum raft_vote_reason */
+    return (uint32_t)event->trace.refusal; /* enum raft_vote_reason */
 }
 
 static inline uint32_t raft_shm_leader_heard(const struct raft_shm_event *event)
 {
-    return (uint32_t)(event->c >> 32);
+    return (uint32_t)(event->trace.refusal >> 32);
 }
 
 #endif

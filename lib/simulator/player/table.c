@@ -4,7 +4,7 @@
  * It is written at three times:
  *
  * - During a step of the player, the nodes call the note_*() functions. These write events, or pass
- *   the call on to the player's observer. shm/event.h explains the fields a to d of an event.
+ *   the call on to the player's observer.
  * - After the step, raft_player_table_step() writes events for changed processes and faults. It
  *   compares the world with what the table has shown so far: `shown` is this state of one node.
  * - raft_player_table() writes the present state of all nodes when a reader wants it.
@@ -169,16 +169,17 @@ static void write_process_changes(struct raft_player *player)
         if (is_up != shown->is_up || process->paused != shown->is_paused || has_started) {
             struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS, .node = process->id};
             if (!is_up) {
-                event.a = RAFT_SHM_PROCESS_DOWN;
+                event.process.state = RAFT_SHM_PROCESS_DOWN;
             } else if (process->paused) {
-                event.a = RAFT_SHM_PROCESS_PAUSED;
+                event.process.state = RAFT_SHM_PROCESS_PAUSED;
             } else {
-                event.a = RAFT_SHM_PROCESS_UP;
+                event.process.state = RAFT_SHM_PROCESS_UP;
             }
             bool has_restarted = has_started && shown->is_up; /* within one step */
-            event.c = has_restarted;                          /* in place of an exit code */
+            event.process.is_restart = has_restarted;
             (void)snprintf(event.text, sizeof event.text, "%s",
-                           has_restarted ? "restarted" : raft_shm_process_name((uint32_t)event.a));
+                           has_restarted ? "restarted"
+                                         : raft_shm_process_name((uint32_t)event.process.state));
             if (has_started) {
                 report_start(player, process);
             }
@@ -203,17 +204,18 @@ static void write_process_changes(struct raft_player *player)
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     const struct raft_player_node *shown = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .a = from, .b = to, .c = term};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
+                                   .role = {.from = from, .to = to, .term = term}};
     event.node = shown->id;
-    event.d = term == 0 && to == RAFT_ROLE_LEADER; /* A lone program shows no term. */
+    event.role.lacks_term = term == 0 && to == RAFT_ROLE_LEADER; /* A lone program shows no term. */
     add_event(shown->player, event);
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
-        add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
-                                                         .node = shown->id,
-                                                         .a = RAFT_SUBSTATE_VOTING,
-                                                         .b = to,
-                                                         .c = term});
+        add_event(shown->player,
+                  (struct raft_shm_event){
+                      .type = RAFT_SHM_EVENT_SUBSTATE,
+                      .node = shown->id,
+                      .substate = {.state = RAFT_SUBSTATE_VOTING, .role = to, .term = term}});
     }
 }
 
@@ -233,11 +235,10 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     if (leader != 0) {
         shown->has_led = leader == shown->id;
     }
-    add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER,
-                                                     .node = shown->id,
-                                                     .a = leader,
-                                                     .c = term,
-                                                     .d = term == 0}); /* term unknown */
+    add_event(shown->player, (struct raft_shm_event){
+                                 .type = RAFT_SHM_EVENT_LEADER,
+                                 .node = shown->id,
+                                 .leader = {.id = leader, .term = term, .lacks_term = term == 0}});
 }
 
 /* Adds timer information to a trace event (shm/timers.h). A timeout before the node's timer was due
@@ -246,10 +247,10 @@ static void add_times(const struct raft_player_node *shown, struct raft_shm_even
 {
     struct raft_player *player = shown->player;
     struct raft_sim *sim = player->story.sim;
-    if (event->a == RAFT_TRACE_TIMEOUT &&
+    if (event->trace.code == RAFT_TRACE_TIMEOUT &&
         shown->timer > raft_sim_process_time(&sim->processes[shown->id - 1])) {
         event->data.change = RAFT_SHM_CHANGE_CAMPAIGN;
-    } else if (event->a == RAFT_TRACE_TIMEOUT) {
+    } else if (event->trace.code == RAFT_TRACE_TIMEOUT) {
         /* raft_shm_add_next_timer() reads the other nodes' timers from the table. */
         for (uint32_t i = 0; i < sim->options.nodes; i++) {
             write_service(player, &sim->processes[i]);
@@ -259,7 +260,8 @@ static void add_times(const struct raft_player_node *shown, struct raft_shm_even
         }
         set_clock(player);
         raft_shm_add_next_timer(player->shm, shown->id - 1, event);
-    } else if (event->a == RAFT_TRACE_VOTE_REFUSED && event->c == RAFT_VOTE_REASON_LEADER) {
+    } else if (event->trace.code == RAFT_TRACE_VOTE_REFUSED &&
+               event->trace.refusal == RAFT_VOTE_REASON_LEADER) {
         struct raft_sim_process *process = &sim->processes[shown->id - 1];
         struct raft_node_status status;
         raft_node_status(process->node, &status);
@@ -274,8 +276,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     if (code == RAFT_TRACE_TIMEOUT && shown->has_led) {
         a = 0; /* `a` is the time since a leader was heard. A former leader has heard none. */
     }
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = shown->id, .a = code, .b = peer, .c = a, .d = b};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                   .node = shown->id,
+                                   .trace = {.code = code, .peer = peer, .first = a, .second = b}};
     if (!shown->player->is_quiet) {
         add_times(shown, &event);
         bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
@@ -296,9 +299,9 @@ static void note_substate(void *context, enum raft_substate substate)
         raft_node_status(shown->player->story.sim->processes[shown->id - 1].node, &status);
         add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
                                                          .node = shown->id,
-                                                         .a = substate,
-                                                         .b = status.core.role,
-                                                         .c = status.core.term});
+                                                         .substate = {.state = substate,
+                                                                      .role = status.core.role,
+                                                                      .term = status.core.term}});
     }
 }
 

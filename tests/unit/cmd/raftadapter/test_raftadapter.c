@@ -181,7 +181,8 @@ static void learnt_names_are_shared(void **state)
     assert_string_equal(adapter.names.list[RAFT_PROGRAM_TERM], "epoch");
     assert_string_equal(adapter.names.list[RAFT_PROGRAM_IGNORE], "a");
     expect_events("x\\x1b");
-    assert_true(event.node == 2 && event.a == 0 && event.b == 6 && event.d == 1);
+    assert_true(event.node == 2 && event.program.check_number == 0 && event.program.unread == 6 &&
+                event.program.hides_leader);
 }
 
 static void send_to(const char *dest, const char *body)
@@ -203,7 +204,7 @@ static void a_second_leader_of_a_term_is_reported_once(void **state)
     send_to("n5", "'type':'append_entries','msg_id':31,'term':4");
     send_to("n5", "'type':'append_entries','msg_id':32,'term':5");
     expect_events("n9 and n2 both lead term 4");
-    assert_true(event.a == RAFT_LIVE_ELECTION + 1 && event.c == 4 &&
+    assert_true(event.program.check_number == RAFT_LIVE_ELECTION + 1 && event.program.term == 4 &&
                 event.data.change == RAFT_SHM_CHANGE_VERDICT);
     assert_true(event.data.proofs[0].from == 2 && event.data.proofs[0].id == 31);
     adapter_tell_broken(

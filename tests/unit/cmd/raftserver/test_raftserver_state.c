@@ -226,7 +226,7 @@ static void two_leaders_of_a_term_must_lead_at_one_moment(void **state)
     probes_write_note();
     probes_write_note();
     expect_events("n7 and n2 both lead term 5");
-    assert_true(event.a == RAFT_LIVE_ELECTION + 1 && event.c == 5 &&
+    assert_true(event.program.check_number == RAFT_LIVE_ELECTION + 1 && event.program.term == 5 &&
                 event.data.change == RAFT_SHM_CHANGE_VERDICT);
     for (now_ms = 3000; now_ms <= 3002; now_ms++) { /* After a silence a new period begins. */
         watch(RAFT_ROLE_LEADER, now_ms == 3001 ? 0 : 5, 0);
@@ -299,7 +299,7 @@ static void the_rule_for_voters_gives_the_quorum(void **state)
         show(rows[i].answer);
         expect_members(rows[i].members);
         expect_events(rows[i].events);
-        assert_int_equal(event.a, (rows[i].unknown & OTHERS) != 0);
+        assert_int_equal(event.voters.has_others, (rows[i].unknown & OTHERS) != 0);
         assert_int_equal(read_status().unknown & (NONE | OTHERS | ROLE), rows[i].unknown);
         assert_int_equal(voters_count_needed(), rows[i].needed);
         assert_int_equal(voters_find_doubt() != NULL, rows[i].has_doubt);

@@ -56,9 +56,11 @@ static void emit(uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t seq = raft_shm_seq(shm) + 1;
-        const struct raft_shm_event routine = {
-            .type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .a = RAFT_SUBSTATE_SYNCED, .d = seq};
-        const struct raft_shm_event command = {.type = RAFT_SHM_EVENT_COMMAND, .d = seq};
+        const struct raft_shm_event routine = {.type = RAFT_SHM_EVENT_SUBSTATE,
+                                               .node = 1,
+                                               .numbers[0] = RAFT_SUBSTATE_SYNCED,
+                                               .numbers[3] = seq};
+        const struct raft_shm_event command = {.type = RAFT_SHM_EVENT_COMMAND, .numbers[3] = seq};
         bool is_command = seq % 10 == 0;
         raft_shm_event_write(shm, is_command ? RAFT_SHM_RING_SUPERVISOR : 0,
                              is_command ? &command : &routine);
@@ -103,7 +105,7 @@ static struct tally read_rest(struct raft_archive *archive)
                             (next % 10 != 0 && next <= raft_archive_thinned(archive)));
             }
             assert_int_equal(item.event.seq, next);
-            assert_int_equal(item.event.d, next++);
+            assert_int_equal(item.event.numbers[3], next++);
             assert_int_equal(item.is_in_gap, item.event.seq <= gap_last);
             tally.events++;
         }
@@ -142,7 +144,8 @@ static void each_field_of_an_event_is_stored(void **state)
     memset(event.data.detail, 'd', sizeof event.data.detail - 1);
     memset(event.data.nodes.ids, 7, sizeof event.data.nodes.ids);
     memset(event.data.nodes.sides, 2, sizeof event.data.nodes.sides);
-    event.data.nodes.count = event.data.nodes.nodes_count = event.data.has_cuts = 2;
+    event.data.nodes.count = event.data.nodes.nodes_count = 2;
+    event.data.cuts = RAFT_SHM_CUTS_HIDDEN;
     event.data.network = event.data.nodes;
     event.data.proofs[1].id = -5;
     event.data.proofs[1].from = 3;
@@ -278,7 +281,7 @@ static void the_commit_index_is_flat_while_only_a_stale_leader_writes(void **sta
 static void a_verdict_outlasts_its_table(void **state)
 {
     const struct raft_shm_event verdict = {
-        .type = RAFT_SHM_EVENT_PROGRAM, .a = 1 + RAFT_LIVE_VOTES, .text = "voted twice"};
+        .type = RAFT_SHM_EVENT_PROGRAM, .numbers[0] = 1 + RAFT_LIVE_VOTES, .text = "voted twice"};
     (void)state;
     raft_shm_event_write(shm, 0, &verdict);
     assert_true(raft_archive_write(writer, true));
@@ -294,7 +297,7 @@ static void the_player_has_the_steps_before_a_gap_and_the_state_after_it(void **
 {
     static struct raft_view view;
     const struct raft_shm_event up = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .numbers[0] = RAFT_SHM_PROCESS_UP};
     const struct raft_archive_source source = present();
     struct raft_recording_table table;
     (void)state;

@@ -13,7 +13,8 @@
 
 #define TELL(time, kind, id, ...)                                                                  \
     tell(time, (struct raft_shm_event){.type = RAFT_SHM_EVENT_##kind, .node = (id), __VA_ARGS__})
-#define TRACE(time, code, id, ...) TELL(time, TRACE, id, .a = RAFT_TRACE_##code, __VA_ARGS__)
+#define TRACE(time, name, id, ...)                                                                 \
+    TELL(time, TRACE, id, .trace.code = RAFT_TRACE_##name, __VA_ARGS__)
 
 enum { SECOND = 1000000000 };
 
@@ -37,19 +38,19 @@ static int forget(void **state)
 /* Returns the candidacy, which is valid until the next one begins. */
 static const struct raft_candidacy *ask(uint64_t time, raft_id id, raft_term term)
 {
-    TRACE(time, ELECTION_STARTED, id, .c = term);
+    TRACE(time, ELECTION_STARTED, id, .trace.term = term);
     return &elections.list[elections.count - 1];
 }
 
 static void win(uint64_t time, raft_id id, raft_term term)
 {
-    TRACE(time, WON, id, .c = 2, .d = 3);
-    TELL(time, ROLE, id, .b = RAFT_ROLE_LEADER, .c = term);
+    TRACE(time, WON, id, .trace.votes = 2, .trace.voters = 3);
+    TELL(time, ROLE, id, .role.to = RAFT_ROLE_LEADER, .role.term = term);
 }
 
 static struct raft_trigger time_out(uint64_t time, raft_id id, raft_term term)
 {
-    TRACE(time, TIMEOUT, id, .b = 9, .c = 300, .d = 40);
+    TRACE(time, TIMEOUT, id, .trace.peer = 9, .trace.silence_ms = 300, .trace.peer_left_ms = 40);
     return ask(time, id, term)->trigger;
 }
 
@@ -74,7 +75,7 @@ static void only_the_first_timeout_without_a_leader_names_the_next_one(void **st
     assert_int_equal(time_out(20, 6, 2).next, 0);
     win(30, 6, 2);
     assert_int_equal(time_out(40, 4, 3).next, 9);
-    TELL(50, PROCESS, 6, .a = RAFT_SHM_PROCESS_DOWN);
+    TELL(50, PROCESS, 6, .process.state = RAFT_SHM_PROCESS_DOWN);
     assert_int_equal(time_out(60, 4, 4).next, 9);
     win(70, 4, 4);
     TELL(80, ROLE, 2, .seq = elections.seq + 2); /* The lost event may be a timeout. */
@@ -96,17 +97,18 @@ static void each_end_of_a_candidate_or_leader_has_its_kind_and_time(void **state
         int ending;
         struct raft_shm_event event;
     } rows[] = {
-        ENDS(false, ROLE, ROLE, .b = RAFT_ROLE_FOLLOWER, .c = 3),
-        ENDS(false, NONE, ROLE, .b = RAFT_ROLE_CANDIDATE, .c = 3),
-        ENDS(false, AGAIN, ROLE, .b = RAFT_ROLE_CANDIDATE, .c = 4),
-        ENDS(false, AGAIN, TRACE, .a = RAFT_TRACE_ELECTION_STARTED, .c = 4),
-        ENDS(false, UNELECTED, TRACE, .a = RAFT_TRACE_WON, .b = 1),
-        ENDS(false, PROCESS, PROCESS, .a = RAFT_SHM_PROCESS_BACKOFF),
-        ENDS(true, PROCESS, PROCESS, .a = RAFT_SHM_PROCESS_DOWN),
-        ENDS(true, NONE, PROCESS, .a = RAFT_SHM_PROCESS_STOPPING),
-        ENDS(true, UNSEEN, ROLE, .b = RAFT_ROLE_CANDIDATE, .c = 3),
-        ENDS(true, UNSEEN, TRACE, .a = RAFT_TRACE_ELECTION_STARTED, .c = 4),
-        ENDS(true, STEPPED_DOWN, TRACE, .a = RAFT_TRACE_STEPPED_DOWN, .c = 1),
+        ENDS(false, ROLE, ROLE, .role.to = RAFT_ROLE_FOLLOWER, .role.term = 3),
+        ENDS(false, NONE, ROLE, .role.to = RAFT_ROLE_CANDIDATE, .role.term = 3),
+        ENDS(false, AGAIN, ROLE, .role.to = RAFT_ROLE_CANDIDATE, .role.term = 4),
+        ENDS(false, AGAIN, TRACE, .trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = 4),
+        ENDS(false, UNELECTED, TRACE, .trace.code = RAFT_TRACE_WON, .trace.peer = 1),
+        ENDS(false, PROCESS, PROCESS, .process.state = RAFT_SHM_PROCESS_BACKOFF),
+        ENDS(true, PROCESS, PROCESS, .process.state = RAFT_SHM_PROCESS_DOWN),
+        ENDS(true, NONE, PROCESS, .process.state = RAFT_SHM_PROCESS_STOPPING),
+        ENDS(true, UNSEEN, ROLE, .role.to = RAFT_ROLE_CANDIDATE, .role.term = 3),
+        ENDS(true, UNSEEN, TRACE, .trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = 4),
+        ENDS(true, STEPPED_DOWN, TRACE, .trace.code = RAFT_TRACE_STEPPED_DOWN,
+             .trace.step_down = 1),
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         uint64_t time = rows[i].ending != RAFT_ENDING_NONE ? 30 : 0;
@@ -133,27 +135,28 @@ static void the_reports_of_voter_and_candidate_are_merged(void **state)
     win(2, 8, 2);
     const struct raft_candidacy *own = ask(10, 4, 3);
     assert_true(own->former.id == 8 && own->former.term == 2);
-    TRACE(20, VOTE_GRANTED, 2, .b = 4, .c = 3);
-    TRACE(21, VOTE_DENIED, 4, .b = 2, .c = 3);
+    TRACE(20, VOTE_GRANTED, 2, .trace.peer = 4, .trace.term = 3);
+    TRACE(21, VOTE_DENIED, 4, .trace.peer = 2, .trace.term = 3);
     assert_int_equal(raft_elections_answer(own, 2, false)->answer, RAFT_ANSWER_GRANTED);
-    TRACE(22, VOTE_RECEIVED, 4, .b = 2, .c = 2);
-    TRACE(23, VOTE_GRANTED, 2, .b = 4, .c = 3);
+    TRACE(22, VOTE_RECEIVED, 4, .trace.peer = 2, .trace.votes = 2);
+    TRACE(23, VOTE_GRANTED, 2, .trace.peer = 4, .trace.term = 3);
     assert_int_equal(raft_elections_answer(own, 2, false)->answer, RAFT_ANSWER_COUNTED);
 
-    TRACE(30, VOTE_DENIED, 4, .b = 8, .c = 2); /* of an older request */
+    TRACE(30, VOTE_DENIED, 4, .trace.peer = 8, .trace.term = 2); /* of an older request */
     assert_null(raft_elections_answer(own, 8, false));
-    TRACE(31, VOTE_REFUSED, 8, .b = 4, .c = RAFT_VOTE_REASON_VOTED, .d = 1); /* of a pre-vote */
+    TRACE(31, VOTE_REFUSED, 8, .trace.peer = 4, .trace.refusal = RAFT_VOTE_REASON_VOTED,
+          .trace.is_pre = 1); /* of a pre-vote */
     assert_null(raft_elections_answer(own, 8, true));
-    TRACE(32, TERM_SEEN, 8, .c = 3);
-    TRACE(32, VOTE_REFUSED, 8, .b = 4, .c = RAFT_VOTE_REASON_VOTED);
+    TRACE(32, TERM_SEEN, 8, .trace.term = 3);
+    TRACE(32, VOTE_REFUSED, 8, .trace.peer = 4, .trace.refusal = RAFT_VOTE_REASON_VOTED);
     const struct raft_answered *refusal = raft_elections_answer(own, 8, false);
     assert_true(refusal->leads && !refusal->has_arrived);
-    TRACE(33, VOTE_DENIED, 4, .b = 8, .c = 2);
+    TRACE(33, VOTE_DENIED, 4, .trace.peer = 8, .trace.term = 2);
     assert_true(refusal->has_arrived && refusal->has_reason);
     assert_int_equal(refusal->reason, RAFT_VOTE_REASON_VOTED);
 
-    TRACE(40, TERM_SEEN, 4, .c = 7); /* The refusal has raised its term. */
-    TRACE(40, VOTE_DENIED, 4, .b = 6, .c = 7);
+    TRACE(40, TERM_SEEN, 4, .trace.term = 7); /* The refusal has raised its term. */
+    TRACE(40, VOTE_DENIED, 4, .trace.peer = 6, .trace.term = 7);
     assert_non_null(raft_elections_answer(own, 6, false));
 }
 
@@ -161,7 +164,7 @@ static void a_record_names_the_vote_unless_it_was_counted(void **state)
 {
     struct raft_view_node voter = {.id = 2, .has_record = true, .node = {.term = 2, .vote = 4}};
     (void)state;
-    TRACE(5, PRE_VOTE_STARTED, 4, .c = 2);
+    TRACE(5, PRE_VOTE_STARTED, 4, .trace.term = 2);
     assert_int_equal(raft_elections_vote(elections.list, &voter), RAFT_ANSWER_NONE);
     const struct raft_candidacy *own = ask(10, 4, 3);
     assert_int_equal(raft_elections_vote(own, &voter), RAFT_ANSWER_NONE);
@@ -169,7 +172,7 @@ static void a_record_names_the_vote_unless_it_was_counted(void **state)
     assert_int_equal(raft_elections_vote(own, &voter), RAFT_ANSWER_GRANTED);
     voter.node.vote = 6;
     assert_int_equal(raft_elections_vote(own, &voter), RAFT_ANSWER_REFUSED);
-    TRACE(20, VOTE_RECEIVED, 4, .b = 2, .c = 2);
+    TRACE(20, VOTE_RECEIVED, 4, .trace.peer = 2, .trace.votes = 2);
     assert_int_equal(raft_elections_vote(own, &voter), RAFT_ANSWER_COUNTED);
 }
 
@@ -183,15 +186,15 @@ static enum raft_result find_result(raft_term term, uint32_t voters)
 static void a_vote_is_split_only_if_rivals_share_a_majority(void **state)
 {
     (void)state;
-    TRACE(5, PRE_VOTE_STARTED, 4, .c = 3);
+    TRACE(5, PRE_VOTE_STARTED, 4, .trace.term = 3);
     assert_int_equal(find_result(3, 3), RAFT_RESULT_NOT_STARTED);
     (void)ask(10, 4, 3);
     (void)ask(20, 6, 3);
     assert_int_equal(find_result(3, 3), RAFT_RESULT_SPLIT);
     assert_int_equal(find_result(3, 4), RAFT_RESULT_LOST);
-    TRACE(30, VOTE_DENIED, 4, .b = 6, .c = 3); /* n6 has voted for itself. */
+    TRACE(30, VOTE_DENIED, 4, .trace.peer = 6, .trace.term = 3); /* n6 has voted for itself. */
     assert_int_equal(find_result(3, 3), RAFT_RESULT_SPLIT);
-    TRACE(40, VOTE_DENIED, 4, .b = 2, .c = 3); /* n2 has voted for nobody. */
+    TRACE(40, VOTE_DENIED, 4, .trace.peer = 2, .trace.term = 3); /* n2 has voted for nobody. */
     assert_int_equal(find_result(3, 3), RAFT_RESULT_LOST);
 }
 
@@ -199,7 +202,7 @@ static void rivals_ask_in_one_term_at_one_time(void **state)
 {
     for (uint64_t second = 20; second <= 21; second++) {
         (void)ask(10, 4, 3);
-        TELL(20, ROLE, 4, .b = RAFT_ROLE_FOLLOWER, .c = 3);
+        TELL(20, ROLE, 4, .role.to = RAFT_ROLE_FOLLOWER, .role.term = 3);
         (void)ask(second, 6, 3);
         assert_int_equal(raft_elections_has_rival(&elections, &elections.list[0]), second == 20);
         assert_int_equal(raft_elections_has_rival(&elections, &elections.list[1]), second == 20);
@@ -218,7 +221,7 @@ static void terms_are_found_by_the_times_of_their_requests(void **state)
     const struct raft_candidacy *list[RAFT_NODES_MAX];
     (void)state;
     assert_int_equal(raft_elections_newest(&elections, list), 0);
-    TRACE(10, PRE_VOTE_STARTED, 4, .c = 5);
+    TRACE(10, PRE_VOTE_STARTED, 4, .trace.term = 5);
     (void)ask(20, 6, 5);
     (void)ask(30, 2, 5);
     (void)ask(40, 8, 7);
@@ -235,13 +238,13 @@ static void the_voters_of_a_win_count_until_the_members_change(void **state)
 {
     struct raft_round round;
     (void)state;
-    TRACE(5, CONFIG_ADOPTED, 4, .c = 0); /* the first members */
+    TRACE(5, CONFIG_ADOPTED, 4, .trace.index = 0); /* the first members */
     (void)ask(10, 4, 1);
     win(20, 4, 1);
-    TRACE(30, CONFIG_ADOPTED, 4, .c = 7);
+    TRACE(30, CONFIG_ADOPTED, 4, .trace.index = 7);
     (void)ask(40, 6, 2);
     assert_false(elections.has_unread);
-    TRACE(50, WON, 6, .c = 0, .d = 5);
+    TRACE(50, WON, 6, .trace.votes = 0, .trace.voters = 5);
     assert_true(elections.has_unread);
     raft_elections_round(&elections, 1, 5, &round);
     assert_int_equal(round.voters, 3);

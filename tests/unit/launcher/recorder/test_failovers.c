@@ -25,17 +25,20 @@ static void add(uint64_t ms, struct raft_shm_event event)
 
 static void turn(uint64_t ms, raft_id id, enum raft_role role, raft_term term)
 {
-    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE, .node = id, .b = role, .c = term});
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term});
 }
 
 static void process(uint64_t ms, raft_id id, enum raft_shm_process state)
 {
-    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = state});
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = state});
 }
 
 static void trace(uint64_t ms, raft_id id, enum raft_trace_code code, uint64_t d)
 {
-    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .d = d});
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_TRACE, .node = id, .trace.code = code, .trace.second = d});
 }
 
 /* Node 0 heals the network. */
@@ -107,8 +110,10 @@ static void each_cause_begins_a_failover(void **state)
     process(2000, 3, RAFT_SHM_PROCESS_STOPPING);
     trace(2001, 3, RAFT_TRACE_TRANSFER_STARTED, 0);
     turn(2005, 1, RAFT_ROLE_LEADER, 4);
-    add(3000, (struct raft_shm_event){
-                  .type = RAFT_SHM_EVENT_FREEZE, .a = 1, .b = 1, .data.nodes = {0, 1, {1}, {0}}});
+    add(3000, (struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE,
+                                      .freeze.state = RAFT_SHM_FROZEN,
+                                      .freeze.slots = 1,
+                                      .data.nodes = {0, 1, {1}, {0}}});
     turn(3200, 2, RAFT_ROLE_LEADER, 5);
     process(3500, 1, RAFT_SHM_PROCESS_DOWN);
     process(4000, 3, RAFT_SHM_PROCESS_DOWN);
@@ -136,8 +141,10 @@ static void a_leader_that_is_killed_last_of_all_went_down(void **state)
 static void a_transfer_for_a_hanging_disk_counts_from_the_last_write(void **state)
 {
     (void)state;
-    add(2100, (struct raft_shm_event){
-                  .type = RAFT_SHM_EVENT_TRACE, .node = 1, .a = RAFT_TRACE_DISK_HANGS, .c = 2000});
+    add(2100, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                      .node = 1,
+                                      .trace.code = RAFT_TRACE_DISK_HANGS,
+                                      .trace.hung_ms = 2000});
     trace(2100, 1, RAFT_TRACE_TRANSFER_STARTED, 0);
     turn(2105, 2, RAFT_ROLE_LEADER, 2);
     expect_list("n1 disk hung n2 2005;");
@@ -171,8 +178,8 @@ static void a_beginning_that_was_not_seen_gives_no_duration(void **state)
     add(500, (struct raft_shm_event){/* A new supervisor finds it dead. */
                                      .type = RAFT_SHM_EVENT_PROCESS,
                                      .node = 2,
-                                     .a = RAFT_SHM_PROCESS_DOWN,
-                                     .c = UINT64_MAX});
+                                     .process.state = RAFT_SHM_PROCESS_DOWN,
+                                     .process.exit_code = -1});
     turn(600, 3, RAFT_ROLE_LEADER, 3);
     process(700, 3, RAFT_SHM_PROCESS_DOWN);
     timeline.gaps++;

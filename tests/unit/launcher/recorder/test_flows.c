@@ -157,9 +157,9 @@ static void test_a_freeze_hides_no_lost_message(void **state)
 {
     const struct raft_shm_event drop = {
         .type = RAFT_SHM_EVENT_COMMAND,
-        .b = 1,
-        .c = 2,
-        .d = 1,
+        .dropped.from = 1,
+        .dropped.to = 2,
+        .dropped.id = 1,
         .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = RAFT_MESSAGE_APPEND}};
     (void)state;
     for (uint32_t held = 0; held <= 1; held++) {
@@ -219,7 +219,7 @@ static void test_a_healed_partition_has_lost_its_messages(void **state)
     enum { APART, EARLIER, SAME_SIDE, ADDED_LATER, HIT, FROZEN, STALLED };
     (void)state;
     for (int why = APART; why <= STALLED; why++) {
-        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FAULT, .b = 1};
+        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1};
         struct raft_shm_cursor cursor = {.next = 1};
         begin_case(false);
         event.data.network = (struct raft_sides){.count = 2,
@@ -251,7 +251,7 @@ static struct raft_timeline_election become(raft_id id, enum raft_role role, raf
                                             uint64_t time)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .b = role, .c = term};
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term};
     raft_timeline_event(&timeline, &event, time);
     return raft_timeline_election(&timeline);
 }
@@ -260,7 +260,7 @@ static void test_the_last_election(void **state)
 {
     (void)state;
     const struct raft_shm_event down = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_DOWN};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_DOWN};
     assert_int_equal(become(1, RAFT_ROLE_FOLLOWER, 0, 5).begin, 0);
     assert_int_equal(become(1, RAFT_ROLE_CANDIDATE, 0, 10).begin, 10);
     assert_int_equal(become(1, RAFT_ROLE_LEADER, 1, 20).won, 20);
@@ -280,7 +280,7 @@ static void test_a_node_that_left_makes_room(void **state)
 {
     (void)state;
     const struct raft_shm_event down = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .a = RAFT_SHM_PROCESS_DOWN};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .process.state = RAFT_SHM_PROCESS_DOWN};
     timeline.is_complete = true;
     for (raft_id id = 1; id <= RAFT_NODES_MAX; id++) {
         (void)become(id, RAFT_ROLE_FOLLOWER, 1, id);

@@ -53,10 +53,10 @@ static void follow(raft_id id, int64_t ms)
 
 static void expect_next(raft_id id, uint64_t ms)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE, .a = RAFT_TRACE_TIMEOUT};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE, .trace.code = RAFT_TRACE_TIMEOUT};
     raft_shm_add_next_timer(fixture.shm, 1, &event);
-    assert_int_equal(event.b, id);
-    assert_int_equal(event.d, ms);
+    assert_int_equal(event.trace.peer, id);
+    assert_int_equal(event.trace.peer_left_ms, ms);
 }
 
 /* n1 led, and the election timeout of n2 ends. */
@@ -91,7 +91,7 @@ static void a_timeout_names_the_next_one(void **state)
 static void a_refusal_tells_when_the_leader_was_heard(void **state)
 {
     (void)state;
-    struct raft_shm_event event = {.c = RAFT_VOTE_REASON_LEADER};
+    struct raft_shm_event event = {.trace.refusal = RAFT_VOTE_REASON_LEADER};
     raft_shm_add_heard(&event, 5000 * MS, 0);
     assert_int_equal(raft_shm_leader_heard(&event), 0);
     raft_shm_add_heard(&event, 5000 * MS, 4999 * MS);
@@ -103,8 +103,12 @@ static void a_refusal_tells_when_the_leader_was_heard(void **state)
 
 static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t c, uint64_t d)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = c, .d = d};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                         .node = id,
+                                         .trace.code = code,
+                                         .trace.peer = peer,
+                                         .trace.first = c,
+                                         .trace.second = d};
     raft_elections_event(&elections, &event, ++time_ns);
 }
 
@@ -147,7 +151,7 @@ static void a_refusal_is_explained(void **state)
     expect_refusal(1, "it was a leader itself");
     expect_refusal(3, "it heard its leader 1 ms ago");
     const struct raft_shm_event pause = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_PAUSED};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_PAUSED};
     raft_elections_event(&elections, &pause, ++time_ns);
     trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8,
           0); /* n1 answers before its pause is seen to end. */

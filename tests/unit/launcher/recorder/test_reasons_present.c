@@ -70,8 +70,11 @@ static void expect(enum raft_reason_kind kind, const char *part)
 static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t c)
 {
     static uint64_t time;
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = c};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                         .node = id,
+                                         .trace.code = code,
+                                         .trace.peer = peer,
+                                         .trace.first = c};
     raft_elections_event(&elections, &event, ++time);
 }
 

@@ -23,14 +23,14 @@ static uint64_t now;
 static void begin(uint32_t unknown)
 {
     const struct raft_shm_event leads = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 3};
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .role.to = RAFT_ROLE_LEADER, .role.term = 3};
     raft_recording_free(&recording);
     recording = raft_recording_create(false);
     recording->infers_logs = unknown != 0;
     recording->is_of_servers = unknown == POLLED;
     for (raft_id id = 1; id <= 3; id++) {
         const struct raft_shm_event up = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_UP};
+            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_unknown(recording, id, unknown);
         raft_recording_event(recording, &up, ++now);
     }

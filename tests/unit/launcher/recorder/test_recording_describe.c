@@ -30,13 +30,17 @@ static void pass(struct raft_shm_event event)
 
 static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t c, uint64_t d)
 {
-    pass((struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = c, .d = d});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                 .node = id,
+                                 .trace.code = code,
+                                 .trace.peer = peer,
+                                 .trace.first = c,
+                                 .trace.second = d});
 }
 
 static void process(raft_id id, enum raft_shm_process to)
 {
-    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = to});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = to});
 }
 
 static void append(raft_id id, raft_index index, raft_term term)
@@ -84,7 +88,8 @@ static void begin_read(uint32_t known)
 
 static void turn(raft_id id, enum raft_role role, raft_term term)
 {
-    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE, .node = id, .b = role, .c = term});
+    pass((struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term});
 }
 
 static void a_state_without_messages_has_no_reason(void **state)
@@ -101,17 +106,17 @@ static void a_state_without_messages_has_no_reason(void **state)
     begin_read(RAFT_KNOWN_ROLE);
     turn(2, RAFT_ROLE_LEADER, 0);
     expect("n2 is a leader.", "");
-    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.role_news = 1});
     expect("The role of n2 is not known.", "");
     assert_null(raft_scene_leader(&recording->past));
     pass((struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 2 + RAFT_ROLE_LEADER});
+        .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.role_news = 2 + RAFT_ROLE_LEADER});
     expect("n2 is a leader.", "");
     raft_recording_unknown(recording, 2, RAFT_KNOWN_ALL | RAFT_SHM_POLLED);
     raft_recording_commit(recording, 2, 5, ++now);
     expect("According to the probes, n2 commits its log up to index 5.", PROBED);
     begin_read(RAFT_KNOWN_TERM);
-    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 3, .c = 4});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 3, .leader.term = 4});
     expect("n3 is in term 4.", "");
 }
 
@@ -276,8 +281,8 @@ static void a_refused_pre_vote_and_an_exit_have_their_reasons(void **state)
     expect("n2 would not vote for n3.", "It has already voted in the term of the request.");
     pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                  .node = 3,
-                                 .a = RAFT_SHM_PROCESS_BACKOFF,
-                                 .c = 2,
+                                 .process.state = RAFT_SHM_PROCESS_BACKOFF,
+                                 .process.exit_code = 2,
                                  .text = "exit 2"});
     expect("n3 goes down.", "n3 has ended with an error: “exit 2”. 2 of 3 voters run. An election "
                             "or a commit needs 2.");
@@ -334,8 +339,10 @@ static void a_drop_is_a_step_at_its_own_time_and_answers_keep_theirs(void **stat
     const struct raft_recording_failure late = {.text = "wrong", .rule = "", .time = zero + 3 * ms};
     begin(0);
     now = zero + 7 * ms - 1;
-    pass((struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_COMMAND, .b = 1, .c = 3, .data.change = RAFT_SHM_CHANGE_DROPPED});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND,
+                                 .dropped.from = 1,
+                                 .dropped.to = 3,
+                                 .data.change = RAFT_SHM_CHANGE_DROPPED});
     expect("A held message from n1 to n3 is dropped.",
            "A network may lose any message, and does not tell its sender.");
     expect_last_fact("[7.0,\"fact\",\"drop\",3,0]");
@@ -362,7 +369,7 @@ static void a_node_that_is_down_is_not_called_frozen(void **state)
     begin(0);
     raft_recording_freeze(recording, 2, true, ++now);
     process(3, RAFT_SHM_PROCESS_DOWN);
-    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .a = 1});
+    pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_FROZEN});
     expect("Time stops for all nodes.",
            "No timer runs, and messages wait until somebody lets them pass.");
     raft_recording_freeze(recording, 1, false, ++now);

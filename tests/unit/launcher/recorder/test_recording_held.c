@@ -22,14 +22,15 @@ static struct raft_view view;
 static bool is_held(enum trouble trouble)
 {
     const struct raft_message message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .from = 1, .to = 2};
-    const struct raft_shm_event made = {.type = RAFT_SHM_EVENT_FAULT, .a = 1, .b = 1};
-    const struct raft_shm_event healed = {.type = RAFT_SHM_EVENT_FAULT, .a = 1};
+    const struct raft_shm_event made = {
+        .type = RAFT_SHM_EVENT_FAULT, .fault.id = 1, .fault.is_made = 1};
+    const struct raft_shm_event healed = {.type = RAFT_SHM_EVENT_FAULT, .fault.id = 1};
     const struct raft_shm_event hit = {
         .type = RAFT_SHM_EVENT_BREAK,
         .node = 1,
-        .a = 1,
-        .b = RAFT_POINT_BEFORE_SEND,
-        .c = 2,
+        .breakpoint.id = 1,
+        .breakpoint.point = RAFT_POINT_BEFORE_SEND,
+        .breakpoint.peer = 2,
         .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_DROP}};
     struct raft_fault fault = {.row = {trouble == OTHER_LINK ? 0 : 2, 1}};
     struct raft_recording_table table;
@@ -56,7 +57,7 @@ static bool is_held(enum trouble trouble)
     raft_recording_table_begin(&table, &(struct raft_archive_source){.shm = shm}, &view);
     for (raft_id id = 1; id <= 2; id++) {
         const struct raft_shm_event start = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_UP};
+            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_event(table.recording, &start, 1);
     }
     if (trouble != LATER_LOSS && trouble != BREAKPOINT) {

@@ -175,8 +175,9 @@ static void note_event(void *context, const struct raft_shm_event *event)
     struct raft_shm_event other = *event;
     (void)context;
     other.node *= FACTOR;
-    other.a *= event->type == RAFT_SHM_EVENT_LEADER ? FACTOR : 1;
-    other.b += event->type == RAFT_SHM_EVENT_TRACE ? (FACTOR - 1) * (raft_id)event->b : 0;
+    other.leader.id *= event->type == RAFT_SHM_EVENT_LEADER ? FACTOR : 1;
+    other.trace.peer +=
+        event->type == RAFT_SHM_EVENT_TRACE ? (FACTOR - 1) * (raft_id)event->trace.peer : 0;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         other.data.nodes.ids[i] *= FACTOR;
         other.data.network.ids[i] *= FACTOR;
@@ -356,7 +357,8 @@ static void tell_process(struct raft_recording *recording, raft_id id, bool is_u
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
                                          .node = id,
-                                         .a = is_up ? RAFT_SHM_PROCESS_UP : RAFT_SHM_PROCESS_DOWN};
+                                         .process.state =
+                                             is_up ? RAFT_SHM_PROCESS_UP : RAFT_SHM_PROCESS_DOWN};
     raft_recording_event(recording, &event, time);
 }
 
@@ -368,7 +370,7 @@ static void a_long_run_keeps_its_last_steps_and_the_state_before_them(void **sta
     struct raft_recording *recording = raft_recording_create(false);
     struct raft_recording_stream *stream = raft_recording_stream_create(recording, "test");
     struct page page = {.steps = 0};
-    struct raft_shm_event cut = {.type = RAFT_SHM_EVENT_FAULT, .data.has_cuts = 1};
+    struct raft_shm_event cut = {.type = RAFT_SHM_EVENT_FAULT, .data.cuts = RAFT_SHM_CUTS_SHOWN};
     (void)state;
     for (raft_id id = 5; id <= 9; id += 2) {
         tell_process(recording, id, true, second);
@@ -446,7 +448,7 @@ static void a_step_does_not_get_the_time_of_the_read(void **state)
     struct raft_shm *shm = raft_shm_private(1);
     struct raft_recording_table table;
     const struct raft_shm_event up = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_UP};
     const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 1, .term = 1};
     (void)state;
     raft_recording_table_begin(&table, &(struct raft_archive_source){.shm = shm}, &view);

@@ -34,12 +34,12 @@ static void a_change_that_one_node_has_does_not_count_for_the_others(void **stat
         view.nodes[id - 1] =
             (struct raft_view_node){.id = id, .process = RAFT_SHM_PROCESS_UP, .has_record = true};
         (void)raft_config_set(&table.stored, id, RAFT_MEMBER_VOTER);
-        TELL(PROCESS, id, .a = RAFT_SHM_PROCESS_UP);
-        TELL(LEADER, id, .a = 1, .c = 1);
+        TELL(PROCESS, id, .process.state = RAFT_SHM_PROCESS_UP);
+        TELL(LEADER, id, .leader.id = 1, .leader.term = 1);
     }
-    TELL(TRACE, 1, .a = RAFT_TRACE_WON, .c = 2, .d = 3);
-    TELL(TRACE, 1, .a = RAFT_TRACE_CONFIG_ADOPTED, .c = 2, .data.nodes = two);
-    TELL(PROCESS, 1, .a = RAFT_SHM_PROCESS_DOWN);
+    TELL(TRACE, 1, .trace.code = RAFT_TRACE_WON, .trace.votes = 2, .trace.voters = 3);
+    TELL(TRACE, 1, .trace.code = RAFT_TRACE_CONFIG_ADOPTED, .trace.index = 2, .data.nodes = two);
+    TELL(PROCESS, 1, .process.state = RAFT_SHM_PROCESS_DOWN);
     raft_recording_table_read(&table, &view, true);
     const struct raft_recording *recording = table.recording;
     assert_int_equal(raft_config_count(&recording->members, RAFT_MEMBER_VOTER), 3);

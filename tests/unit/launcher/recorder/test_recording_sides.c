@@ -14,7 +14,7 @@
 static void start(struct raft_recording *recording, raft_id id, uint64_t time)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_UP};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP};
     raft_recording_event(recording, &event, time);
 }
 
@@ -22,7 +22,7 @@ static void start(struct raft_recording *recording, raft_id id, uint64_t time)
 static bool stays_split(bool is_extended)
 {
     struct raft_recording *recording = raft_recording_create(false);
-    struct raft_shm_event fault = {.type = RAFT_SHM_EVENT_FAULT, .a = 1, .b = 1};
+    struct raft_shm_event fault = {.type = RAFT_SHM_EVENT_FAULT, .fault.id = 1, .fault.is_made = 1};
     fault.data.network =
         (struct raft_sides){.count = 2, .nodes_count = 2, .ids = {1, 2, 3}, .sides = {0, 1, 1}};
     fault.data.nodes = fault.data.network;

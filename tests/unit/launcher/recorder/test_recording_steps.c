@@ -26,7 +26,7 @@ static size_t count_steps(struct raft_shm_event event, uint64_t span)
     struct raft_recording *recording = raft_recording_create(false);
     for (size_t i = 0; i < 5; i++) {
         const struct raft_shm_event start = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = ids[i], .a = RAFT_SHM_PROCESS_UP};
+            .type = RAFT_SHM_EVENT_PROCESS, .node = ids[i], .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_event(recording, &start, 1);
     }
     raft_recording_end(recording, 1000 * MS);
@@ -44,9 +44,12 @@ static size_t count_steps(struct raft_shm_event event, uint64_t span)
 static void a_step_joins_the_events_within_50_ms_of_its_first_one(void **state)
 {
     static const struct raft_shm_event events[] = {
-        {.type = RAFT_SHM_EVENT_PROCESS, .a = RAFT_SHM_PROCESS_PAUSED},
-        {.type = RAFT_SHM_EVENT_COMMAND, .b = 3, .c = 9, .data.change = RAFT_SHM_CHANGE_DROPPED},
-        {.type = RAFT_SHM_EVENT_TRACE, .a = RAFT_TRACE_ELECTION_STARTED, .c = 1},
+        {.type = RAFT_SHM_EVENT_PROCESS, .process.state = RAFT_SHM_PROCESS_PAUSED},
+        {.type = RAFT_SHM_EVENT_COMMAND,
+         .dropped.from = 3,
+         .dropped.to = 9,
+         .data.change = RAFT_SHM_CHANGE_DROPPED},
+        {.type = RAFT_SHM_EVENT_TRACE, .trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = 1},
     };
     (void)state;
     for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
@@ -71,11 +74,11 @@ static void a_step_does_not_get_the_time_of_a_much_later_change(void **state)
 {
     struct raft_recording *recording = raft_recording_create(false);
     struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+        .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_UP};
     const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 1, .to = 1, .term = 1};
     (void)state;
     raft_recording_event(recording, &event, MS);
-    event.a = RAFT_SHM_PROCESS_PAUSED;
+    event.process.state = RAFT_SHM_PROCESS_PAUSED;
     raft_recording_event(recording, &event, 2001 * MS);
     raft_recording_message(recording, true, &vote, 9001 * MS);
     raft_recording_end(recording, 9001 * MS);
@@ -89,13 +92,14 @@ static void only_the_term_of_a_program_goes_back(void **state)
     for (int is_program = 0; is_program <= 1; is_program++) {
         struct raft_recording *run = raft_recording_create(false);
         struct raft_shm_event event = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .a = RAFT_SHM_PROCESS_UP};
+            .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_event(run, &event, MS);
         run->infers_logs = is_program;
         raft_recording_unknown(run, 1, is_program ? RAFT_KNOWN_TIMER : 0);
-        event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 1, .a = 2, .c = 5};
+        event = (struct raft_shm_event){
+            .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.id = 2, .leader.term = 5};
         raft_recording_event(run, &event, 2 * MS);
-        event.c = 3;
+        event.leader.term = 3;
         raft_recording_event(run, &event, 3 * MS);
         assert_int_equal(raft_scene_find(&run->present, 1)->term, is_program ? 3 : 5);
         raft_recording_free(&run);
@@ -112,8 +116,9 @@ static void begin(uint32_t count)
     view = (struct raft_view){.nodes_count = count, .config_committed = true};
     shm = raft_shm_private(2);
     for (uint32_t i = 0; i < count; i++) {
-        const struct raft_shm_event start = {
-            .type = RAFT_SHM_EVENT_PROCESS, .node = i + 1, .a = RAFT_SHM_PROCESS_STARTING};
+        const struct raft_shm_event start = {.type = RAFT_SHM_EVENT_PROCESS,
+                                             .node = i + 1,
+                                             .process.state = RAFT_SHM_PROCESS_STARTING};
         view.nodes[i] = (struct raft_view_node){
             .id = i + 1, .slot = i, .process = RAFT_SHM_PROCESS_STARTING, .service.incarnation = 7};
         (void)raft_config_set(&view.config, i + 1, RAFT_MEMBER_VOTER);
@@ -142,15 +147,19 @@ static void a_new_leader_ends_a_change_of_members_that_it_lacks(void **state)
 {
     (void)state;
     const struct raft_shm_event events[] = {
-        {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 1},
+        {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.id = 1, .leader.term = 1},
         {.type = RAFT_SHM_EVENT_TRACE,
          .node = 1,
-         .a = RAFT_TRACE_CONFIG_ADOPTED,
-         .c = 2,
+         .trace.code = RAFT_TRACE_CONFIG_ADOPTED,
+         .trace.index = 2,
          .data.nodes = {.nodes_count = 2,
                         .ids = {1, 2},
                         .sides = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}}},
-        {.type = RAFT_SHM_EVENT_TRACE, .node = 2, .a = RAFT_TRACE_WON, .c = 2, .d = 3}};
+        {.type = RAFT_SHM_EVENT_TRACE,
+         .node = 2,
+         .trace.code = RAFT_TRACE_WON,
+         .trace.votes = 2,
+         .trace.voters = 3}};
     static const uint32_t voters[] = {3, 2, 3};
     begin(3);
     for (size_t i = 0; i < 3; i++) {
@@ -368,8 +377,10 @@ static void a_message_to_a_node_that_is_down_is_lost(void **state)
 static void a_real_run_without_its_first_event_says_so(void **state)
 {
     for (uint64_t seq = 1; seq <= 2; seq++) {
-        const struct raft_shm_event start = {
-            .seq = seq, .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .a = RAFT_SHM_PROCESS_UP};
+        const struct raft_shm_event start = {.seq = seq,
+                                             .type = RAFT_SHM_EVENT_PROCESS,
+                                             .node = 7,
+                                             .process.state = RAFT_SHM_PROCESS_UP};
         table.recording = raft_recording_create(false);
         raft_recording_event(table.recording, &start, 1);
         raft_recording_end(table.recording, 1);

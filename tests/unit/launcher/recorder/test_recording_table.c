@@ -134,7 +134,7 @@ static void start(uint32_t unknown)
 {
     for (uint32_t i = 0; i < 3; i++) {
         view.nodes[i].node.unknown = unknown;
-        TELL(PROCESS, view.nodes[i].id, .a = RAFT_SHM_PROCESS_UP);
+        TELL(PROCESS, view.nodes[i].id, .process.state = RAFT_SHM_PROCESS_UP);
     }
 }
 
@@ -142,8 +142,8 @@ static void start(uint32_t unknown)
 static void start_led(void)
 {
     start(0);
-    TELL(TRACE, 4, .a = RAFT_TRACE_ELECTION_STARTED, .c = 2);
-    TELL(TRACE, 4, .a = RAFT_TRACE_WON, .c = 2, .d = 3);
+    TELL(TRACE, 4, .trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = 2);
+    TELL(TRACE, 4, .trace.code = RAFT_TRACE_WON, .trace.votes = 2, .trace.voters = 3);
     NOTE(LOG, 4, .first = 1, .last = 1, .term = 2);
     NOTE(LOG, 4, .first = 2, .last = 3, .term = 2);
     expect("3 nodes start with empty logs. / n4 begins an election for term 2. / n4 becomes the "
@@ -224,19 +224,20 @@ static void the_end_of_a_process_has_its_words(void **state)
     start_led();
     raft_recording_hide_majorities(table.recording, true);
     for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
-        TELL(PROCESS, 6, .a = RAFT_SHM_PROCESS_BACKOFF, .b = ends[i].pid, .c = ends[i].code,
-             .d = ends[i].signal, .text = "text");
+        TELL(PROCESS, 6, .process.state = RAFT_SHM_PROCESS_BACKOFF, .process.pid = ends[i].pid,
+             .process.exit_code = (int64_t)ends[i].code, .process.exit_signal = ends[i].signal,
+             .text = "text");
         expect_why(ends[i].step);
         assert_int_equal(has_json("\"process\",3,0,true]"), i >= 2); /* It marks an error. */
-        TELL(PROCESS, 6, .a = RAFT_SHM_PROCESS_STARTING);
+        TELL(PROCESS, 6, .process.state = RAFT_SHM_PROCESS_STARTING);
         expect("n6 starts.");
     }
-    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_PAUSED);
-    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_PAUSED);
+    TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_PAUSED);
+    TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_PAUSED);
     NOTE(LOG, 4, .first = 4, .last = 3, .commit = 1); /* It acts before it is seen to run. */
     expect("n4 is paused. / n4 goes on. / n4 commits its log up to index 1 (term 2).");
-    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_DOWN, .b = 9);
-    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_UP);
+    TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_DOWN, .process.pid = 9);
+    TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_UP);
     expect("n4 goes down. / n4 starts again.");
     view.nodes[0].process = RAFT_SHM_PROCESS_DOWN;
     view.nodes[0].service.process = RAFT_SHM_PROCESS_UP;
@@ -252,34 +253,36 @@ static void a_watched_node_has_no_role_until_a_probe_shows_one(void **state)
     table.recording->past.assumes_voters = true;
     for (uint32_t i = 0; i < 3; i++) {
         view.nodes[i].node.unknown = RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_TIMER;
-        TELL(PROCESS, 2 + 2 * i, .a = RAFT_SHM_PROCESS_UP, .data.change = RAFT_SHM_CHANGE_WATCHER);
+        TELL(PROCESS, 2 + 2 * i, .process.state = RAFT_SHM_PROCESS_UP,
+             .data.change = RAFT_SHM_CHANGE_WATCHER);
     }
-    TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_DOWN, .data.change = RAFT_SHM_CHANGE_WATCHER);
-    TELL(LEADER, 2, .a = 4, .c = 3);
+    TELL(PROCESS, 2, .process.state = RAFT_SHM_PROCESS_DOWN,
+         .data.change = RAFT_SHM_CHANGE_WATCHER);
+    TELL(LEADER, 2, .leader.id = 4, .leader.term = 3);
     expect("raftctl begins to watch n2, n4 and n6.");
     assert_true(has_json("\"node\",1,null,null,0]") && has_json("\"commit\",1,null,\"probes\"]"));
-    TELL(LEADER, 2, .b = RAFT_SHM_ROLE_BASE + RAFT_ROLE_FOLLOWER, .c = 3);
-    TELL(ROLE, 4, .b = RAFT_ROLE_LEADER, .c = 3);
-    TELL(ROLE, 6, .b = RAFT_ROLE_LEADER, .c = 3);
-    TELL(LEADER, 2, .a = 4, .c = 3);
-    TELL(LEADER, 2, .a = 4, .c = 5);
+    TELL(LEADER, 2, .leader.role_news = RAFT_SHM_ROLE_BASE + RAFT_ROLE_FOLLOWER, .leader.term = 3);
+    TELL(ROLE, 4, .role.to = RAFT_ROLE_LEADER, .role.term = 3);
+    TELL(ROLE, 6, .role.to = RAFT_ROLE_LEADER, .role.term = 3);
+    TELL(LEADER, 2, .leader.id = 4, .leader.term = 3);
+    TELL(LEADER, 2, .leader.id = 4, .leader.term = 5);
     expect("n2 is a follower in term 3. / n4 is a leader in term 3. / n6 is a leader in term 3. / "
            "n2 is a follower in term 5.");
-    TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_PAUSED);
-    TELL(ROLE, 4, .b = RAFT_ROLE_LEADER, .c = 3);
+    TELL(PROCESS, 2, .process.state = RAFT_SHM_PROCESS_PAUSED);
+    TELL(ROLE, 4, .role.to = RAFT_ROLE_LEADER, .role.term = 3);
     expect_why("n2 is paused. (2 of 3 voters run. An election or a commit needs 2. This is true if "
                "all nodes vote.)");
     TELL(CLUSTER, 2, .data.change = RAFT_SHM_CHANGE_VOTERS);
-    TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_UP);
+    TELL(PROCESS, 2, .process.state = RAFT_SHM_PROCESS_UP);
     expect_why("n2 goes on.");
 }
 
 static void a_voter_counts_before_it_starts(void **state)
 {
     (void)state;
-    TELL(PROCESS, 4, .a = RAFT_SHM_PROCESS_UP);
+    TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_UP);
     expect("1 node starts.");
-    TELL(PROCESS, 2, .a = RAFT_SHM_PROCESS_UP);
+    TELL(PROCESS, 2, .process.state = RAFT_SHM_PROCESS_UP);
     expect_why("n2 starts. (2 of 3 voters run. An election or a commit needs 2.)");
 }
 
@@ -287,8 +290,8 @@ static void probes_and_edits_replace_what_was_seen(void **state)
 {
     (void)state;
     start_led();
-    TELL(EDIT, 6, .a = 1, .b = 2, .c = 8);
-    TELL(EDIT, 2, .b = 2, .c = 8); /* It has no numbers. */
+    TELL(EDIT, 6, .edit.has_state = 1, .edit.vote = 2, .edit.term = 8);
+    TELL(EDIT, 2, .edit.vote = 2, .edit.term = 8); /* It has no numbers. */
     expect("n6 is edited by hand. / n2 is edited by hand.");
     expect_node(6, "follower, term 8, vote 2, commit 0, log ");
     expect_node(2, "follower, term 0, vote 0, commit 0, log ");
@@ -309,33 +312,34 @@ static void a_fault_has_a_text_if_the_sides_do_not_show_it(void **state)
         .count = 2, .nodes_count = 3, .ids = {2, 4, 6}, .sides = {0, 1, 0}};
     (void)state;
     start_led();
-    TELL(FAULT, 0, .b = 1,
+    TELL(FAULT, 0, .fault.is_made = 1,
          .data = {.change = RAFT_SHM_CHANGE_MADE,
                   .kind = "cut",
                   .nodes = sides,
                   .network = sides,
-                  .has_cuts = 1});
+                  .cuts = RAFT_SHM_CUTS_SHOWN});
     expect_why("The network is split: n2 and n6 | n4. (Only the side of n2 and n6 has a majority: "
                "that takes 2 of 3 voters.)");
-    TELL(FAULT, 0, .b = 1,
+    TELL(FAULT, 0, .fault.is_made = 1,
          .data = {.change = RAFT_SHM_CHANGE_MADE,
                   .kind = "one-way",
                   .detail = "n2>n6",
                   .network = sides,
-                  .has_cuts = 2});
+                  .cuts = RAFT_SHM_CUTS_HIDDEN});
     expect_why("The network gets a fault: one-way n2>n6. (Single links are cut, which the picture "
                "does not show: a node may reach only some of the others. man raftctl-faults "
                "explains each kind.)");
-    TELL(FAULT, 0, .b = 0,
+    TELL(FAULT, 0, .fault.is_made = 0,
          .data = {.change = RAFT_SHM_CHANGE_HEALED,
                   .kind = "cut",
                   .detail = "n4",
                   .nodes = sides,
-                  .has_cuts = 1});
+                  .cuts = RAFT_SHM_CUTS_SHOWN});
     expect("A fault of the network ends: cut n4. Some links are cut. The picture does not show "
            "which.");
     TELL(CLUSTER, 6,
-         .data = {.change = RAFT_SHM_CHANGE_EXTENDED, .kind = "one-way", .has_cuts = 1});
+         .data = {
+             .change = RAFT_SHM_CHANGE_EXTENDED, .kind = "one-way", .cuts = RAFT_SHM_CUTS_SHOWN});
     expect("");
 }
 
@@ -344,18 +348,20 @@ static void time_stops_only_for_a_freeze(void **state)
     const struct raft_sides two = {.nodes_count = 2, .ids = {2, 6}};
     (void)state;
     start_led();
-    TELL(BREAK, 4, .a = 7, .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_MARK});
-    TELL(FREEZE, 0, .a = 1, .b = 5, .data.nodes = two);
-    TELL(FREEZE, 2, .a = 2); /* Too many messages wait. */
+    TELL(BREAK, 4, .breakpoint.id = 7,
+         .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_MARK});
+    TELL(FREEZE, 0, .freeze.state = RAFT_SHM_FROZEN, .freeze.slots = 5, .data.nodes = two);
+    TELL(FREEZE, 2, .freeze.state = RAFT_SHM_OVERFLOW); /* Too many messages wait. */
     expect_why("n2 and n6 are frozen. (Their timers do not fire, and messages wait until somebody "
                "lets them pass.)");
-    TELL(FREEZE, 0, .a = 0, .b = 5, .data.nodes = two);
+    TELL(FREEZE, 0, .freeze.state = RAFT_SHM_THAWED, .freeze.slots = 5, .data.nodes = two);
     expect_why("n2 and n6 go on. (They were frozen.)");
-    TELL(BREAK, 4, .a = 7, .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_FREEZE});
+    TELL(BREAK, 4, .breakpoint.id = 7,
+         .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_FREEZE});
     expect_why("Time stops for all nodes. (Breakpoint b7 has stopped it. No timer runs, and "
                "messages wait until somebody lets them pass.)");
-    TELL(FREEZE, 0, .a = 0);
-    TELL(FREEZE, 0, .a = 1);
+    TELL(FREEZE, 0, .freeze.state = RAFT_SHM_THAWED);
+    TELL(FREEZE, 0, .freeze.state = RAFT_SHM_FROZEN);
     expect_why("Time goes on. / Time stops for all nodes. (No timer runs, and messages wait until "
                "somebody lets them pass.)");
 }
@@ -375,24 +381,27 @@ static void a_drop_ends_only_its_own_message(void **state)
         note((struct raft_shm_message){
             .kind = RAFT_SHM_SENT, .node = sent[i].from, .message = sent[i]});
     }
-    TELL(COMMAND, 0, .b = 4, .c = 2, .d = 7,
+    TELL(COMMAND, 0, .dropped.from = 4, .dropped.to = 2, .dropped.id = 7,
          .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = RAFT_MESSAGE_TIMEOUT_NOW});
     expect("A held message from n4 to n2 is dropped.");
     assert_null(raft_recording_find(table.recording, 5));
     assert_int_equal(raft_recording_find(table.recording, 4)->id, 6);
     assert_true(has_json("\"lost\",5]") && has_json("\"held\",1]"));
     assert_true(has_json("\"held\",5]")); /* The steps before the drop show it. */
-    TELL(COMMAND, 0, .c = 6, .data.change = RAFT_SHM_CHANGE_DROPPED);
+    TELL(COMMAND, 0, .dropped.to = 6, .data.change = RAFT_SHM_CHANGE_DROPPED);
     expect("A held message is dropped at n6.");
     const struct raft_shm_event_data hit = {.change = RAFT_SHM_CHANGE_HIT,
                                             .action = RAFT_BREAK_DROP};
     for (int i = 0; i < 3; i++, now += 900 * MS) {
-        TELL(BREAK, 4, .a = 7, .b = RAFT_POINT_BEFORE_SEND, .c = 2, .data = hit);
-        TELL(BREAK, 4, .a = 7, .b = RAFT_POINT_BEFORE_SEND, .c = 6, .data = hit);
+        TELL(BREAK, 4, .breakpoint.id = 7, .breakpoint.point = RAFT_POINT_BEFORE_SEND,
+             .breakpoint.peer = 2, .data = hit);
+        TELL(BREAK, 4, .breakpoint.id = 7, .breakpoint.point = RAFT_POINT_BEFORE_SEND,
+             .breakpoint.peer = 6, .data = hit);
     }
     now += 200 * MS;
-    TELL(BREAK, 4, .a = 7, .b = RAFT_POINT_BEFORE_SEND, .c = 2, .data = hit);
-    TELL(BREAK, 4, .a = 8, .b = RAFT_POINT_BEFORE_PROCESS, .data = hit);
+    TELL(BREAK, 4, .breakpoint.id = 7, .breakpoint.point = RAFT_POINT_BEFORE_SEND,
+         .breakpoint.peer = 2, .data = hit);
+    TELL(BREAK, 4, .breakpoint.id = 8, .breakpoint.point = RAFT_POINT_BEFORE_PROCESS, .data = hit);
     expect("Breakpoint b7 drops a message from n4 to n2, and one from n4 to n6. / Breakpoint b7 "
            "drops a message from n4 to n2. / Breakpoint b8 drops a message from a client to n4.");
     view.nodes[0].parked = true; /* Only the newest message to n2 can be the one that it holds. */
@@ -444,10 +453,12 @@ static void each_failed_check_is_one_step_at_its_place(void **state)
     }
     table.checks = &checks;
     for (now = 100 * MS - 1; now < 500 * MS; now += 100 * MS - 1) {
-        TELL(EDIT, 6, .a = 0);
+        TELL(EDIT, 6, .edit.has_state = 0);
     }
-    TELL(TRACE, 2, .a = RAFT_TRACE_WON, .c = 1, .d = 3); /* The verdict replaces this step. */
-    TELL(PROGRAM, 2, .a = 1 + RAFT_LIVE_ELECTION, .c = 9, .data.change = RAFT_SHM_CHANGE_VERDICT);
+    TELL(TRACE, 2, .trace.code = RAFT_TRACE_WON, .trace.votes = 1,
+         .trace.voters = 3); /* The verdict replaces this step. */
+    TELL(PROGRAM, 2, .program.check_number = 1 + RAFT_LIVE_ELECTION, .program.term = 9,
+         .data.change = RAFT_SHM_CHANGE_VERDICT);
     expect("n6 is edited by hand. / Answers. / n6 is edited by hand. / n6 is edited by hand. / "
            "Found. / n6 is edited by hand. / n6 is edited by hand. / Proved.");
     assert_true(has_json("\"broken\",1,9]") && has_json("Broken rule: its rule."));

@@ -37,7 +37,7 @@ static void add(raft_id id, enum raft_shm_event_type type, uint64_t a, uint64_t 
                 uint64_t time)
 {
     const struct raft_shm_event event = {
-        .seq = ++seq, .type = type, .node = id, .a = a, .b = b, .c = term};
+        .seq = ++seq, .type = type, .node = id, .numbers = {a, b, term}};
     raft_timeline_event(&timeline, &event, time);
 }
 
@@ -159,7 +159,8 @@ static void old_spans_are_forgotten(void **state)
 static void a_new_leader_does_not_get_an_old_term(void **state)
 {
     (void)state;
-    const struct raft_shm_event leads = {.type = RAFT_SHM_EVENT_LEADER, .node = 1, .a = 1, .d = 1};
+    const struct raft_shm_event leads = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.id = 1, .leader.lacks_term = 1};
     turn(1, RAFT_ROLE_FOLLOWER, 3, 10);
     add(1, RAFT_SHM_EVENT_LEADER, 0, 1, 3, 20);
     raft_timeline_event(&timeline, &leads, 30);
@@ -202,14 +203,16 @@ static void a_leader_follows_what_is_seen_of_its_majority(void **state)
 
 static void without_terms_the_majority_or_else_the_last_one_leads(void **state)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .b = RAFT_ROLE_LEADER, .d = 1};
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_ROLE, .role.to = RAFT_ROLE_LEADER, .role.lacks_term = 1};
     (void)state;
     for (event.node = 1; event.node <= 2; event.node++) {
         raft_timeline_event(&timeline, &event, UINT64_C(10) * event.node);
     }
     turn(3, RAFT_ROLE_FOLLOWER, 0, 30);
     turn(4, RAFT_ROLE_FOLLOWER, 0, 30);
-    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .a = 1, .d = 1};
+    event = (struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_LEADER, .leader.id = 1, .leader.lacks_term = 1};
     for (event.node = 3; event.node <= 4; event.node++) { /* Two of four are too few. */
         raft_timeline_event(&timeline, &event, UINT64_C(20) * event.node);
     }
@@ -297,7 +300,7 @@ static void watch(raft_id id, enum raft_shm_process to, uint64_t time)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
                                          .node = id,
-                                         .a = to,
+                                         .process.state = to,
                                          .data.change = RAFT_SHM_CHANGE_WATCHER};
     raft_timeline_event(&timeline, &event, time);
 }
@@ -319,7 +322,7 @@ static void a_probe_changes_only_the_role_of_a_node_that_runs(void **state)
 {
     const uint64_t leads = RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
     const struct raft_shm_event no_term = {
-        .type = RAFT_SHM_EVENT_LEADER, .node = 1, .a = 1, .d = 1};
+        .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.id = 1, .leader.lacks_term = 1};
     (void)state;
     turn(1, RAFT_ROLE_FOLLOWER, 3, 10);
     add(1, RAFT_SHM_EVENT_LEADER, 0, leads, 4, 20);
@@ -355,7 +358,8 @@ static void a_program_that_has_shown_nothing_is_no_follower(void **state)
 
 static void a_restarted_program_has_no_role_or_term_until_it_shows_them(void **state)
 {
-    const struct raft_shm_event no_term = {.type = RAFT_SHM_EVENT_LEADER, .node = 1, .d = 1};
+    const struct raft_shm_event no_term = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.lacks_term = 1};
     (void)state;
     timeline.is_inferred = true;
     for (raft_id id = 1; id <= 2; id++) {

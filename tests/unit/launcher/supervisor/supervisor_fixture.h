@@ -352,7 +352,8 @@ static inline void await_told(struct place *place, struct raft_shm_cursor *curso
         uint32_t bell = raft_shm_bell(place->shm);
         if (!raft_shm_event_next(place->shm, cursor, &event)) {
             (void)raft_shm_bell_wait(place->shm, bell, UINT64_C(100000000));
-        } else if (event.type == RAFT_SHM_EVENT_PROCESS && event.node == id && event.a == process) {
+        } else if (event.type == RAFT_SHM_EVENT_PROCESS && event.node == id &&
+                   event.process.state == process) {
             return;
         }
     }

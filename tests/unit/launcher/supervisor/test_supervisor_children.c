@@ -71,9 +71,11 @@ static void the_event_of_an_exit_has_its_cause(void **state)
         }
         struct raft_shm_event event = expect_event(RAFT_SHM_EVENT_PROCESS, 0, 7);
         assert_string_equal(event.text, rows[i].text);
-        assert_true(event.a == RAFT_SHM_PROCESS_DOWN && event.b == (uint64_t)pid);
-        assert_true((int)event.c == rows[i].code && event.d == (rows[i].code < 0 ? SIGKILL : 0));
-        assert_int_equal(event.data.action,
+        assert_true(event.process.state == RAFT_SHM_PROCESS_DOWN &&
+                    event.process.pid == (uint64_t)pid);
+        assert_true((int)event.process.exit_code == rows[i].code &&
+                    event.process.exit_signal == (rows[i].code < 0 ? SIGKILL : 0));
+        assert_int_equal(event.data.down,
                          rows[i].is_asked ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED);
         assert_int_equal(child->state == RAFT_SHM_PROCESS_BACKOFF, rows[i].is_restarted);
         assert_true(child->process.pid == 0 && child->process.pidfd < 0);

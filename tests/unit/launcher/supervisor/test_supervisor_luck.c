@@ -398,13 +398,13 @@ static void faults_are_published_healed_and_end(void **state)
     struct raft_shm_cursor cursor = {.next = raft_shm_seq(place->shm) + 1};
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COUNT};
     assert_int_equal(send_request(place, partition("2", 30)), 0);
-    while (event.type != RAFT_SHM_EVENT_FAULT || event.b != 0) {
+    while (event.type != RAFT_SHM_EVENT_FAULT || event.fault.is_made) {
         uint32_t bell = raft_shm_bell(place->shm);
         if (!raft_shm_event_next(place->shm, &cursor, &event)) {
             (void)raft_shm_bell_wait(place->shm, bell, UINT64_C(100000000));
         }
     }
-    assert_int_equal(event.a, 2);
+    assert_int_equal(event.fault.id, 2);
     assert_false(is_cut(place));
     go_down(place);
 }

@@ -103,7 +103,7 @@ static void the_members_are_polled_while_a_change_is_possible(void **state)
     expect_answer("'seq':1");
     struct raft_shm_event event = expect_event(RAFT_SHM_EVENT_COMMAND, 0, 0);
     assert_string_equal(event.text, "member demote n8");
-    assert_int_equal(event.a, 77);
+    assert_int_equal(event.command.pid, 77);
     assert_int_equal(raft_members_next(&supervisor, now), now);
     publish(5, with_members("vvvl", 10));
     raft_members_poll(&supervisor, now);
@@ -173,8 +173,9 @@ static void a_node_that_leaves_frees_all_that_it_had(void **state)
     skip_events();
     raft_members_poll(&supervisor, raft_clock_ms());
     expect_stored("vvv", 10);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_NODE_LEFT, 0).a, 1);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_BREAK, RAFT_SHM_CHANGE_NODE_LEFT, 0).a, 1);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_NODE_LEFT, 0).fault.id, 1);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_BREAK, RAFT_SHM_CHANGE_NODE_LEFT, 0).breakpoint.id,
+                     1);
     assert_string_equal(expect_event(RAFT_SHM_EVENT_CLUSTER, 0, 5).text,
                         "n5 has left: its place (slot 0) is free");
     assert_true(supervisor.breaks.list[1].nodes == 1 << 4 && supervisor.breaks.list[1].peers == 2);
@@ -231,11 +232,11 @@ static void the_faults_of_the_file_are_made_once_and_hold_for_a_new_node(void **
     assert_int_equal(supervisor.faults.list[0].row[4], 1 << 3);
     assert_int_equal(raft_faults_heal(&supervisor.faults, 1, 0), 1);
     raft_fault_begin(&supervisor);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_MADE, 0).a, 4);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_MADE, 0).fault.id, 4);
     expect_no_event();
 
     assert_int_equal(raft_members_add(&supervisor, &id, message, 256), RAFT_OK);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_EXTENDED, 9).a, 3);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_EXTENDED, 9).fault.id, 3);
     expect_event(RAFT_SHM_EVENT_PROCESS, 0, 9);
     expect_stored("vvvvn", 0);
     assert_int_equal(child_of(9)->slot, 2);
@@ -282,19 +283,21 @@ static void each_end_of_a_fault_has_its_event(void **state)
         expect_answer("'ok':true");
         expect_event(RAFT_SHM_EVENT_COMMAND, 0, 0);
         if (i == 1) {
-            assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_REPLACED, 0).a, 1);
+            assert_int_equal(
+                expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_REPLACED, 0).fault.id, 1);
         }
-        assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_MADE, 0).a, i + 1);
+        assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_MADE, 0).fault.id,
+                         i + 1);
     }
     assert_int_equal(supervisor.faults.list[2].row[0], 0x10);
     assert_int_equal(raft_fault_next_expiry(&supervisor), raft_shm_now(supervisor.shm) + 500000);
     pass(501);
     raft_fault_end_expired(&supervisor);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_EXPIRED, 0).a, 3);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_EXPIRED, 0).fault.id, 3);
     ask("'heal', 'nodes': [8]");
     expect_answer("'healed':1");
     expect_event(RAFT_SHM_EVENT_COMMAND, 0, 0);
-    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_HEALED, 0).a, 2);
+    assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_HEALED, 0).fault.id, 2);
     expect_no_event();
     assert_int_equal(raft_fault_next_expiry(&supervisor), 0);
 }
@@ -315,7 +318,8 @@ static void a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up(void **state)
     ask("'freeze', 'nodes': [5, 7, 8]");
     expect_event(RAFT_SHM_EVENT_COMMAND, 0, 0);
     struct raft_shm_event event = expect_event(RAFT_SHM_EVENT_FREEZE, RAFT_SHM_CHANGE_FROZEN, 0);
-    assert_true(event.a == 1 && event.b == 0x13 && event.data.nodes.nodes_count == 3);
+    assert_true(event.freeze.state == RAFT_SHM_FROZEN && event.freeze.slots == 0x13 &&
+                event.data.nodes.nodes_count == 3);
     assert_memory_equal(event.data.nodes.ids, node_ids + 1, 3 * sizeof node_ids[0]);
     publish(7, (struct raft_shm_node){.parked = raft_shm_gate_epoch(supervisor.shm)});
     raft_shm_note_stop(supervisor.shm, 4, supervisor.requests[0].began + 7000);

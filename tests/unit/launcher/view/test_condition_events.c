@@ -13,17 +13,23 @@ static void a_short_state_is_found_in_the_events(void **state)
     struct raft_condition *condition =
         parse("substate n2=voting;event n2 trace .*timeout", 7, message, sizeof message);
     assert_non_null(condition);
-    struct raft_shm_event old = {
-        .seq = 7, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .a = RAFT_SUBSTATE_VOTING};
+    struct raft_shm_event old = {.seq = 7,
+                                 .type = RAFT_SHM_EVENT_SUBSTATE,
+                                 .node = 2,
+                                 .substate.state = RAFT_SUBSTATE_VOTING};
     raft_condition_event(condition, &old);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
-    struct raft_shm_event other = {
-        .seq = 8, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 3, .a = RAFT_SUBSTATE_VOTING};
+    struct raft_shm_event other = {.seq = 8,
+                                   .type = RAFT_SHM_EVENT_SUBSTATE,
+                                   .node = 3,
+                                   .substate.state = RAFT_SUBSTATE_VOTING};
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) { /* They must leave room for n2. */
         raft_condition_event(condition, &other);
     }
-    struct raft_shm_event news = {
-        .seq = 8, .type = RAFT_SHM_EVENT_SUBSTATE, .node = 2, .a = RAFT_SUBSTATE_VOTING};
+    struct raft_shm_event news = {.seq = 8,
+                                  .type = RAFT_SHM_EVENT_SUBSTATE,
+                                  .node = 2,
+                                  .substate.state = RAFT_SUBSTATE_VOTING};
     raft_condition_event(condition, &news);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
     struct raft_shm_event trace = {
@@ -92,8 +98,8 @@ static void stable_counts_from_the_event_of_the_leader(void **state)
     struct raft_shm_event event = {.seq = 1,
                                    .type = RAFT_SHM_EVENT_ROLE,
                                    .node = 1,
-                                   .b = RAFT_ROLE_LEADER,
-                                   .c = 3,
+                                   .role.to = RAFT_ROLE_LEADER,
+                                   .role.term = 3,
                                    .time = raft_shm_now(fixture.shm) - 61000000};
     raft_condition_event(condition, &event);
     assert_true(raft_condition_holds(condition, fixture_look(&fixture)));
@@ -109,7 +115,7 @@ static void stable_counts_from_the_event_of_the_leader(void **state)
     event = (struct raft_shm_event){.seq = 2,
                                     .type = RAFT_SHM_EVENT_PROCESS,
                                     .node = 1,
-                                    .a = RAFT_SHM_PROCESS_UP,
+                                    .process.state = RAFT_SHM_PROCESS_UP,
                                     .time = fixture.view.now};
     raft_condition_event(condition, &event);
     assert_false(raft_condition_holds(condition, fixture_look(&fixture)));
@@ -160,9 +166,11 @@ static void break_is_true_from_a_hit_to_the_next_thaw(void **state)
     (void)state;
     struct fixture fixture;
     char message[200] = "";
-    struct raft_shm_event added = {.seq = 1, .type = RAFT_SHM_EVENT_BREAK, .a = 2};
-    struct raft_shm_event hit = {.seq = 2, .type = RAFT_SHM_EVENT_BREAK, .node = 1, .a = 2};
-    struct raft_shm_event thaw = {.seq = 3, .type = RAFT_SHM_EVENT_FREEZE, .a = 0};
+    struct raft_shm_event added = {.seq = 1, .type = RAFT_SHM_EVENT_BREAK, .breakpoint.id = 2};
+    struct raft_shm_event hit = {
+        .seq = 2, .type = RAFT_SHM_EVENT_BREAK, .node = 1, .breakpoint.id = 2};
+    struct raft_shm_event thaw = {
+        .seq = 3, .type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_THAWED};
     fixture_open(&fixture, 1);
     /* The hit may be older than the wait. */
     struct raft_condition *any = parse("break", 9, message, sizeof message);
@@ -194,15 +202,23 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
         struct raft_shm_event event;
         bool holds;
     } rows[] = {
-        {{.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 3}, true},
-        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 3}, true},
-        {{.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .b = RAFT_ROLE_CANDIDATE, .c = 3}, false},
-        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .a = 1, .c = 2}, false},
+        {{.type = RAFT_SHM_EVENT_SUBSTATE,
+          .node = 1,
+          .substate.role = RAFT_ROLE_LEADER,
+          .substate.term = 3},
+         true},
+        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.id = 1, .leader.term = 3}, true},
+        {{.type = RAFT_SHM_EVENT_SUBSTATE,
+          .node = 1,
+          .substate.role = RAFT_ROLE_CANDIDATE,
+          .substate.term = 3},
+         false},
+        {{.type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.id = 1, .leader.term = 2}, false},
         {{.type = RAFT_SHM_EVENT_ROLE,
           .node = 1,
-          .a = RAFT_ROLE_LEADER,
-          .b = RAFT_ROLE_LEADER,
-          .c = 3},
+          .role.from = RAFT_ROLE_LEADER,
+          .role.to = RAFT_ROLE_LEADER,
+          .role.term = 3},
          false},
     };
     struct fixture fixture;
@@ -219,7 +235,7 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
         raft_condition_event(condition, &later);
         later = (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                         .node = 1,
-                                        .a = RAFT_SHM_PROCESS_UP,
+                                        .process.state = RAFT_SHM_PROCESS_UP,
                                         .time = later.time};
         if (!rows[i].holds) { /* The supervisor may report the start after the first probe. */
             raft_condition_event(condition, &later);
@@ -240,11 +256,16 @@ static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **stat
 {
 #define PROCESS(id, to)                                                                            \
     {                                                                                              \
-        .type = RAFT_SHM_EVENT_PROCESS, .node = (id), .a = RAFT_SHM_PROCESS_##to                   \
+        .type = RAFT_SHM_EVENT_PROCESS, .node = (id), .process.state = RAFT_SHM_PROCESS_##to       \
     }
 #define SIDES(...)                                                                                 \
     {                                                                                              \
-        .type = RAFT_SHM_EVENT_FAULT, .b = 1, .data.network = { 2, 3, {1, 2, 3}, {__VA_ARGS__} }   \
+        .type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.network = {                        \
+            2,                                                                                     \
+            3,                                                                                     \
+            {1, 2, 3},                                                                             \
+            {__VA_ARGS__}                                                                          \
+        }                                                                                          \
     }
     static const struct {
         raft_id leader;
@@ -265,8 +286,8 @@ static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **stat
         struct raft_condition *condition = parse("new-leader", 9, text, sizeof text);
         const struct raft_shm_event election = {.type = RAFT_SHM_EVENT_ROLE,
                                                 .node = rows[i].leader,
-                                                .b = RAFT_ROLE_LEADER,
-                                                .c = rows[i].term};
+                                                .role.to = RAFT_ROLE_LEADER,
+                                                .role.term = rows[i].term};
         raft_condition_event(condition, &election);
         raft_condition_event(condition, &rows[i].event);
         assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)), rows[i].holds);

@@ -161,7 +161,7 @@ static bool holds(const char *prefix, const char *text, uint32_t unknown)
     snprintf(whole, sizeof whole, "%s%s", prefix, text);
     struct raft_condition *condition = parse(whole);
     const struct raft_shm_event election = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 3};
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .role.to = RAFT_ROLE_LEADER, .role.term = 3};
     raft_condition_event(condition, &election);
     bool value = raft_condition_holds(condition, set_unknown(unknown));
     raft_condition_free(&condition);

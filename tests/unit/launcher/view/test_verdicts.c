@@ -230,20 +230,21 @@ static void events_and_exits_reach_their_checks(void **state)
 {
     struct raft_view_checks checks;
     struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_LEADER, .c = 4};
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .role.to = RAFT_ROLE_LEADER, .role.term = 4};
     (void)state;
     raft_view_checks_init(&checks);
     append(1, 7);
     (void)raft_shm_event_write(writer, 1, &event);
     event.node = 2;
-    event.b = RAFT_ROLE_CANDIDATE;
+    event.role.to = RAFT_ROLE_CANDIDATE;
     (void)raft_shm_event_write(writer, 2, &event);
     assert_int_equal(read_state(&checks, RAFT_LIVE_ELECTION), RAFT_LIVE_OK);
-    event.b = RAFT_ROLE_LEADER;
+    event.role.to = RAFT_ROLE_LEADER;
     (void)raft_shm_event_write(writer, 2, &event);
     assert_int_equal(read_state(&checks, RAFT_LIVE_ELECTION), RAFT_LIVE_BROKEN);
-    event = (struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_PROGRAM, .a = 1 + RAFT_LIVE_MONOTONE, .text = "wrong"};
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROGRAM,
+                                    .program.check_number = 1 + RAFT_LIVE_MONOTONE,
+                                    .text = "wrong"};
     (void)raft_shm_event_write(writer, 2, &event);
     assert_int_equal(read_state(&checks, RAFT_LIVE_MONOTONE), RAFT_LIVE_BROKEN);
     raft_shm_service_write(writer, 2,
@@ -285,7 +286,7 @@ static void the_last_notes_of_all_kinds_do_not_overlap(void **state)
 static void tell_leader(raft_id id, raft_term term)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .b = RAFT_ROLE_LEADER, .c = term};
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = RAFT_ROLE_LEADER, .role.term = term};
     (void)raft_shm_event_write(writer, id, &event);
 }
 

@@ -293,8 +293,8 @@ static void stable_needs_two_timeouts(void **state)
     char message[200] = "";
     const struct raft_shm_event won = {.type = RAFT_SHM_EVENT_ROLE,
                                        .node = 1,
-                                       .b = RAFT_ROLE_LEADER,
-                                       .c = 3,
+                                       .role.to = RAFT_ROLE_LEADER,
+                                       .role.term = 3,
                                        .time = NOW - 2 * TIMEOUT + 1};
     struct raft_condition *condition = parse("stable", 0, message, sizeof message);
     (void)state;

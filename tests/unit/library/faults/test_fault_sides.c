@@ -147,13 +147,15 @@ static void the_event_of_a_fault_tells_what_is_cut_afterwards(void **state)
     const struct raft_fault one_way = add(make_cut(N3, N5, false), 10);
     struct raft_shm_event event =
         raft_shm_event_of_fault(&faults, 0, &one_way, RAFT_SHM_CHANGE_MADE);
-    assert_true(event.a == 2 && event.b == 1 && event.data.has_cuts == 2);
+    assert_true(event.fault.id == 2 && event.fault.is_made &&
+                event.data.cuts == RAFT_SHM_CUTS_HIDDEN);
     expect_sides(&event.data.nodes, "");
     expect_sides(&event.data.network, "n3 n4 n5 | n8");
     event = raft_shm_event_of_fault(&faults, 10, &one_way, RAFT_SHM_CHANGE_EXPIRED);
-    assert_true(event.b == 0 && event.data.has_cuts == 1);
+    assert_true(!event.fault.is_made && event.data.cuts == RAFT_SHM_CUTS_SHOWN);
     event = raft_shm_event_of_fault(&faults, 20, &alone, RAFT_SHM_CHANGE_HEALED);
-    assert_true(event.a == 1 && event.data.has_cuts == 0 && event.data.network.count == 0);
+    assert_true(event.fault.id == 1 && event.data.cuts == RAFT_SHM_CUTS_NONE &&
+                event.data.network.count == 0);
     expect_sides(&event.data.nodes, "n3 n4 n5 | n8");
     raft_shm_event_fault_text(&event, text, sizeof "cut n3 n4 n5 | n8");
     assert_string_equal(text, "cut n3 n4 n5 | n8");

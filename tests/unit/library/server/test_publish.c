@@ -57,7 +57,8 @@ static uint32_t count_events(enum raft_shm_event_type type, enum raft_substate s
     struct raft_shm_event event;
     uint32_t count = 0;
     while (raft_shm_event_next(shm, &cursor, &event)) {
-        count += event.type == type && (type != RAFT_SHM_EVENT_SUBSTATE || event.a == substate);
+        count += event.type == type &&
+                 (type != RAFT_SHM_EVENT_SUBSTATE || event.substate.state == substate);
     }
     return count;
 }
@@ -107,12 +108,12 @@ static void a_frequent_substate_is_published_with_the_number_left_out(void **sta
     set_clock(2000000);
     pass(RAFT_SUBSTATE_PREPARED);
     assert_true(raft_shm_event_next(shm, &cursor, &event));
-    assert_int_equal(event.a, RAFT_SUBSTATE_PREPARED);
-    assert_int_equal(event.d, WRITES - told);
+    assert_int_equal(event.substate.state, RAFT_SUBSTATE_PREPARED);
+    assert_int_equal(event.substate.omitted, WRITES - told);
     assert_string_equal(strchr(event.text, '('), "(4936 more before it)");
     pass(RAFT_SUBSTATE_COMMITTED); /* Each substate has its own count. */
     assert_true(raft_shm_event_next(shm, &cursor, &event));
-    assert_int_equal(event.d, 0);
+    assert_int_equal(event.substate.omitted, 0);
     assert_string_equal(event.text, "committed");
 }
 

@@ -36,7 +36,7 @@ static void test_a_cluster_of_one_elects_itself_and_publishes_it(void **state)
     while (raft_shm_event_next(world.shm, &cursor, &event)) {
         assert_int_equal(event.node, ID);
         roles += event.type == RAFT_SHM_EVENT_ROLE;
-        leaders += event.type == RAFT_SHM_EVENT_LEADER && event.a == ID;
+        leaders += event.type == RAFT_SHM_EVENT_LEADER && event.leader.id == ID;
     }
     assert_int_equal(roles, 2);
     assert_int_equal(leaders, 1);

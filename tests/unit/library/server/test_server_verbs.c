@@ -185,9 +185,9 @@ static void held_messages_show_their_fields_and_a_step_its_changes(void **state)
     do {
         assert_true(raft_shm_event_next(world.shm, &cursor, &event));
     } while (event.type != RAFT_SHM_EVENT_COMMAND);
-    assert_true(event.b == 9 && event.c == ID && event.d == 77);
+    assert_true(event.dropped.from == 9 && event.dropped.to == ID && event.dropped.id == 77);
     assert_true(event.data.change == RAFT_SHM_CHANGE_DROPPED &&
-                event.data.action == RAFT_MESSAGE_VOTE);
+                event.data.message_type == RAFT_MESSAGE_VOTE);
     check_calls("");
     check("{'verb':'pass','id':3,'fate':'copy'}", "'text':'processed a copy of heartbeat from n9");
     stub.on_call = change_status;

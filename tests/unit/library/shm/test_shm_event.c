@@ -26,8 +26,10 @@ enum { RING_WITH_DATA = 6 }; /* two of three events there need several records *
 
 static uint64_t write_event(struct raft_shm *shm, uint32_t ring, uint64_t number)
 {
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = ring + 1, .a = number, .d = number * 7};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                   .node = ring + 1,
+                                   .numbers[0] = number,
+                                   .numbers[3] = number * 7};
     (void)snprintf(event.text, sizeof event.text, "event %llu of ring %u",
                    (unsigned long long)number, ring);
     if (ring == RING_WITH_DATA) {
@@ -39,14 +41,14 @@ static uint64_t write_event(struct raft_shm *shm, uint32_t ring, uint64_t number
 static void check_event(const struct raft_shm_event *event)
 {
     char text[RAFT_SHM_TEXT];
-    (void)snprintf(text, sizeof text, "event %llu of ring %u", (unsigned long long)event->a,
-                   event->node - 1);
+    (void)snprintf(text, sizeof text, "event %llu of ring %u",
+                   (unsigned long long)event->numbers[0], event->node - 1);
     assert_string_equal(event->text, text);
-    assert_int_equal(event->d, event->a * 7);
+    assert_int_equal(event->numbers[3], event->numbers[0] * 7);
     struct raft_shm_event_data data;
     memset(&data, 0, sizeof data);
     if (event->node - 1 == RING_WITH_DATA) {
-        memset(data.network.ids, (int)(event->a % 3), sizeof data.network.ids);
+        memset(data.network.ids, (int)(event->numbers[0] % 3), sizeof data.network.ids);
     }
     assert_memory_equal(&event->data, &data, sizeof data);
 }
@@ -78,7 +80,7 @@ static void test_rings_are_merged_by_seq(void **state)
         assert_true(raft_shm_event_next(shm, &cursor, &event));
         assert_int_equal(event.seq, i + 1);
         assert_int_equal(event.node, rings[i] + 1);
-        assert_int_equal(event.a, i);
+        assert_int_equal(event.numbers[0], i);
         assert_true(event.time >= 1000000 && event.real != 0);
         check_event(&event);
     }
@@ -129,7 +131,7 @@ static void test_overruns_of_events_with_data(void **state)
         uint64_t got = 0;
         for (; raft_shm_event_next(shm, &cursor, &event); got++) {
             check_event(&event);
-            assert_int_equal(event.a, event.seq);
+            assert_int_equal(event.numbers[0], event.seq);
         }
         assert_int_equal(got + cursor.lost, total);
         assert_true(got < RAFT_SHM_RING_EVENTS / 2);
@@ -240,7 +242,7 @@ static void test_events_of_several_writers_have_no_gaps(void **state)
         while (read_without_gap(shm, &cursor, &event)) {
             total++;
             assert_int_equal(event.seq, total);
-            assert_int_equal(event.a, counts[event.node - 1]++);
+            assert_int_equal(event.numbers[0], counts[event.node - 1]++);
             check_event(&event);
         }
         if (total < WRITERS * EVENTS_EACH) {
@@ -315,7 +317,7 @@ static void test_an_event_without_its_count_is_found(void **state)
         (void)write_event(shm, 2, i);
         atomic_fetch_sub(&shm->table->rings[2].head, 1);
         assert_true(raft_shm_event_next(shm, &cursor, &event));
-        assert_int_equal(event.a, i);
+        assert_int_equal(event.numbers[0], i);
         cursor.next--;
         assert_true(raft_shm_event_next(shm, &cursor, &event));
     }

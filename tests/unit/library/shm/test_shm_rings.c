@@ -99,12 +99,8 @@ static void a_sentence_names_only_a_known_term(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char text[RAFT_SHM_SENTENCE];
-        const struct raft_shm_event event = {.type = rows[i].type,
-                                             .node = 2,
-                                             .a = rows[i].a,
-                                             .b = rows[i].b,
-                                             .c = 7,
-                                             .d = rows[i].d};
+        const struct raft_shm_event event = {
+            .type = rows[i].type, .node = 2, .numbers = {rows[i].a, rows[i].b, 7, rows[i].d}};
         raft_shm_event_text(&event, text, sizeof text);
         assert_string_equal(text, rows[i].text);
     }
@@ -137,7 +133,7 @@ static void the_sentence_of_a_change_follows_from_its_data(void **state)
         char text[RAFT_SHM_SENTENCE];
         const struct raft_shm_event event = {.type = rows[i].type,
                                              .node = 2,
-                                             .a = 6,
+                                             .numbers = {6},
                                              .data = {rows[i].change, RAFT_BREAK_DROP, rows[i].was,
                                                       rows[i].now, .kind = "cut", .detail = "it",
                                                       .nodes = {.nodes_count = 2, .ids = {4, 9}}}};
@@ -148,11 +144,12 @@ static void the_sentence_of_a_change_follows_from_its_data(void **state)
         assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_WATCHER + i), later_names[i]);
     }
     assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_VERDICT), "verdict");
-    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_COUNT), "unknown");
+    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_VERDICT + 1), "unknown");
     const struct raft_shm_event hit = raft_shm_event_of_hit(&(struct raft_hit){
         9, RAFT_BREAK_HOLD, {RAFT_POINT_AFTER_SEND, .node = 5, .peer = 7, .type = 3}, "it"});
-    assert_true(hit.node == 5 && hit.a == 9 && hit.b == RAFT_POINT_AFTER_SEND && hit.c == 7);
-    assert_true(hit.d == 3 && hit.data.action == RAFT_BREAK_HOLD);
+    assert_true(hit.node == 5 && hit.breakpoint.id == 9 &&
+                hit.breakpoint.point == RAFT_POINT_AFTER_SEND && hit.breakpoint.peer == 7);
+    assert_true(hit.breakpoint.message_type == 3 && hit.data.action == RAFT_BREAK_HOLD);
 }
 
 static void messages_are_wanted_for_a_second(void **state)
@@ -230,7 +227,8 @@ static void only_a_running_voter_has_the_next_timeout(void **state)
         raft_shm_node_write(fixture.shm, 1, &own);
         raft_shm_node_write(fixture.shm, 2, &other);
         raft_shm_add_next_timer(fixture.shm, 1, &event);
-        assert_true(event.b == rows[i].next && event.d == (rows[i].next != 0 ? 7 : 0));
+        assert_true(event.trace.peer == rows[i].next &&
+                    event.trace.peer_left_ms == (rows[i].next != 0 ? 7 : 0));
     }
 }
 
@@ -272,7 +270,8 @@ static void the_next_timeout_is_the_earliest_unless_one_has_passed(void **state)
             raft_shm_node_write(fixture.shm, id - 1, &other);
         }
         raft_shm_add_next_timer(fixture.shm, 1, &event);
-        assert_true(event.b == rows[i].next && event.d == (rows[i].next != 0 ? 2 : 0));
+        assert_true(event.trace.peer == rows[i].next &&
+                    event.trace.peer_left_ms == (rows[i].next != 0 ? 2 : 0));
     }
 }
 

@@ -95,8 +95,8 @@ static void note_event(void *context, const struct raft_shm_event *event)
     if (event->type == RAFT_SHM_EVENT_PROCESS || event->type == RAFT_SHM_EVENT_COMMAND) {
         raft_text_append(output, sizeof output, "%u %s|", event->node, event->text);
     } else if (event->type == RAFT_SHM_EVENT_ROLE) {
-        raft_text_append(output, sizeof output, "%u role %d %d %d|", event->node, (int)event->a,
-                         (int)event->b, (int)event->c);
+        raft_text_append(output, sizeof output, "%u role %d %d %d|", event->node,
+                         (int)event->role.from, (int)event->role.to, (int)event->role.term);
     } else if (event->data.change == RAFT_SHM_CHANGE_MADE ||
                event->data.change == RAFT_SHM_CHANGE_HEALED ||
                event->data.change == RAFT_SHM_CHANGE_NODE_LEFT) {

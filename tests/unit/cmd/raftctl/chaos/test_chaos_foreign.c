@@ -83,12 +83,13 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
         struct raft_shm_event event;
         bool counts;
     } rows[] = {
-        {{.type = RAFT_SHM_EVENT_FAULT, .a = 3, .b = 1}, true},
-        {{.type = RAFT_SHM_EVENT_FAULT, .a = 3, .b = 0}, false},
-        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .a = RAFT_SHM_PROCESS_PAUSED}, true},
-        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .a = RAFT_SHM_PROCESS_UP}, false},
-        {{.type = RAFT_SHM_EVENT_FREEZE, .a = 1}, true},
-        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 5}, true},
+        {{.type = RAFT_SHM_EVENT_FAULT, .fault.id = 3, .fault.is_made = 1}, true},
+        {{.type = RAFT_SHM_EVENT_FAULT, .fault.id = 3, .fault.is_made = 0}, false},
+        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .process.state = RAFT_SHM_PROCESS_PAUSED},
+         true},
+        {{.type = RAFT_SHM_EVENT_PROCESS, .node = 4, .process.state = RAFT_SHM_PROCESS_UP}, false},
+        {{.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_FROZEN}, true},
+        {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .breakpoint.id = 5}, true},
         {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .data.action = RAFT_BREAK_MARK}, false},
         {{.type = RAFT_SHM_EVENT_BREAK, .node = 4, .data.action = RAFT_BREAK_DUPLICATE}, false},
     };
@@ -103,8 +104,10 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
 static void a_delay_of_a_breakpoint_counts_if_it_is_long_or_unknown(void **state)
 {
     (void)state;
-    event = (struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_BREAK, .node = 4, .a = 6, .data.action = RAFT_BREAK_DELAY};
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_BREAK,
+                                    .node = 4,
+                                    .breakpoint.id = 6,
+                                    .data.action = RAFT_BREAK_DELAY};
     world.change = write_event_during_the_test;
     expect_excuse("During it: ");
     view.breaks.list[1] =
@@ -143,14 +146,14 @@ static void only_a_severe_link_counts(void **state)
         {{{[RAFT_LINK_DELAY] = 100000, [RAFT_LINK_JITTER] = 26000}}, true},
     };
     (void)state;
-    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .b = 1};
+    event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1};
     world.change = write_event_during_the_test;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct raft_fault fault = {.row = {[0] = 1 << 3}, .link = rows[i].link};
-        assert_int_equal(raft_faults_add(&view.faults, &fault, false, &event.a), RAFT_OK);
+        assert_int_equal(raft_faults_add(&view.faults, &fault, false, &event.fault.id), RAFT_OK);
         expect_excuse(rows[i].counts ? "INCONCLUSIVE: " : NULL);
         expect_output("the link n9>n4 has ");
-        assert_int_equal(raft_faults_heal(&view.faults, event.a, 0), 1);
+        assert_int_equal(raft_faults_heal(&view.faults, event.fault.id, 0), 1);
     }
 }
 

@@ -96,8 +96,9 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
         const struct raft_json *stored = raft_json_get(*answer, "stored");
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
                                              .node = (raft_id)raft_json_integer_at(stored, 0, 0),
-                                             .a = RAFT_TRACE_SNAPSHOT_TAKEN,
-                                             .c = (uint64_t)raft_json_integer_at(stored, 1, 0)};
+                                             .trace.code = RAFT_TRACE_SNAPSHOT_TAKEN,
+                                             .trace.index =
+                                                 (uint64_t)raft_json_integer_at(stored, 1, 0)};
         raft_shm_event_write(fixture.shm, 0, &event);
     }
     if (strcmp(raft_json_string(*answer, "refusal", ""), "none") == 0) {

@@ -19,9 +19,9 @@ static void change_role(struct failover_election *election, uint64_t seq, raft_i
                                          .real = 10 * seq,
                                          .type = RAFT_SHM_EVENT_ROLE,
                                          .node = node,
-                                         .a = RAFT_ROLE_FOLLOWER,
-                                         .b = role,
-                                         .c = seq};
+                                         .role.from = RAFT_ROLE_FOLLOWER,
+                                         .role.to = role,
+                                         .role.term = seq};
     failover_election_event(election, &event);
 }
 

@@ -94,8 +94,7 @@ static inline void tell(uint64_t ms, enum raft_shm_event_type type, raft_id id, 
                         raft_term term)
 {
     struct raft_shm_ring_cell *ring = &shm->table->rings[slot_of(id)];
-    const struct raft_shm_event event = {
-        .type = type, .node = id, .a = state, .b = state, .c = term};
+    const struct raft_shm_event event = {.type = type, .node = id, .numbers = {state, state, term}};
     uint64_t place = ring->head;
     (void)raft_shm_event_write(shm, slot_of(id), &event);
     ring->records[place][1] = raft_shm_wall_store(call.shm, ZERO + ms * MS);

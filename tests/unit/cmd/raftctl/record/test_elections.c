@@ -20,23 +20,30 @@ static struct raft_view view;
 
 static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t a, uint64_t time)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = a};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                         .node = id,
+                                         .trace.code = code,
+                                         .trace.peer = peer,
+                                         .trace.first = a};
     report_event(&report, &event, time);
 }
 
 /* A pre-vote for n1, as the voter or the candidate reports it. */
 static void pre_vote(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t a, uint64_t time)
 {
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = a, .d = 1};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
+                                         .node = id,
+                                         .trace.code = code,
+                                         .trace.peer = peer,
+                                         .trace.first = a,
+                                         .trace.second = 1};
     report_event(&report, &event, time);
 }
 
 static void turn(raft_id id, enum raft_role role, uint64_t term, uint64_t time)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .b = role, .c = term};
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term};
     report_event(&report, &event, time);
 }
 
@@ -44,8 +51,8 @@ static void process(raft_id id, enum raft_shm_process state, uint64_t time)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
                                          .node = id,
-                                         .a = state,
-                                         .d = 9,
+                                         .process.state = state,
+                                         .process.exit_signal = 9,
                                          .text = "killed by signal 9"};
     report_event(&report, &event, time);
 }
@@ -202,7 +209,7 @@ static void a_gap_has_the_reasons_of_its_own_time(void **state)
 static void tell_role_known(raft_id id, uint64_t code, raft_term term, uint64_t time)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_LEADER, .node = id, .b = code, .c = term};
+        .type = RAFT_SHM_EVENT_LEADER, .node = id, .leader.role_news = code, .leader.term = term};
     report_event(&report, &event, time);
 }
 
@@ -270,7 +277,8 @@ static void a_node_of_unknown_role_may_lead(void **state)
 {
     (void)state;
     static struct raft_leaderless gaps[RAFT_LEADERLESS_MAX];
-    const struct raft_shm_event unknown = {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1};
+    const struct raft_shm_event unknown = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.role_news = RAFT_SHM_ROLE_UNKNOWN};
     const struct raft_leaderless_run run = {
         .timeline = &report.timeline, .elections = &report.elections, .view = &view};
     turn(2, RAFT_ROLE_CANDIDATE, 1, 5);
@@ -283,7 +291,8 @@ static void a_node_of_unknown_role_may_lead(void **state)
 static void a_role_that_was_never_seen_is_unknown_from_the_start(void **state)
 {
     (void)state;
-    const struct raft_shm_event unknown = {.type = RAFT_SHM_EVENT_LEADER, .node = 2, .b = 1};
+    const struct raft_shm_event unknown = {
+        .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader.role_news = RAFT_SHM_ROLE_UNKNOWN};
     report_event(&report, &unknown, 10);
     raft_timeline_end(&report.timeline, &view, 1000);
     assert_int_equal(report.timeline.nodes[1].count, 1);
@@ -323,8 +332,10 @@ static void a_long_run_keeps_its_newest_elections(void **state)
         for (uint32_t i = 0; i < 2; i++) {
             const raft_id id = ids[(term + i) % 4];
             const struct raft_shm_event events[] = {
-                {.a = RAFT_TRACE_ELECTION_STARTED, .c = term},
-                {.a = RAFT_TRACE_VOTE_RECEIVED, .b = ids[(term + i + 2) % 4], .c = 2}};
+                {.trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = term},
+                {.trace.code = RAFT_TRACE_VOTE_RECEIVED,
+                 .trace.peer = ids[(term + i + 2) % 4],
+                 .trace.votes = 2}};
             for (uint32_t j = 0; j < 2; j++) {
                 struct raft_shm_event event = events[j];
                 event.type = RAFT_SHM_EVENT_TRACE;

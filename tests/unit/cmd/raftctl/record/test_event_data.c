@@ -34,7 +34,7 @@ static void pass(const struct raft_shm_event *event)
 static void start(raft_id id)
 {
     pass(&(struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_UP});
+        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP});
 }
 
 /* The ids fall from slot to slot, and have gaps. All nodes but the last `late` ones start. */
@@ -172,8 +172,8 @@ static void test_all_frozen_nodes_are_known(void **state)
 {
     (void)state;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
-                                   .a = 1,
-                                   .b = UINT64_MAX >> 2,
+                                   .freeze.state = RAFT_SHM_FROZEN,
+                                   .freeze.slots = UINT64_MAX >> 2,
                                    .data.change = RAFT_SHM_CHANGE_FROZEN};
     begin(RAFT_NODES_MAX, 0);
     event.data.nodes.nodes_count = RAFT_NODES_MAX - 1;

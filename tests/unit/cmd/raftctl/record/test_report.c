@@ -24,7 +24,7 @@
 #define MS UINT64_C(1000000)
 #define TELL(ms, kind, id, ...)                                                                    \
     tell(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_##kind, .node = id, __VA_ARGS__})
-#define TRACE(ms, id, code, ...) TELL(ms, TRACE, id, .a = RAFT_TRACE_##code, __VA_ARGS__)
+#define TRACE(ms, id, name, ...) TELL(ms, TRACE, id, .trace.code = RAFT_TRACE_##name, __VA_ARGS__)
 
 static struct report report;
 static struct raft_view view;
@@ -51,7 +51,7 @@ static int set_up(void **state)
                                                 .member = RAFT_MEMBER_VOTER,
                                                 .process = RAFT_SHM_PROCESS_UP,
                                                 .has_record = true};
-        TELL(0, PROCESS, 2 + 2 * i, .a = RAFT_SHM_PROCESS_UP, .text = "up");
+        TELL(0, PROCESS, 2 + 2 * i, .process.state = RAFT_SHM_PROCESS_UP, .text = "up");
     }
     return 0;
 }
@@ -108,20 +108,22 @@ static void expect(const char *paths, const char *wanted)
 
 static void elect(uint64_t ms, raft_id id, raft_term term)
 {
-    TRACE(ms, id, ELECTION_STARTED, .c = term);
-    TRACE(ms, id, WON, .c = 2, .d = 3);
-    TELL(ms, ROLE, id, .b = RAFT_ROLE_LEADER, .c = term, .text = "leads");
+    TRACE(ms, id, ELECTION_STARTED, .trace.term = term);
+    TRACE(ms, id, WON, .trace.votes = 2, .trace.voters = 3);
+    TELL(ms, ROLE, id, .role.to = RAFT_ROLE_LEADER, .role.term = term, .text = "leads");
 }
 
 static void the_page_has_the_facts_of_the_run(void **state)
 {
     (void)state;
-    TELL(2, ROLE, 4, .b = RAFT_ROLE_LEADER, .c = 5, .text = "leads");
-    TELL(3, SUBSTATE, 2, .a = RAFT_SUBSTATE_INSTALLING_SNAPSHOT, .c = 5);
-    TRACE(3, 4, COMMITTED, .c = 1, .text = "routine");
-    TELL(4, FAULT, 0, .a = 1, .b = 1, .text = "f1", .data = {.kind = "link", .detail = "one"});
-    TELL(5, FAULT, 0, .a = 2, .b = 1, .text = "f2", .data = {.kind = "link", .detail = "two"});
-    TELL(6, FAULT, 0, .a = 1, .text = "f1 ends");
+    TELL(2, ROLE, 4, .role.to = RAFT_ROLE_LEADER, .role.term = 5, .text = "leads");
+    TELL(3, SUBSTATE, 2, .substate.state = RAFT_SUBSTATE_INSTALLING_SNAPSHOT, .substate.term = 5);
+    TRACE(3, 4, COMMITTED, .trace.first = 1, .text = "routine");
+    TELL(4, FAULT, 0, .fault.id = 1, .fault.is_made = 1, .text = "f1",
+         .data = {.kind = "link", .detail = "one"});
+    TELL(5, FAULT, 0, .fault.id = 2, .fault.is_made = 1, .text = "f2",
+         .data = {.kind = "link", .detail = "two"});
+    TELL(6, FAULT, 0, .fault.id = 1, .text = "f1 ends");
     TELL(7, CLUSTER, 2, .data.change = RAFT_SHM_CHANGE_VOTERS, .text = "voters");
     TELL(8, CLUSTER, 0, .data.change = RAFT_SHM_CHANGE_ANEW, .text = "anew");
     save(9);
@@ -146,11 +148,13 @@ static void the_page_has_the_facts_of_the_run(void **state)
 static void only_a_pause_and_an_end_with_an_error_are_failures(void **state)
 {
     (void)state;
-    TELL(1, PROCESS, 2, .a = RAFT_SHM_PROCESS_PAUSED, .text = "paused");
-    TELL(2, PROCESS, 4, .a = RAFT_SHM_PROCESS_DOWN, .b = 9, .text = "exit 0");
-    TELL(3, PROCESS, 6, .a = RAFT_SHM_PROCESS_BACKOFF, .b = 9, .c = 1, .text = "exit 1");
-    TELL(4, PROCESS, 6, .a = RAFT_SHM_PROCESS_UP, .c = 1, .text = "up");
-    TELL(5, PROCESS, 6, .a = RAFT_SHM_PROCESS_DOWN, .b = 9, .d = SIGKILL, .text = "killed");
+    TELL(1, PROCESS, 2, .process.state = RAFT_SHM_PROCESS_PAUSED, .text = "paused");
+    TELL(2, PROCESS, 4, .process.state = RAFT_SHM_PROCESS_DOWN, .process.pid = 9, .text = "exit 0");
+    TELL(3, PROCESS, 6, .process.state = RAFT_SHM_PROCESS_BACKOFF, .process.pid = 9,
+         .process.exit_code = 1, .text = "exit 1");
+    TELL(4, PROCESS, 6, .process.state = RAFT_SHM_PROCESS_UP, .process.exit_code = 1, .text = "up");
+    TELL(5, PROCESS, 6, .process.state = RAFT_SHM_PROCESS_DOWN, .process.pid = 9,
+         .process.exit_signal = SIGKILL, .text = "killed");
     save(9);
     expect("failures", "[[1.0,'n2','process','paused'],[3.0,'n6','process','exit "
                        "1'],[5.0,'n6','process','killed']]");
@@ -159,12 +163,13 @@ static void only_a_pause_and_an_end_with_an_error_are_failures(void **state)
 static void a_gap_has_no_roles_and_only_the_faults_that_outlast_it(void **state)
 {
     (void)state;
-    static struct raft_archive_state after = {.faults_count = 1, .faults = {{.a = 2, .b = 1}}};
+    static struct raft_archive_state after = {.faults_count = 1,
+                                              .faults = {{.fault.id = 2, .fault.is_made = 1}}};
     struct raft_archive_item item = {.kind = RAFT_ARCHIVE_GAP,
                                      .gap = {.missing = 1, .begin = 1005 * MS, .end = 1008 * MS}};
-    TELL(1, FAULT, 0, .a = 1, .b = 1);
-    TELL(2, FAULT, 0, .a = 2, .b = 1);
-    TELL(3, ROLE, 4, .b = RAFT_ROLE_LEADER, .c = 5);
+    TELL(1, FAULT, 0, .fault.id = 1, .fault.is_made = 1);
+    TELL(2, FAULT, 0, .fault.id = 2, .fault.is_made = 1);
+    TELL(3, ROLE, 4, .role.to = RAFT_ROLE_LEADER, .role.term = 5);
     report_item(&report, &item);
     after.view = view;
     after.view.nodes[0].node = (struct raft_shm_node){.role = RAFT_ROLE_LEADER, .term = 7};
@@ -173,7 +178,7 @@ static void a_gap_has_no_roles_and_only_the_faults_that_outlast_it(void **state)
     item = (struct raft_archive_item){
         .kind = RAFT_ARCHIVE_STATE, .real = 1010 * MS, .is_after_gap = true, .state = &after};
     report_item(&report, &item);
-    TELL(12, PROCESS, 2, .a = RAFT_SHM_PROCESS_UP);
+    TELL(12, PROCESS, 2, .process.state = RAFT_SHM_PROCESS_UP);
     save(19);
     expect("gaps/0/begin_ms gaps/0/end_ms faults/0/end_ms faults/1/end_ms", "5.0,8.0,5.0,null");
     expect("nodes/1/spans", "[[0.0,'follower',0,'follower'],[3.0,'leader',5,'leader'],"
@@ -185,10 +190,10 @@ static void a_gap_has_no_roles_and_only_the_faults_that_outlast_it(void **state)
 static void an_election_is_listed_if_only_its_first_pre_vote_is_left_out(void **state)
 {
     (void)state;
-    TRACE(1, 4, ELECTION_STARTED, .c = 4);
-    TRACE(2, 2, PRE_VOTE_STARTED, .c = 5);
+    TRACE(1, 4, ELECTION_STARTED, .trace.term = 4);
+    TRACE(2, 2, PRE_VOTE_STARTED, .trace.term = 5);
     report.timeline.forgotten = report.timeline.end + 1;
-    TRACE(5, 2, ELECTION_STARTED, .c = 5);
+    TRACE(5, 2, ELECTION_STARTED, .trace.term = 5);
     save(9);
     expect("elections/0/term elections/0/candidates/0/begin_ms", "5,0.0");
 }
@@ -235,20 +240,23 @@ static void an_election_has_each_answer_and_its_times(void **state)
 {
     (void)state;
     elect(1, 6, 1);
-    TRACE(5, 6, STEPPED_DOWN, .c = RAFT_STEP_DOWN_QUORUM);
-    TELL(5, ROLE, 6, .c = 1);
-    TRACE(10, 2, TIMEOUT, .b = 4, .c = 300, .d = 20);
-    TRACE(10, 2, PRE_VOTE_STARTED, .c = 2);
-    TRACE(11, 6, VOTE_REFUSED, .b = 2, .c = RAFT_VOTE_REASON_REPAIRING, .d = 1);
-    TRACE(12, 2, ELECTION_STARTED, .c = 2);
-    TRACE(13, 4, VOTE_GRANTED, .b = 2, .c = 2);
-    TRACE(13, 6, VOTE_GRANTED, .b = 2, .c = 2);
-    TRACE(13, 6, VOTE_REFUSED, .b = 2, .c = RAFT_VOTE_REASON_LOG); /* It does not undo the vote. */
-    TRACE(14, 2, VOTE_RECEIVED, .b = 4, .c = 2);
-    TRACE(14, 4, VOTE_GRANTED, .b = 2, .c = 2); /* a repetition */
-    TRACE(14, 2, WON, .c = 2, .d = 3);
-    TELL(14, ROLE, 2, .b = RAFT_ROLE_LEADER, .c = 2);
-    TELL(20, PROCESS, 2, .a = RAFT_SHM_PROCESS_BACKOFF, .b = 9, .c = 1, .text = "exit 1");
+    TRACE(5, 6, STEPPED_DOWN, .trace.step_down = RAFT_STEP_DOWN_QUORUM);
+    TELL(5, ROLE, 6, .role.term = 1);
+    TRACE(10, 2, TIMEOUT, .trace.peer = 4, .trace.silence_ms = 300, .trace.peer_left_ms = 20);
+    TRACE(10, 2, PRE_VOTE_STARTED, .trace.term = 2);
+    TRACE(11, 6, VOTE_REFUSED, .trace.peer = 2, .trace.refusal = RAFT_VOTE_REASON_REPAIRING,
+          .trace.is_pre = 1);
+    TRACE(12, 2, ELECTION_STARTED, .trace.term = 2);
+    TRACE(13, 4, VOTE_GRANTED, .trace.peer = 2, .trace.term = 2);
+    TRACE(13, 6, VOTE_GRANTED, .trace.peer = 2, .trace.term = 2);
+    TRACE(13, 6, VOTE_REFUSED, .trace.peer = 2,
+          .trace.refusal = RAFT_VOTE_REASON_LOG); /* It does not undo the vote. */
+    TRACE(14, 2, VOTE_RECEIVED, .trace.peer = 4, .trace.votes = 2);
+    TRACE(14, 4, VOTE_GRANTED, .trace.peer = 2, .trace.term = 2); /* a repetition */
+    TRACE(14, 2, WON, .trace.votes = 2, .trace.voters = 3);
+    TELL(14, ROLE, 2, .role.to = RAFT_ROLE_LEADER, .role.term = 2);
+    TELL(20, PROCESS, 2, .process.state = RAFT_SHM_PROCESS_BACKOFF, .process.pid = 9,
+         .process.exit_code = 1, .text = "exit 1");
     save(21);
     expect("elections/1/term elections/1/result elections/1/title elections/1/text elections/1/why",
            "2,'elected','n2 became the leader of term 2','n2 got 2 votes. A leader needs 2 of 3 "
@@ -273,14 +281,14 @@ static void a_candidacy_names_its_trigger(void **state)
 {
     (void)state;
     elect(1, 6, 1);
-    TRACE(2, 2, TRANSFER_ASKED, .b = 6);
-    TRACE(2, 2, ELECTION_STARTED, .c = 2);
+    TRACE(2, 2, TRANSFER_ASKED, .trace.peer = 6);
+    TRACE(2, 2, ELECTION_STARTED, .trace.term = 2);
     for (uint64_t late = 0; late <= 1; late++) {
         TELL(2000 * late + 10, COMMAND, 4, .data.change = RAFT_SHM_CHANGE_CAMPAIGN);
-        TRACE(2001 * late + 1009, 4, TIMEOUT, .b = 2);
-        TRACE(2001 * late + 1009, 4, ELECTION_STARTED, .c = 3 + late);
+        TRACE(2001 * late + 1009, 4, TIMEOUT, .trace.peer = 2);
+        TRACE(2001 * late + 1009, 4, ELECTION_STARTED, .trace.term = 3 + late);
     }
-    TRACE(3020, 4, WON, .b = 2); /* It acts as a leader, and its election was not seen. */
+    TRACE(3020, 4, WON, .trace.peer = 2); /* It acts as a leader, and its election was not seen. */
     save(4000);
     expect("elections/1/candidates/0/why elections/1/candidates/0/former",
            "'n6 asked it to take over','n6 was still seen as the leader of term 1.'");
@@ -297,18 +305,21 @@ static void a_candidacy_names_its_trigger(void **state)
 static void a_term_without_a_leader_has_its_title_and_reason(void **state)
 {
     (void)state;
-    TRACE(1, 2, PRE_VOTE_STARTED, .c = 1);
-    TELL(1, ROLE, 4, .c = 1);
-    TRACE(2, 4, VOTE_REFUSED, .b = 2, .c = RAFT_VOTE_REASON_TERM, .d = 1);
-    TRACE(2, 6, VOTE_REFUSED, .b = 2, .c = RAFT_VOTE_REASON_LEADER, .d = 1);
+    TRACE(1, 2, PRE_VOTE_STARTED, .trace.term = 1);
+    TELL(1, ROLE, 4, .role.term = 1);
+    TRACE(2, 4, VOTE_REFUSED, .trace.peer = 2, .trace.refusal = RAFT_VOTE_REASON_TERM,
+          .trace.is_pre = 1);
+    TRACE(2, 6, VOTE_REFUSED, .trace.peer = 2, .trace.refusal = RAFT_VOTE_REASON_LEADER,
+          .trace.is_pre = 1);
     for (raft_term term = 2; term <= 3; term++) { /* The second one has not ended. */
-        TRACE(term + 1, 2, ELECTION_STARTED, .c = term);
-        TRACE(term + 1, 4, ELECTION_STARTED, .c = term);
-        TRACE(term + 1, 6, PRE_VOTE_STARTED, .c = term);
+        TRACE(term + 1, 2, ELECTION_STARTED, .trace.term = term);
+        TRACE(term + 1, 4, ELECTION_STARTED, .trace.term = term);
+        TRACE(term + 1, 6, PRE_VOTE_STARTED, .trace.term = term);
     }
-    TRACE(5, 6, TERM_SEEN, .c = 9);
-    TRACE(5, 6, VOTE_REFUSED, .b = 4, .c = RAFT_VOTE_REASON_TERM);
-    TRACE(5, 6, VOTE_REFUSED, .b = 2, .c = RAFT_VOTE_REASON_TERM, .d = 1); /* of an old round */
+    TRACE(5, 6, TERM_SEEN, .trace.term = 9);
+    TRACE(5, 6, VOTE_REFUSED, .trace.peer = 4, .trace.refusal = RAFT_VOTE_REASON_TERM);
+    TRACE(5, 6, VOTE_REFUSED, .trace.peer = 2, .trace.refusal = RAFT_VOTE_REASON_TERM,
+          .trace.is_pre = 1); /* of an old round */
     save(9);
     expect(
         "elections/0/result elections/0/title elections/0/why",
@@ -332,12 +343,12 @@ static void a_term_without_a_leader_has_its_title_and_reason(void **state)
 static void after_a_change_of_the_members_no_quorum_is_named(void **state)
 {
     (void)state;
-    TRACE(1, 2, CONFIG_ADOPTED, .c = 0); /* the founders */
+    TRACE(1, 2, CONFIG_ADOPTED, .trace.index = 0); /* the founders */
     elect(1, 2, 1);
-    TRACE(2, 2, CONFIG_ADOPTED, .c = 5);
-    TELL(3, PROCESS, 2, .a = RAFT_SHM_PROCESS_DOWN);
-    TELL(3, PROCESS, 6, .a = RAFT_SHM_PROCESS_DOWN);
-    TRACE(4, 4, ELECTION_STARTED, .c = 2);
+    TRACE(2, 2, CONFIG_ADOPTED, .trace.index = 5);
+    TELL(3, PROCESS, 2, .process.state = RAFT_SHM_PROCESS_DOWN);
+    TELL(3, PROCESS, 6, .process.state = RAFT_SHM_PROCESS_DOWN);
+    TRACE(4, 4, ELECTION_STARTED, .trace.term = 2);
     view.voters = 2;
     save(9);
     expect("elections/0/text elections/1/text leaderless/0/reasons",
@@ -349,12 +360,12 @@ static void after_a_change_of_the_members_no_quorum_is_named(void **state)
 static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **state)
 {
     (void)state;
-    TRACE(1, 2, ELECTION_STARTED, .c = 1);
+    TRACE(1, 2, ELECTION_STARTED, .trace.term = 1);
     TELL(2, CLUSTER, 6,
          .data = {.change = RAFT_SHM_CHANGE_MEMBER,
                   .member_was = RAFT_MEMBER_LEARNER,
                   .member_now = RAFT_MEMBER_VOTER});
-    TRACE(3, 2, ELECTION_STARTED, .c = 2);
+    TRACE(3, 2, ELECTION_STARTED, .trace.term = 2);
     save(9);
     expect("elections/0/candidates/0/votes elections/1/candidates/0/votes/2/voter",
            "[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'silent'}],'n6'");
@@ -363,9 +374,9 @@ static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **sta
 static void a_promoted_learner_is_a_voter_before_the_commit(void **state)
 {
     (void)state;
-    TRACE(1, 2, CONFIG_ADOPTED, .c = 5,
-          .data.nodes = {.nodes_count = 1, .ids = {6}, .sides = {RAFT_MEMBER_VOTER}});
-    TRACE(2, 2, ELECTION_STARTED, .c = 1);
+    TRACE(1, 2, CONFIG_ADOPTED, .trace.index = 5,
+          .data.members = {.count = 1, .ids = {6}, .flags = {RAFT_MEMBER_VOTER}});
+    TRACE(2, 2, ELECTION_STARTED, .trace.term = 1);
     TELL(3, CLUSTER, 6,
          .data = {.change = RAFT_SHM_CHANGE_MEMBER,
                   .member_was = RAFT_MEMBER_LEARNER,
@@ -383,19 +394,19 @@ static void a_gap_names_its_faults_and_the_voters_that_ran(void **state)
     (void)state;
     view.nodes[view.nodes_count++] =
         (struct raft_view_node){.id = 8, .member = RAFT_MEMBER_LEARNER, .has_record = true};
-    TELL(0, PROCESS, 8, .a = RAFT_SHM_PROCESS_UP);
-    TELL(0, ROLE, 2, .b = RAFT_ROLE_LEADER, .c = 1);
-    TELL(100, FAULT, 0, .a = 9, .b = 1,
+    TELL(0, PROCESS, 8, .process.state = RAFT_SHM_PROCESS_UP);
+    TELL(0, ROLE, 2, .role.to = RAFT_ROLE_LEADER, .role.term = 1);
+    TELL(100, FAULT, 0, .fault.id = 9, .fault.is_made = 1,
          .data = {.change = RAFT_SHM_CHANGE_MADE, .kind = "cut", .nodes = apart});
     TELL(100, CLUSTER, 2, .data.change = RAFT_SHM_CHANGE_STALE);
     TELL(400, CLUSTER, 2, .data.change = RAFT_SHM_CHANGE_FOLLOWED);
-    TELL(400, FAULT, 0, .a = 9);
+    TELL(400, FAULT, 0, .fault.id = 9);
     for (uint64_t id = 1; id <= 4; id++) {
-        TELL(400, FAULT, 0, .a = id, .b = 1,
+        TELL(400, FAULT, 0, .fault.id = id, .fault.is_made = 1,
              .data = {.change = RAFT_SHM_CHANGE_MADE, .kind = "cut", .detail = "x", .nodes = two});
     }
-    TELL(500, PROCESS, 2, .a = RAFT_SHM_PROCESS_DOWN);
-    TELL(660, PROCESS, 4, .a = RAFT_SHM_PROCESS_PAUSED); /* for a fifth of the gap */
+    TELL(500, PROCESS, 2, .process.state = RAFT_SHM_PROCESS_DOWN);
+    TELL(660, PROCESS, 4, .process.state = RAFT_SHM_PROCESS_PAUSED); /* for a fifth of the gap */
     save(700);
     expect("leaderless/0/reasons",
            "['n2 had led term 1. Why that ended: no majority was seen to follow it.','No node "
@@ -410,9 +421,9 @@ static void a_short_gap_of_watched_nodes_is_not_listed(void **state)
 {
     (void)state;
     view.cluster.lacks = RAFT_CAN_CONTROL;
-    TELL(499, ROLE, 2, .b = RAFT_ROLE_LEADER, .c = 1);
-    TELL(600, ROLE, 2, .c = 2);
-    TELL(700, CLUSTER, 2, .a = 1, .data.change = RAFT_SHM_CHANGE_VOTERS);
+    TELL(499, ROLE, 2, .role.to = RAFT_ROLE_LEADER, .role.term = 1);
+    TELL(600, ROLE, 2, .role.term = 2);
+    TELL(700, CLUSTER, 2, .voters.has_others = 1, .data.change = RAFT_SHM_CHANGE_VOTERS);
     save(1100);
     expect("watched other_voters shortest_gap_ms leaderless",
            "true,true,500.0,[{'begin_ms':600.0,'end_ms':1100.0,'reasons':['n2 had led term "

@@ -186,16 +186,13 @@ static void an_event_has_both_times_and_its_numbers(void **state)
                                    .time = 2500000,
                                    .type = RAFT_SHM_EVENT_COMMAND,
                                    .node = 2,
-                                   .a = 6,
-                                   .b = 7,
-                                   .c = 8,
-                                   .d = 9};
+                                   .numbers = {6, 7, 8, 9}};
     (void)state;
     output_json(status_json_event(&event));
     expect_output("'seq':5,'time':'2026-01-02T12:04:31.118Z','cluster_time_ms':2500,"
                   "'type':'command','node':'n2',");
     expect_output("'numbers':[6,7,8,9]");
-    event.d = RAFT_UNREAD;
+    event.numbers[3] = RAFT_UNREAD;
     output_json(status_json_event(&event));
     expect_output("'numbers':[6,7,8,null]");
 }

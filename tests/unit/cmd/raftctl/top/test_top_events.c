@@ -43,7 +43,7 @@ static void test_flood(void **state)
     for (int i = 0; i < 3 * TOP_EVENTS_KEPT; i++) {
         tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
                                          .node = 2,
-                                         .a = RAFT_SUBSTATE_COMMITTED},
+                                         .substate.state = RAFT_SUBSTATE_COMMITTED},
                  1, "committed");
     }
     assert_int_equal(count_shown(""), 1);
@@ -57,9 +57,10 @@ static void test_flood(void **state)
 
 static void time_out(raft_id id)
 {
-    tf_event(
-        (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE, .node = id, .a = RAFT_TRACE_TIMEOUT},
-        1, "election timeout");
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = id,
+                                     .trace.code = RAFT_TRACE_TIMEOUT},
+             1, "election timeout");
 }
 
 /* Repeated timeouts of a cut-off candidate are shown once. */
@@ -74,8 +75,8 @@ static void test_repeated_timeouts(void **state)
     assert_int_equal(count_shown(""), 2);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
                                      .node = 1,
-                                     .a = RAFT_ROLE_CANDIDATE,
-                                     .b = RAFT_ROLE_FOLLOWER},
+                                     .role.from = RAFT_ROLE_CANDIDATE,
+                                     .role.to = RAFT_ROLE_FOLLOWER},
              1, "candidate -> follower");
     time_out(1);
     time_out(2);
@@ -87,7 +88,7 @@ static void step_down(raft_id id)
 {
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
                                      .node = id,
-                                     .a = RAFT_TRACE_STEPPED_DOWN},
+                                     .trace.code = RAFT_TRACE_STEPPED_DOWN},
              1, "stepped down: no quorum heard");
 }
 
@@ -100,8 +101,8 @@ static void test_step_down(void **state)
     assert_int_equal(count_shown(""), 0);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
                                      .node = 2,
-                                     .a = RAFT_ROLE_CANDIDATE,
-                                     .b = RAFT_ROLE_LEADER},
+                                     .role.from = RAFT_ROLE_CANDIDATE,
+                                     .role.to = RAFT_ROLE_LEADER},
              1, "candidate -> leader");
     step_down(1);
     step_down(2);
@@ -172,7 +173,7 @@ static void test_each_kind_is_notable_or_routine_and_has_its_colour(void **state
         memset(&tf_model.log, 0, sizeof tf_model.log);
         top_eventlog_add(&tf_model.log,
                          &(struct raft_shm_event){
-                             .type = rows[i].type, .node = 2, .a = rows[i].a, .b = rows[i].b});
+                             .type = rows[i].type, .node = 2, .numbers = {rows[i].a, rows[i].b}});
         (void)top_eventlog_list(&tf_model.log, "", &shown, 1);
         assert_int_equal(shown != NULL ? shown->style : ROUTINE, rows[i].style);
     }
@@ -183,14 +184,15 @@ static void test_timeout_after_a_restart_is_shown(void **state)
     (void)state;
     tf_begin(3);
     time_out(1);
-    tf_event(
-        (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE, .node = 1, .b = RAFT_ROLE_CANDIDATE},
-        1, "");
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                     .node = 1,
+                                     .role.to = RAFT_ROLE_CANDIDATE},
+             1, "");
     time_out(1);
     assert_int_equal(count_shown(""), 1);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                      .node = 1,
-                                     .a = RAFT_SHM_PROCESS_STARTING},
+                                     .process.state = RAFT_SHM_PROCESS_STARTING},
              1, "");
     time_out(1);
     time_out(2);

@@ -190,18 +190,22 @@ static void test_undo(void **state)
     tf_update();
     expect_nothing('u');
     assert_int_equal(tf_model.prompt.state, TOP_RUN_FAILED);
-    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .a = 7, .b = 1}, 9, "cut");
+    tf_event(
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .fault.id = 7, .fault.is_made = 1}, 9,
+        "cut");
     tf_cut(1, 2, 7);
     expect_run('u', "heal f7");
     tf_kill(5);
     expect_run('u', "start n5");
-    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .a = 8, .b = 1}, 3, "cut");
+    tf_event(
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .fault.id = 8, .fault.is_made = 1}, 3,
+        "cut");
     tf_cut(1, 3, 8);
     expect_run('u', "heal f8");
     tf_node(2)->process = RAFT_SHM_PROCESS_PAUSED;
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                      .node = 2,
-                                     .a = RAFT_SHM_PROCESS_PAUSED},
+                                     .process.state = RAFT_SHM_PROCESS_PAUSED},
              1, "paused");
     expect_run('u', "resume n2");
     tf_begin(3);

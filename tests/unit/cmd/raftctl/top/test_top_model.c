@@ -19,8 +19,11 @@ static const char *read_lane(raft_id id, uint32_t count)
 
 static void role_event(raft_id id, uint64_t from, uint64_t to, uint64_t ms)
 {
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .a = from, .b = to, .real = TF_NOW + ms * 1000000};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
+                                   .node = id,
+                                   .role.from = from,
+                                   .role.to = to,
+                                   .real = TF_NOW + ms * 1000000};
     top_model_event(&tf_model, &event);
 }
 
@@ -28,16 +31,18 @@ static void substate_event(raft_id id, uint64_t substate, uint64_t role, uint64_
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_SUBSTATE,
                                    .node = id,
-                                   .a = substate,
-                                   .b = role,
+                                   .substate.state = substate,
+                                   .substate.role = role,
                                    .real = TF_NOW + ms * 1000000};
     top_model_event(&tf_model, &event);
 }
 
 static void process_event(raft_id id, uint64_t process, uint64_t ms)
 {
-    struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = process, .real = TF_NOW + ms * 1000000};
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
+                                   .node = id,
+                                   .process.state = process,
+                                   .real = TF_NOW + ms * 1000000};
     top_model_event(&tf_model, &event);
 }
 
@@ -120,7 +125,7 @@ static void test_role_of_a_start_is_not_assumed(void **state)
     struct raft_shm_event start = {.type = RAFT_SHM_EVENT_PROCESS,
                                    .node = 1,
                                    .real = TF_NOW + TF_SECOND,
-                                   .a = RAFT_SHM_PROCESS_STARTING};
+                                   .process.state = RAFT_SHM_PROCESS_STARTING};
     for (int is_program = 0; is_program < 2; is_program++) {
         tf_begin(3);
         top_model_forget(&tf_model);
@@ -138,7 +143,7 @@ static void test_freeze_ends_with_its_cluster(void **state)
 {
     (void)state;
     const struct raft_shm_event freeze = {
-        .seq = 900, .type = RAFT_SHM_EVENT_FREEZE, .real = TF_NOW, .a = 1};
+        .seq = 900, .type = RAFT_SHM_EVENT_FREEZE, .real = TF_NOW, .freeze.state = RAFT_SHM_FROZEN};
     const struct raft_shm_event start = {
         .seq = 1, .type = RAFT_SHM_EVENT_PROCESS, .real = TF_NOW + TF_SECOND, .node = 1};
     for (int is_seen = 0; is_seen < 2; is_seen++) {

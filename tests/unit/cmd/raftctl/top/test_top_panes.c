@@ -397,9 +397,16 @@ static void the_substate_of_a_busy_node_stands_still(void **state)
 static void a_kill_shows_as_a_time_and_a_dip(void **state)
 {
     static const struct raft_shm_event events[] = {
-        {.type = RAFT_SHM_EVENT_ROLE, .node = 2, .b = RAFT_ROLE_LEADER, .c = 8},
-        {.type = RAFT_SHM_EVENT_PROCESS, .node = 2, .a = RAFT_SHM_PROCESS_DOWN, .time = 1000},
-        {.type = RAFT_SHM_EVENT_ROLE, .node = 3, .b = RAFT_ROLE_LEADER, .c = 9, .time = 613000}};
+        {.type = RAFT_SHM_EVENT_ROLE, .node = 2, .role.to = RAFT_ROLE_LEADER, .role.term = 8},
+        {.type = RAFT_SHM_EVENT_PROCESS,
+         .node = 2,
+         .process.state = RAFT_SHM_PROCESS_DOWN,
+         .time = 1000},
+        {.type = RAFT_SHM_EVENT_ROLE,
+         .node = 3,
+         .role.to = RAFT_ROLE_LEADER,
+         .role.term = 9,
+         .time = 613000}};
     static const uint64_t commits[] = {1, 81, 161, 161, 201, 281, 290};
     (void)state;
     for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {

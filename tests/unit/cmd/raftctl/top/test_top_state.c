@@ -213,9 +213,10 @@ static void expect_heal(uint64_t id, enum raft_shm_change change, const char *sc
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND}, 0, line);
     struct top_outcome end = {line, true, .result = {.seq = tf_seq, .has_seq = true}};
     if (change != 0) {
-        tf_event(
-            (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .a = id, .data.change = change},
-            0, "");
+        tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT,
+                                         .fault.id = id,
+                                         .data.change = change},
+                 0, "");
     }
     memset(&session, 0, sizeof session);
     top_session_add(&session, &end, &tf_model);
@@ -371,8 +372,8 @@ static void test_freezes_are_left_out_of_the_timeline(void **state)
         top_model_event(&tf_model,
                         &(struct raft_shm_event){.seq = ++tf_seq,
                                                  .type = RAFT_SHM_EVENT_FREEZE,
-                                                 .a = events[i].a,
-                                                 .b = events[i].b,
+                                                 .freeze.state = events[i].a,
+                                                 .freeze.slots = events[i].b,
                                                  .real = TF_NOW + events[i].second * TF_SECOND});
     }
     top_model_tick(&tf_model, TF_NOW + 20 * TF_SECOND);

@@ -94,7 +94,7 @@ static void test_red_is_for_trouble(void **state)
     tf_begin(5);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                      .node = 1,
-                                     .a = RAFT_SHM_PROCESS_STARTING},
+                                     .process.state = RAFT_SHM_PROCESS_STARTING},
              22, "starting");
     tf_history();
     assert_int_equal(count_red(), 0);

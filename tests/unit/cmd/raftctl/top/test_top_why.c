@@ -68,10 +68,10 @@ static void ask(raft_id candidate, bool is_pre, raft_id first, raft_id last)
         tf_node(candidate)->node.votes_granted |= UINT64_C(1) << (id - 1);
         tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
                                          .node = candidate,
-                                         .a = RAFT_TRACE_VOTE_RECEIVED,
-                                         .b = id,
-                                         .c = 8,
-                                         .d = is_pre ? 1 : 0},
+                                         .trace.code = RAFT_TRACE_VOTE_RECEIVED,
+                                         .trace.peer = id,
+                                         .trace.votes = 8,
+                                         .trace.is_pre = is_pre ? 1 : 0},
                  15, "vote");
     }
     tf_model.view.term = is_pre ? 7 : 8;
@@ -238,10 +238,12 @@ static void test_election(void **state)
 
 static void answer(raft_id voter, enum raft_trace_code code, raft_id candidate, uint64_t number)
 {
-    tf_event(
-        (struct raft_shm_event){
-            .type = RAFT_SHM_EVENT_TRACE, .node = voter, .a = code, .b = candidate, .c = number},
-        15, "vote");
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = voter,
+                                     .trace.code = code,
+                                     .trace.peer = candidate,
+                                     .trace.first = number},
+             15, "vote");
 }
 
 /* An answer counts when it has reached the candidate. */

@@ -149,10 +149,12 @@ static inline void tf_event(struct raft_shm_event event, uint64_t seconds_ago, c
 static inline void tf_trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t number)
 {
     const char *text = code == RAFT_TRACE_WON ? "election won" : "vote";
-    tf_event(
-        (struct raft_shm_event){
-            .type = RAFT_SHM_EVENT_TRACE, .node = id, .a = code, .b = peer, .c = number},
-        15, text);
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = id,
+                                     .trace.code = code,
+                                     .trace.peer = peer,
+                                     .trace.first = number},
+             15, text);
 }
 
 /* All nodes but the last one vote for the leader in term 7. */
@@ -177,26 +179,26 @@ static inline void tf_history(void)
     for (raft_id id = 1; id <= tf_model.view.nodes_count; id++) {
         tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                          .node = id,
-                                         .a = RAFT_SHM_PROCESS_UP,
-                                         .b = 4120 + id},
+                                         .process.state = RAFT_SHM_PROCESS_UP,
+                                         .process.pid = 4120 + id},
                  20, "up");
     }
     raft_id leader = tf_model.view.leader;
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
                                      .node = leader,
-                                     .a = RAFT_TRACE_TIMEOUT},
+                                     .trace.code = RAFT_TRACE_TIMEOUT},
              15, "election timeout: no leader heard for 731 ms");
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
                                      .node = leader,
-                                     .a = RAFT_SUBSTATE_PRE_VOTE,
-                                     .b = RAFT_ROLE_CANDIDATE},
+                                     .substate.state = RAFT_SUBSTATE_PRE_VOTE,
+                                     .substate.role = RAFT_ROLE_CANDIDATE},
              15, "pre_vote");
     tf_votes(leader);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
                                      .node = leader,
-                                     .a = RAFT_ROLE_CANDIDATE,
-                                     .b = RAFT_ROLE_LEADER,
-                                     .c = 7},
+                                     .role.from = RAFT_ROLE_CANDIDATE,
+                                     .role.to = RAFT_ROLE_LEADER,
+                                     .role.term = 7},
              15, "candidate -> leader, term 7");
     for (uint64_t i = 0; i < 24; i++) {
         uint64_t ms = TF_NOW / 1000000 - 12000 + i * 500;
@@ -296,10 +298,11 @@ static inline void tf_kill(raft_id id)
     node->service.ended = TF_NOW - 5 * TF_SECOND;
     tf_model.view.up--;
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND}, 5, "kill n5");
-    tf_event(
-        (struct raft_shm_event){
-            .type = RAFT_SHM_EVENT_PROCESS, .node = id, .a = RAFT_SHM_PROCESS_DOWN, .d = 9},
-        5, "exited, signal 9, up 3m12");
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                     .node = id,
+                                     .process.state = RAFT_SHM_PROCESS_DOWN,
+                                     .process.exit_signal = 9},
+             5, "exited, signal 9, up 3m12");
 }
 
 /* The node has heard no leader for 9 seconds, and no majority would vote for it. */
@@ -317,8 +320,8 @@ static inline void tf_lose_leader(raft_id id)
     node->overdue = true;
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
                                      .node = id,
-                                     .a = RAFT_SUBSTATE_PRE_VOTE,
-                                     .b = RAFT_ROLE_CANDIDATE},
+                                     .substate.state = RAFT_SUBSTATE_PRE_VOTE,
+                                     .substate.role = RAFT_ROLE_CANDIDATE},
              8, "pre_vote (candidate, term 7)");
 }
 
@@ -331,7 +334,7 @@ static inline void tf_trouble(void)
     tf_lose_leader(4);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
                                      .node = 4,
-                                     .a = RAFT_TRACE_VOTE_DENIED},
+                                     .trace.code = RAFT_TRACE_VOTE_DENIED},
              8, "pre-vote denied by n1");
     tf_kill(5);
     tf_node(5)->lag = 559;
@@ -339,7 +342,7 @@ static inline void tf_trouble(void)
     tf_node(1)->process = RAFT_SHM_PROCESS_PAUSED;
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
                                      .node = 1,
-                                     .a = RAFT_SHM_PROCESS_PAUSED},
+                                     .process.state = RAFT_SHM_PROCESS_PAUSED},
              3, "paused");
 }
 
