@@ -21,7 +21,7 @@
 #include "base/span.h"
 #include "raft/types.h"
 
-enum { RAFT_APP_VERSION = 5, RAFT_APP_RESULT_BYTES_MAX = 1028 << 10 };
+enum { RAFT_APP_VERSION = 6, RAFT_APP_RESULT_BYTES_MAX = 1028 << 10 };
 
 struct raft_app;
 
@@ -31,8 +31,8 @@ struct raft_app_sink {
 };
 
 struct raft_app_ops {
-    uint32_t version; /* RAFT_APP_VERSION. 4 lacks applied, recall and stored; 3 also lacks freeze
-                         and load */
+    uint32_t version; /* RAFT_APP_VERSION. 5 lacks state_bytes; 4 also lacks applied, recall and
+                         stored; 3 also lacks freeze and load */
     /* Applies a command. Writes at most RAFT_APP_RESULT_BYTES_MAX to result and returns its length.
      */
     size_t (*apply)(struct raft_app *app, raft_index index, struct raft_span command, void *result);
@@ -68,7 +68,7 @@ struct raft_app_ops {
      * last piece, and restore() with the same image takes little time. A call with an empty image
      * drops what was loaded. */
     bool (*load)(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max);
-    /* The last three are for an app that keeps its state on disk; all of them, or none. The index
+    /* The next three are for an app that keeps its state on disk; all of them, or none. The index
      * that applied() returns must be written together with the state, as one atomic step. The app
      * chooses when it writes: after a restart the node applies the later commands again. An entry
      * is on the node's own disk before it is applied. */
@@ -83,6 +83,10 @@ struct raft_app_ops {
     /* A snapshot up to this entry is stored, and the state contains all entries up to it. From now
      * on applied() returns at least this index, also if the last of them were no commands. */
     void (*stored)(struct raft_app *app, raft_index index);
+
+    /* Returns about how many bytes a snapshot of the present state has. It must be as fast as
+     * digest(). If the state has shrunk, the node soon replaces its large snapshot. May be NULL. */
+    uint64_t (*state_bytes)(const struct raft_app *app);
 };
 
 struct raft_app {
@@ -100,6 +104,10 @@ bool raft_app_load(struct raft_app *app, struct raft_span image, uint64_t *curso
 
 /* Calls applied(), or returns false without it. Call recall() and stored() only after true. */
 bool raft_app_applied(struct raft_app *app, raft_index *index);
+
+/* Calls state_bytes(), or returns RAFT_APP_BYTES_UNKNOWN without it. */
+uint64_t raft_app_state_bytes(const struct raft_app *app);
+#define RAFT_APP_BYTES_UNKNOWN UINT64_MAX
 
 /* Frees the app and sets *app to NULL. NULL is fine. */
 void raft_app_destroy(struct raft_app **app);

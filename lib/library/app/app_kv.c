@@ -87,6 +87,12 @@ static uint64_t digest(const void *state)
 
 /* -- snapshots ----------------------------------------------------------------------------------*/
 
+static uint64_t measure(const void *state)
+{
+    const struct raft_kv_map *map = state;
+    return map->bytes + map->count * LENGTHS_BYTES;
+}
+
 static uint64_t freeze(void *state)
 {
     struct raft_kv_map *map = state;
@@ -164,6 +170,7 @@ struct raft_app *raft_app_kv_create(void)
                                                   .digest = digest,
                                                   .freeze = freeze,
                                                   .is_whole = has_all_pairs,
+                                                  .measure = measure,
                                                   .write = write_pairs,
                                                   .read = read_pair,
                                                   .shrink = shrink};

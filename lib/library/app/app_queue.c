@@ -100,6 +100,12 @@ static uint64_t digest(const void *state)
 
 /* -- snapshots ----------------------------------------------------------------------------------*/
 
+static uint64_t measure(const void *state)
+{
+    const struct raft_queue_topics *topics = &((const struct queue *)state)->topics;
+    return topics->bytes + topics->count * TOPIC_HEAD_BYTES + topics->messages * MESSAGE_HEAD_BYTES;
+}
+
 static void finish_topic(struct queue *queue)
 {
     raft_fifo_thaw(&queue->topics.all[queue->next_topic++]->messages);
@@ -199,6 +205,7 @@ struct raft_app *raft_app_queue_create(void)
                                                   .digest = digest,
                                                   .freeze = begin_snapshot,
                                                   .is_whole = is_whole,
+                                                  .measure = measure,
                                                   .write = write_topics,
                                                   .read = read_record,
                                                   .shrink = shrink};

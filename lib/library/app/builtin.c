@@ -75,6 +75,12 @@ static uint64_t digest(const struct raft_app *app)
     return raft_hash_word(hash, state->progress.last_index);
 }
 
+static uint64_t measure(const struct raft_app *app)
+{
+    const struct builtin *self = (const struct builtin *)app;
+    return self->kind->measure != NULL ? self->kind->measure(self->state->content) : 0;
+}
+
 /* A snapshot without records is written at once, so it needs no freeze. */
 static bool freeze(struct raft_app *app)
 {
@@ -215,4 +221,5 @@ static const struct raft_app_ops ops = {
     .destroy = destroy,
     .freeze = freeze,
     .load = load,
+    .state_bytes = measure,
 };

@@ -103,6 +103,7 @@ void raft_kv_map_put(struct raft_kv_map *map, struct raft_span key, struct raft_
     pair->next = *bucket;
     *bucket = pair;
     map->count++;
+    map->bytes += key.bytes + value.bytes;
     map->sum += pair->pair_hash;
 }
 
@@ -233,6 +234,7 @@ static bool remove_pair(struct raft_kv_map *map, struct raft_kv_pair **link)
         return false;
     }
     map->count--;
+    map->bytes -= pair->key_bytes + pair->value_bytes;
     map->sum -= pair->pair_hash;
     if (!pair->is_new && is_unvisited(map, pair->hash)) {
         pair->is_gone = true;

@@ -30,6 +30,7 @@ struct raft_kv_map {
     struct raft_kv_pair **parts[RAFT_KV_PARTS]; /* buckets; each part doubles their number */
     size_t buckets_count;
     size_t count;     /* pairs */
+    uint64_t bytes;   /* of their keys and values */
     uint64_t sum;     /* of the pairs' hashes */
     bool is_frozen;   /* until the last slot was visited */
     uint64_t visited; /* frozen: the next slot to visit */

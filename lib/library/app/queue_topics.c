@@ -62,6 +62,7 @@ void raft_queue_topics_add(struct raft_queue_topics *topics, struct raft_span na
     memcpy(topic->name, name.data, name.bytes);
     raft_kv_map_put(&topics->names, name, (struct raft_span){&topic, sizeof(void *)});
     topics->all[topics->count++] = topic;
+    topics->bytes += name.bytes;
     update_share(topics, topic);
 }
 
@@ -69,6 +70,8 @@ void raft_queue_topics_put(struct raft_queue_topics *topics, struct raft_queue_t
                            struct raft_span message)
 {
     raft_fifo_put(&topic->messages, message);
+    topics->messages++;
+    topics->bytes += message.bytes;
     topic->sum += hash_message(topic->messages.taken + topic->messages.count, message);
     update_share(topics, topic);
 }
@@ -84,6 +87,8 @@ bool raft_queue_topics_take(struct raft_queue_topics *topics, struct raft_queue_
     *bytes = oldest.bytes;
     topic->sum -= hash_message(topic->messages.taken + 1, oldest);
     raft_fifo_drop(&topic->messages);
+    topics->messages--;
+    topics->bytes -= oldest.bytes;
     update_share(topics, topic);
     return true;
 }

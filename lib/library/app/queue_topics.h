@@ -28,6 +28,8 @@ struct raft_queue_topics {
     size_t room;              /* capacity of `all` */
     struct raft_kv_map names; /* name -> pointer to the topic; all zeros without a topic */
     uint64_t sum;             /* of the topics' hashes */
+    uint64_t messages;        /* in all topics */
+    uint64_t bytes;           /* of all names and messages */
 };
 
 /* Frees about so many bytes of topics and messages. False: all is freed. */

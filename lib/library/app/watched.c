@@ -134,6 +134,11 @@ static void report_stored(struct raft_app *app, raft_index index)
     end_call(self, begin, "app.stored");
 }
 
+static uint64_t measure_state(const struct raft_app *app)
+{
+    return raft_app_state_bytes(((const struct raft_watched_app *)app)->inner);
+}
+
 static void destroy_app(struct raft_app *app)
 {
     (void)app; /* The inner app is only borrowed. */
@@ -154,6 +159,7 @@ static const struct raft_app_ops watched_ops = {
     .applied = find_applied,
     .recall = recall_result,
     .stored = report_stored,
+    .state_bytes = measure_state,
 };
 
 struct raft_watched_app raft_watched_app(struct raft_app *inner, const struct raft_app_watch *watch,

@@ -109,6 +109,10 @@ struct raft_node_options {
     bool has_launcher;         /* no other node founds a cluster by itself */
     bool founds_late;          /* no founding until all members have folder ids (folders.h) */
     bool defers_folder;        /* the log gets `folder` only when a founded cluster is heard */
+    /* Asked after each applied entry and each read. True: the host has other work, and the rest
+     * waits for raft_node_work(). NULL = only the bytes of the entries limit a slice. */
+    bool (*must_yield)(void *context);
+    void *must_yield_context;
 };
 
 /* Where a member is reached. A host is a numeric address or a name; port 0 = not known. */
