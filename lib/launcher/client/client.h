@@ -30,6 +30,12 @@
 
 struct raft_client;
 
+/* A node that leads a term. */
+struct raft_client_leader {
+    raft_id id; /* 0 = none */
+    raft_term term;
+};
+
 struct raft_client_options {
     uint64_t cluster;
     const struct raft_endpoint *endpoints;
@@ -45,6 +51,9 @@ struct raft_client_options {
     /* With is_once, a write skips the nodes for which this is true. The port of a dead node may
      * stay open, and its silence would leave the outcome unknown. NULL = skip none. */
     bool (*is_down)(const void *context, raft_id id);
+    /* Tells who leads, without asking a node. It is called every few milliseconds while a call
+     * waits, and a new leader is tried at once. NULL = only replies name the leader. */
+    struct raft_client_leader (*find_leader)(const void *context);
     const void *context;
 };
 

@@ -39,13 +39,14 @@ struct raft_trigger {
         RAFT_TRIGGER_UNSEEN,
         RAFT_TRIGGER_COMMAND,
         RAFT_TRIGGER_TIMEOUT,
-        RAFT_TRIGGER_TRANSFER
+        RAFT_TRIGGER_TRANSFER,
+        RAFT_TRIGGER_PORT_CLOSED
     } kind;
     uint64_t silence_ms; /* since it had heard a leader; 0 = it never had */
     raft_id next; /* the node whose timeout would have ended next; 0 = unknown, or this was not the
                      first timeout without a leader */
     uint64_t next_ms; /* the time that `next` had left */
-    raft_id leader;   /* TRANSFER: the leader that handed over */
+    raft_id leader;   /* the leader that handed over, or whose port was closed */
 };
 
 /* Why a candidacy or the time of a leader ended. */

@@ -60,7 +60,8 @@ enum raft_fact_cause {
     RAFT_FACT_TIMER,
     RAFT_FACT_COMMAND,
     RAFT_FACT_TRANSFER,
-    RAFT_FACT_PRE_VOTES
+    RAFT_FACT_PRE_VOTES,
+    RAFT_FACT_PORT_CLOSED
 };
 
 /* A timeout within this time after the command `campaign` counts as caused by the command. */

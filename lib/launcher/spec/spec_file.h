@@ -46,6 +46,7 @@ enum raft_spec_given {
     RAFT_SPEC_GIVEN_RECIPE = 1 << 18,
     RAFT_SPEC_GIVEN_COPIES = 1 << 19,
     RAFT_SPEC_GIVEN_DISK_FAULTS = 1 << 20,
+    RAFT_SPEC_GIVEN_FAST_FAILOVER = 1 << 21,
 };
 
 enum { RAFT_SPEC_NOTICES_BYTES = 2048 };

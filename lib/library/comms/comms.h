@@ -213,6 +213,7 @@ struct raft_comms_udp_options {
     int socket;         /* an inherited one, bound to self's endpoint; 0 = none */
     const uint8_t *key; /* RAFT_KEY_BYTES; datagrams without it are dropped. NULL = no key */
     const struct raft_keys *keys; /* the same for several keys, in place of `key`; NULL = none */
+    bool gives_hints;             /* the receiver also gets packets of the kind RAFT_PACKET_HINT */
 };
 
 /* Opens a socket. On error, message says why. */

@@ -171,6 +171,9 @@ uint32_t raft_gate_describe(const struct raft_packet *packet, bool is_outgoing, 
                        (ull)packet->chunk.index, (ull)packet->chunk.offset,
                        packet->chunk.data.bytes);
         break;
+    case RAFT_PACKET_HINT:
+        name = "hint";
+        break;
     case RAFT_PACKET_STATE:
         name = "state";
         (void)snprintf(content, sizeof content, "digest %016llx after entry %llu",

@@ -32,6 +32,7 @@ static struct raft_span *find_payload(struct raft_packet *packet)
     case RAFT_PACKET_MESSAGE:
     case RAFT_PACKET_FETCH:
     case RAFT_PACKET_STATE:
+    case RAFT_PACKET_HINT:
         break;
     }
     return NULL;

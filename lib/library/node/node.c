@@ -138,6 +138,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
     case RAFT_PACKET_REPLY:
         raft_node_forward_reply(node, packet);
         break;
+    case RAFT_PACKET_HINT:
     case RAFT_PACKET_LINE:
         break;
     }

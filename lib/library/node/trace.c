@@ -56,6 +56,8 @@ static const char *const endings[] = {
     [RAFT_TRACE_DISK_HANGS] = ": no write finished for $a ms -> another node should lead",
     [RAFT_TRACE_REPLACED] = ": $n -> it votes again when it has caught up",
     [RAFT_TRACE_SNAPSHOT_DAMAGED] = " -> a snapshot after entry $a will replace it",
+    [RAFT_TRACE_PORT_CLOSED] = ": the port of $n is closed",
+    [RAFT_TRACE_EARLY_ELECTION] = ": the port of leader $n is closed",
 };
 
 static void expand_template(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,

@@ -116,7 +116,9 @@ enum raft_effect_type {
     X(SNAPSHOT_ABANDONED, "snapshot abandoned") /* a: its index, b: its bytes so far */            \
     X(DISK_HANGS, "the disk does not answer")   /* a: ms since a write was finished */             \
     X(REPLACED, "a voter has another data folder")        /* peer */                               \
-    X(SNAPSHOT_DAMAGED, "the stored snapshot is damaged") /* a: its index */
+    X(SNAPSHOT_DAMAGED, "the stored snapshot is damaged") /* a: its index */                       \
+    X(PORT_CLOSED, "leader seems down")                   /* peer: leader */                       \
+    X(EARLY_ELECTION, "early election")                   /* peer: former leader */
 
 enum raft_trace_code {
 #define X(name, text) RAFT_TRACE_##name,

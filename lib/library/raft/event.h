@@ -132,7 +132,7 @@ struct raft_event {
             raft_index last; /* last entry that was sent; prev_index if none was */
             uint32_t bytes;  /* payload that was sent */
         } sent;
-        struct {
+        struct { /* its port is closed. This is only a hint, and may be false */
             raft_id peer;
         } unreachable;
         struct { /* a snapshot of our own state is stored */

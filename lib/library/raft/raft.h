@@ -65,6 +65,7 @@ struct raft_options {
     bool forgetful;                /* has no effect: a leader always sends lost entries again */
     bool lease_reads;              /* thesis 6.4.1: needs check_quorum and the clock contract */
     uint32_t clock_drift_permille; /* lease_reads: see the clock contract; below 1000 */
+    bool fast_failover; /* a follower whose leader is unreachable campaigns early; needs pre_vote */
 };
 
 enum raft_progress_state { RAFT_PROGRESS_PROBE, RAFT_PROGRESS_REPLICATE, RAFT_PROGRESS_SNAPSHOT };

@@ -266,6 +266,7 @@ static bool is_possible(const struct raft_packet *packet)
     case RAFT_PACKET_REPLY:
     case RAFT_PACKET_LINE:
     case RAFT_PACKET_STATE:
+    case RAFT_PACKET_HINT:
         return true;
     }
     return false;

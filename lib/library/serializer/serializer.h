@@ -29,7 +29,14 @@ enum raft_packet_kind {
     RAFT_PACKET_FETCH = 66, /* node to node: requests a part of a snapshot */
     RAFT_PACKET_CHUNK = 67, /* node to node: that part */
     RAFT_PACKET_LINE = 68,  /* node to node: a message of a user's own program */
-    RAFT_PACKET_STATE = 69  /* node to node: struct raft_state */
+    RAFT_PACKET_STATE = 69, /* node to node: struct raft_state */
+    RAFT_PACKET_HINT = 70   /* from comms to its own node; it is never sent or encoded */
+};
+
+/* What the operating system reports about the node packet->from. */
+enum raft_hint {
+    RAFT_HINT_REFUSED,     /* its port has refused a datagram or a connection */
+    RAFT_HINT_DISCONNECTED /* a connection to it has ended */
 };
 
 /* The largest part of an image (the bytes of a snapshot) in one chunk. */
@@ -168,6 +175,7 @@ struct raft_packet {
         struct raft_chunk chunk;
         struct raft_line line;
         struct raft_state state;
+        enum raft_hint hint;
     };
     struct raft_stamp stamp; /* of a message or a state */
 };

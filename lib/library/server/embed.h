@@ -69,6 +69,7 @@ struct raft_server_config {
     bool forward; /* a follower forwards commands to the leader, and returns the results */
     enum raft_founding founding; /* when empty nodes begin a new cluster; 0 = by a majority */
     enum raft_copies copies;     /* when the data counts as a restored copy; 0 = detect it */
+    bool fast_failover; /* elect at once when the leader's port is closed; needs pre_vote */
 };
 
 /* The defaults suit a cluster in a local network: LMDB, UDP, msgpack, elections after 500 ms,

@@ -83,6 +83,10 @@ struct raft_sim_options {
     void *app_context;
     bool forwards; /* as in raft_node_options */
     enum raft_sim_founding founding;
+    bool fast_failover;   /* needs pre_vote; the port of a crashed node refuses packets */
+    bool has_connections; /* with fast_failover: a crash ends connections, as with TCP */
+    uint32_t
+        false_hint_permille; /* with fast_failover: packets that a running node's port refuses */
 };
 
 /* T 100 ms, heartbeats each 10 ms, pre-vote and check-quorum on, 1 ms network and disk. */

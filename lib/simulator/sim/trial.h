@@ -39,6 +39,7 @@ struct raft_sim_trial {
     uint32_t topics;                         /* mask of the trace topics that `line` gets */
     void (*line)(void *context, const char *text);
     void *line_context;
+    bool fast_failover; /* the nodes of every world have this option */
 };
 
 struct raft_sim_result {
