@@ -67,8 +67,10 @@ if(CMOCKA_FOUND)
         raft_test(${folder}/${name} "${labels}" ${name})
     endforeach()
     # These test the code of three programs that is not in raft_all.
-    target_sources(test_raftnode PRIVATE $<TARGET_OBJECTS:raftnode_parts>)
-    target_include_directories(test_raftnode BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/cmd/raftnode)
+    foreach(name test_raftnode test_abbreviations)
+        target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts>)
+        target_include_directories(${name} BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/cmd/raftnode)
+    endforeach()
     foreach(name test_raftadapter test_raftserver_clients test_raftserver_state test_raftserver_stop)
         target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts> $<TARGET_OBJECTS:raftadapter_parts>
             $<TARGET_OBJECTS:raftserver_parts>)
@@ -191,4 +193,5 @@ foreach(source ${programs})
     string(REGEX REPLACE "^_+" "" program ${program})
     add_executable(${program} ${source})
     target_link_libraries(${program} PRIVATE raft_flags raftctl_test)
+    target_compile_options(${program} PRIVATE -URAFT_NAMED_EVENTS) # as for users
 endforeach()

@@ -158,6 +158,39 @@ EOF
   done
 }
 
+# has_fields_of FILE: the lines of JSON on stdin have all values of those in FILE. Sentences may differ.
+has_fields_of() {
+  python3 -c '
+import json, sys
+def compare(old, new, where):
+    if isinstance(old, dict):
+        for key in old.keys() - {"text"}:
+            compare(old[key], new[key], f"{where}.{key}")
+    elif isinstance(old, list):
+        assert len(old) == len(new), f"{where}: {len(new)} items, not {len(old)}"
+        for i, item in enumerate(old):
+            compare(item, new[i], f"{where}[{i}]")
+    else:
+        assert old == new, f"{where}: {new}, not {old}"
+compare(*([json.loads(line) for line in file] for file in (open(sys.argv[1]), sys.stdin)), sys.argv[1])' "$1"
+}
+
+@test "upgrade: recorded runs of an older version have the same events and timeline, and a report" {
+  cd "$RAFTCTL_HOME/data"
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/runs.tar.xz; do
+    tar -xf "$archive"
+    for name in built-in program etcd; do
+      for command in events timeline; do
+        raftctl -c "$name" "$command" --previous --json | has_fields_of "$name/$command.json"
+      done
+      run -0 raftctl -c "$name" report --previous "$name/run.html"
+      refute_output --partial warning
+      grep -q isolate "$name/run.html"
+      rm -r "$name"
+    done
+  done
+}
+
 # Its nodes ended at each snapshot of a large queue.
 @test "upgrade: a queue whose nodes could not start any more opens with all its messages" {
   printf 'x%.0s' {1..50000} > "$BATS_TEST_TMPDIR/message"
