@@ -281,7 +281,7 @@ static size_t add_timers(struct raft_recording *recording, size_t place, uint64_
         const struct raft_recording_change timer = {.time = time,
                                                     .kind = RAFT_RECORDING_TIMER,
                                                     .node = node->id,
-                                                    .a = end > time ? end - time : 0};
+                                                    .left_ns = end > time ? end - time : 0};
         if (end != info->timer_told) {
             info->timer_told = end;
             raft_recording_insert(recording, place++, &timer);
@@ -310,28 +310,22 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     const struct raft_fact *fact = &recording->facts.list[0];
     /* A step without changes gets the time of its first fact. */
     time = MAX(time, recording->facts_begin);
-    const struct raft_scene_focus *focus = &out.why.focus;
-    bool has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND;
-    bool is_broken = fact->kind == RAFT_FACT_BROKEN;
-    bool is_error = false;
+    struct raft_recording_say say = {
+        .fact = fact->kind,
+        .term = fact->is_pre ? 0 : fact->term,
+        .focus = out.why.focus,
+        .failed_at = fact->kind == RAFT_FACT_BROKEN ? fact->failed_at : 0,
+        .has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND};
     for (uint32_t i = 0; i < recording->facts.count && fact->kind == RAFT_FACT_PROCESS; i++) {
-        is_error |= recording->facts.list[i].text[0] != '\0';
+        say.has_error |= recording->facts.list[i].text[0] != '\0';
     }
     place = add_timers(recording, place, time);
-    /* `focus` is the entry that the sentence is about. b and c have a second meaning for a
-     * failed check and for a process that ends with an error. `count` holds no number, but 1 +
-     * the kind. */
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
                                                    .node = fact->node,
                                                    .text = copy_trimmed(out.text),
                                                    .why = copy_trimmed(out.why.text),
-                                                   .a = focus->index,
-                                                   .b = is_broken ? fact->failed_at : focus->term,
-                                                   .c = focus->is_doomed || is_error ? 1 : 0,
-                                                   .term = fact->is_pre ? 0 : fact->term,
-                                                   .count = fact->kind + 1,
-                                                   .has_client = has_client};
+                                                   .say = say};
     raft_recording_insert(recording, place, &sentence);
     recording->told = place + 1;
     recording->steps++;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores a recording as an array of "changes". A change is one edit of a scene, such as a new role;
- * recording_internal.h explains its numbers a, b and c. A "step" is a series of changes that the
- * reader sees at once. It is "told" when it has its sentence, a change of the kind SAY.
+ * Stores a recording as an array of "changes". A change is one edit of a scene, such as a new role.
+ * A "step" is a series of changes that the reader sees at once. It is "told" when it has its
+ * sentence, a change of the kind SAY.
  *
  * The array has the told steps first, changes[0 .. told - 1], and then the changes that await their
  * sentence. There are three scenes: `base` is the state before the first change, `past` after the
@@ -77,24 +77,23 @@ static bool counts_votes(enum raft_scene_role role)
 static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
                        const struct raft_recording_change *change)
 {
-    raft_term term = change->b;
+    raft_term term = change->state.term;
     bool is_new_candidacy = node->term != term || !counts_votes(node->role);
-    enum raft_scene_role role = (enum raft_scene_role)change->a;
+    enum raft_scene_role role = change->state.role;
     if (!counts_votes(role)) {
         node->counted_votes = 0;
     } else if (is_new_candidacy) {
         node->counted_votes = UINT64_C(1) << raft_scene_place(scene, node); /* its own vote */
     }
     node->role = role;
-    node->is_pre = change->count != 0; /* Here `count` is a flag: it asks for pre-votes. */
+    node->is_pre = change->state.is_pre;
     node->term = term;
-    node->vote = (raft_id)change->c;
+    node->vote = change->state.vote;
 }
 
 void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_change *change)
 {
     struct raft_scene_node *node = change->node != 0 ? raft_scene_take(scene, change->node) : NULL;
-    struct raft_snapshot snapshot = {.index = change->a, .term = change->b};
     if (node == NULL) {
         return; /* It is about no node, or there are too many. */
     }
@@ -103,42 +102,45 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
         apply_role(scene, node, change);
         break;
     case RAFT_RECORDING_VOTES: {
-        const struct raft_scene_node *voter = raft_scene_find(scene, (raft_id)change->a);
+        const struct raft_scene_node *voter = raft_scene_find(scene, (raft_id)change->voter);
         if (voter != NULL) {
             node->counted_votes |= UINT64_C(1) << raft_scene_place(scene, voter);
         }
         break;
     }
     case RAFT_RECORDING_LOG:
-        raft_scene_append(node, change->a, change->b, change->c);
+        raft_scene_append(node, change->entries.first, change->entries.term, change->entries.count);
         break;
     case RAFT_RECORDING_CUT:
-        raft_scene_truncate(node, change->a);
+        raft_scene_truncate(node, change->index);
         break;
-    case RAFT_RECORDING_SNAPSHOT:
-        raft_scene_install(node, &snapshot, change->c != 0);
+    case RAFT_RECORDING_SNAPSHOT: {
+        const struct raft_snapshot snapshot = {.index = change->snapshot.index,
+                                               .term = change->snapshot.term};
+        raft_scene_install(node, &snapshot, change->snapshot.keeps_suffix);
         break;
+    }
     case RAFT_RECORDING_COMMIT:
-        node->commit = change->a;
+        node->commit = change->index;
         break;
     case RAFT_RECORDING_SIDE:
-        node->side = (uint32_t)change->a;
+        node->side = (uint32_t)change->side;
         break;
     case RAFT_RECORDING_MEMBER:
-        node->votes = change->a == RAFT_RECORDING_VOTER;
-        node->learns = change->a == RAFT_RECORDING_LEARNER;
+        node->votes = change->member == RAFT_RECORDING_VOTER;
+        node->learns = change->member == RAFT_RECORDING_LEARNER;
         break;
     case RAFT_RECORDING_FROZEN:
-        node->is_frozen = change->a != 0;
+        node->is_frozen = change->is_frozen;
         break;
     case RAFT_RECORDING_JOINT:
-        scene->is_joint = change->a != 0;
+        scene->is_joint = change->is_joint;
         break;
     case RAFT_RECORDING_UNKNOWN:
-        node->unknown = (uint32_t)change->a;
+        node->unknown = (uint32_t)change->unknown;
         break;
     case RAFT_RECORDING_LATE:
-        node->is_late = change->a != 0;
+        node->is_late = change->is_late;
         break;
     case RAFT_RECORDING_OLD:
         raft_scene_forget_terms(node);
@@ -147,6 +149,7 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
     case RAFT_RECORDING_SEND:
     case RAFT_RECORDING_GOT:
     case RAFT_RECORDING_WAITS:
+    case RAFT_RECORDING_OVERDUE:
     case RAFT_RECORDING_GONE:
     case RAFT_RECORDING_PART:
     case RAFT_RECORDING_SAY:
@@ -190,9 +193,9 @@ void raft_recording_change(struct raft_recording *recording,
 }
 
 void raft_recording_set(struct raft_recording *recording, enum raft_recording_kind kind, raft_id id,
-                        uint64_t a)
+                        uint64_t value)
 {
-    const struct raft_recording_change change = {.kind = kind, .node = id, .a = a};
+    const struct raft_recording_change change = {.kind = kind, .node = id, .value = value};
     raft_recording_change(recording, &change);
 }
 
@@ -212,7 +215,7 @@ static struct raft_recording_info *take_info(struct raft_recording *recording, r
     const struct raft_recording_change member = {
         .kind = RAFT_RECORDING_MEMBER,
         .node = id,
-        .a = raft_recording_member(&recording->members, id)};
+        .member = raft_recording_member(&recording->members, id)};
     raft_recording_apply(&recording->present, &member);
     raft_recording_apply(&recording->past, &member);
     raft_recording_apply(&recording->base, &member);
@@ -294,40 +297,39 @@ static void add_change(struct raft_recording *recording, struct raft_recording_c
     }
 }
 
-/* Goes back to the part that both logs share, by a SNAPSHOT (a: index, b: term) or a CUT (a: first
- * removed index). Then adds a LOG for each further run (a: first index, b: term, c: count). */
+/* Goes back to the part that both logs share, and then adds each further run. */
 void raft_recording_add_log_diff(struct raft_recording *recording,
                                  const struct raft_scene_node *from,
                                  const struct raft_scene_node *to, bool is_applied)
 {
     raft_index common = raft_scene_common(&from->log, &to->log, to->log.last);
-    struct raft_recording_change change = {.kind = RAFT_RECORDING_SNAPSHOT, .node = to->id};
+    struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_SNAPSHOT, .node = to->id, .snapshot.keeps_suffix = false};
     raft_index first_known = to->log.count > 0 ? to->log.runs[0].first : to->log.last + 1;
     if (common + 1 < first_known) { /* A snapshot stands for the entries with unknown terms. */
-        change.a = first_known - 1;
-        change.b = raft_terms_at(&to->log, first_known - 1);
+        change.snapshot.index = first_known - 1;
+        change.snapshot.term = raft_terms_at(&to->log, first_known - 1);
         add_change(recording, &change, is_applied);
         common = first_known - 1;
     } else if (common < from->log.last) {
         change = (struct raft_recording_change){
-            .kind = RAFT_RECORDING_CUT, .node = to->id, .a = common + 1};
+            .kind = RAFT_RECORDING_CUT, .node = to->id, .index = common + 1};
         add_change(recording, &change, is_applied);
     }
     for (uint32_t i = 0; i < to->log.count; i++) {
         const struct raft_run *run = &to->log.runs[i];
         raft_index last = i + 1 < to->log.count ? run[1].first - 1 : to->log.last;
         raft_index first = run->first > common ? run->first : common + 1;
-        change = (struct raft_recording_change){.kind = RAFT_RECORDING_LOG,
-                                                .node = to->id,
-                                                .a = first,
-                                                .b = run->term,
-                                                .c = last + 1 - first};
+        change = (struct raft_recording_change){
+            .kind = RAFT_RECORDING_LOG,
+            .node = to->id,
+            .entries = {.first = first, .term = run->term, .count = last + 1 - first}};
         if (first <= last) {
             add_change(recording, &change, is_applied);
         }
     }
     change = (struct raft_recording_change){
-        .kind = RAFT_RECORDING_COMMIT, .node = to->id, .a = to->commit};
+        .kind = RAFT_RECORDING_COMMIT, .node = to->id, .index = to->commit};
     if (from->commit != to->commit) {
         add_change(recording, &change, is_applied);
     }
@@ -341,11 +343,10 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
         return;
     }
     const struct raft_scene_node *present = raft_scene_find(&recording->present, node->id);
-    const struct raft_recording_change role = {.kind = RAFT_RECORDING_NODE,
-                                               .node = node->id,
-                                               .a = node->role,
-                                               .b = node->term,
-                                               .c = node->vote};
+    const struct raft_recording_change role = {
+        .kind = RAFT_RECORDING_NODE,
+        .node = node->id,
+        .state = {.role = node->role, .term = node->term, .vote = node->vote}};
     bool is_new = present->log.last == 0;
     raft_index common = raft_scene_common(&present->log, &node->log, node->log.last);
     /* Otherwise the logs differ at the end of a snapshot, which hides where they agree. */
@@ -373,7 +374,7 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
         recording->present.is_joint = hide;
     } else if (recording->present.is_joint != hide) {
         raft_id any_node = recording->infos[0].id; /* A change without a node is not applied. */
-        raft_recording_set(recording, RAFT_RECORDING_JOINT, any_node, hide ? 1 : 0);
+        raft_recording_set(recording, RAFT_RECORDING_JOINT, any_node, hide);
     }
 }
 
@@ -456,6 +457,7 @@ void raft_recording_end(struct raft_recording *recording, uint64_t time)
     }
     if (end > recording->told && recording->steps > 0) { /* A last heading becomes a step. */
         recording->changes[end - 1].kind = RAFT_RECORDING_SAY;
+        recording->changes[end - 1].say = (struct raft_recording_say){.is_comment = true};
         recording->steps++;
         while (recording->told < end) {
             raft_recording_apply(&recording->past, &recording->changes[recording->told++]);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Turns the events of the status table into a recording. This file handles roles and processes, and
- * passes the other events to recording_cluster.c and recording_traces.c.
+ * passes the other events to the files for faults, time, members and traces.
  *
  * The "scene" is the present state of all nodes, and a node's "info" is what else is remembered
  * about it. A "fact" is one act of a node, and a "step" is a group of facts that readers see in one
@@ -52,6 +52,21 @@ static void record_edit(struct raft_recording *recording, const struct raft_shm_
     raft_facts_mark_end(recording);
 }
 
+/* From here on, the state of this node comes from probes and not from its messages. Probes show
+ * neither votes nor a log, so its log is removed from the scene. */
+static void record_probed(struct raft_recording *recording, raft_id id)
+{
+    const struct raft_fact fact = {.kind = RAFT_FACT_PROBED, .node = id};
+    struct raft_recording_info *info = raft_recording_info(recording, id);
+    raft_facts_add(recording, &fact);
+    info->is_probed = true;
+    info->has_traces = false;
+    raft_recording_unknown(recording, id, raft_scene_find(&recording->present, id)->unknown);
+    raft_recording_set(recording, RAFT_RECORDING_CUT, id, 1);  /* removes all its entries */
+    raft_recording_set(recording, RAFT_RECORDING_LATE, id, 0); /* clears "may be longer" */
+    raft_facts_mark_end(recording);
+}
+
 void raft_recording_event(struct raft_recording *recording, const struct raft_shm_event *event,
                           uint64_t time)
 {
@@ -61,7 +76,9 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
         recording->sides_nodes != recording->present.count) {
         raft_recording_update_sides(recording); /* New nodes have started. */
     }
-    raft_recording_cluster_event(recording, event);
+    raft_recording_fault_event(recording, event);
+    raft_recording_time_event(recording, event);
+    raft_recording_member_event(recording, event);
     if (event->type == RAFT_SHM_EVENT_PROGRAM && recording->is_simulated) {
         record_print(recording, event);
         return;
@@ -71,6 +88,8 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     }
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
         raft_recording_info(recording, event->node)->commanded = recording->now;
+    } else if (event->data.change == RAFT_SHM_CHANGE_PROBED) {
+        record_probed(recording, event->node);
     }
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
@@ -100,7 +119,7 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
     info->is_pre_voting &= role == RAFT_SCENE_CANDIDATE || role == RAFT_SCENE_PAUSED;
     bool is_pre = info->is_pre_voting && role == RAFT_SCENE_CANDIDATE;
     const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_NODE, .node = id, .a = role, .b = term, .c = vote, .count = is_pre};
+        .kind = RAFT_RECORDING_NODE, .node = id, .state = {role, term, vote, is_pre}};
     if (node->role != role || node->term != term || node->vote != vote || node->is_pre != is_pre) {
         raft_recording_change(recording, &change);
     }
@@ -334,7 +353,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         role = RAFT_SCENE_PAUSED;
         fact.process = RAFT_FACT_PAUSED;
         info->was_stopped = true;
-    } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
+    } else if (raft_shm_has_ended(event)) {
         role = RAFT_SCENE_DOWN;
         read_exit(event, &fact);
     }

@@ -16,33 +16,29 @@
 #include "recorder/fact.h"
 #include "recorder/flows.h"
 
-/* The comment of each kind explains the fields that it uses in struct raft_recording_change. */
+/* Each kind names its member of the union in struct raft_recording_change. */
 enum raft_recording_kind {
-    RAFT_RECORDING_NODE,     /* a: role, b: term, c: vote, count: 1 = it asks for pre-votes */
-    RAFT_RECORDING_VOTES,    /* a: id of a voter whose vote the node has counted */
-    RAFT_RECORDING_LOG,      /* a: first index, b: term, c: count */
-    RAFT_RECORDING_CUT,      /* a: first removed index */
-    RAFT_RECORDING_SNAPSHOT, /* a: index, b: term, c: 1 = later entries stay */
-    RAFT_RECORDING_COMMIT,   /* a: index */
-    RAFT_RECORDING_TIMER,    /* a: ns until it ends; 0 = none */
-    RAFT_RECORDING_SEND,     /* a: number, b: to, term; text and c: enum raft_recording_load, or c:
-                                first index and count */
-    RAFT_RECORDING_GOT,      /* a: number */
-    RAFT_RECORDING_WAITS,    /* a: number; it is held back */
-    RAFT_RECORDING_GONE,     /* a: number; b: 0 = it is lost, 1 = it is only overdue */
-    RAFT_RECORDING_SIDE,     /* a: side */
-    RAFT_RECORDING_MEMBER,   /* a: enum raft_recording_member */
-    RAFT_RECORDING_FROZEN,   /* a: 1 = it is frozen */
-    RAFT_RECORDING_JOINT,    /* a: the field is_joint of the scene; node: any */
-    RAFT_RECORDING_OLD,      /* its entries are from before the recording */
-    RAFT_RECORDING_UNKNOWN,  /* a: mask of fields */
-    RAFT_RECORDING_LATE,     /* a: 1 = its log may be longer than shown */
-    RAFT_RECORDING_PART,     /* text: a heading for the steps that follow */
-    /* The sentence that ends a step: text and why. node, term and count are the node, the term and
-     * 1 + the kind of its first fact. a and b are the index and the term of the entry that it is
-     * about; c: 1 = this entry is or will be deleted. Exceptions: the fact BROKEN has its time or 0
-     * in b, and PROCESS has 1 in c after an error. */
-    RAFT_RECORDING_SAY
+    RAFT_RECORDING_NODE,     /* state */
+    RAFT_RECORDING_VOTES,    /* voter: the node has counted its vote */
+    RAFT_RECORDING_LOG,      /* entries */
+    RAFT_RECORDING_CUT,      /* index: the first one that is removed */
+    RAFT_RECORDING_SNAPSHOT, /* snapshot */
+    RAFT_RECORDING_COMMIT,   /* index */
+    RAFT_RECORDING_TIMER,    /* left_ns: 0 = it has none */
+    RAFT_RECORDING_SEND,     /* send */
+    RAFT_RECORDING_GOT,      /* flight */
+    RAFT_RECORDING_WAITS,    /* flight: it is held back */
+    RAFT_RECORDING_OVERDUE,  /* flight: nothing shows that it is lost */
+    RAFT_RECORDING_GONE,     /* flight: it is lost */
+    RAFT_RECORDING_SIDE,     /* side */
+    RAFT_RECORDING_MEMBER,   /* member: enum raft_recording_member */
+    RAFT_RECORDING_FROZEN,   /* is_frozen */
+    RAFT_RECORDING_JOINT,    /* is_joint: of the scene; the node is any */
+    RAFT_RECORDING_OLD,      /* Its entries are from before the recording. */
+    RAFT_RECORDING_UNKNOWN,  /* unknown: mask of fields */
+    RAFT_RECORDING_LATE,     /* is_late: its log may be longer than shown */
+    RAFT_RECORDING_PART,     /* The text is a heading for the steps that follow. */
+    RAFT_RECORDING_SAY       /* say: text and why are the sentence that ends a step */
 };
 
 /* What a message without entries is, as far as the page draws it differently. */
@@ -59,16 +55,48 @@ enum raft_recording_member {
     RAFT_RECORDING_LEARNER
 };
 
+/* What a sentence is about: the first fact of its step. */
+struct raft_recording_say {
+    bool is_comment; /* of a story; it has no fact */
+    bool has_client; /* WRITE: it is that of a client */
+    bool has_error;  /* PROCESS: one has ended with an error */
+    enum raft_fact_kind fact;
+    raft_term term;
+    uint64_t failed_at; /* BROKEN: the time, or 0 */
+    struct raft_scene_focus focus;
+};
+
 struct raft_recording_change {
     uint64_t time;
     enum raft_recording_kind kind;
     raft_id node;
-    uint64_t a, b, c;
-    uint64_t term;
-    uint32_t count;
-    char *text;      /* owned */
-    char *why;       /* owned */
-    bool has_client; /* SAY: it tells the write of a client */
+    union {
+        uint64_t value; /* any of the next line, for raft_recording_set() */
+        uint64_t voter, index, left_ns, flight, side, member, is_frozen, is_joint, unknown, is_late;
+        struct {
+            enum raft_scene_role role;
+            raft_term term;
+            raft_id vote;
+            bool is_pre; /* it asks for pre-votes */
+        } state;
+        struct {
+            uint64_t first, term, count;
+        } entries;
+        struct {
+            uint64_t index, term;
+            bool keeps_suffix;
+        } snapshot;
+        struct {
+            uint64_t flight, term;
+            raft_id to;
+            enum raft_recording_load load; /* without entries; then the text is its label */
+            raft_index first;              /* of its entries */
+            uint32_t count;
+        } send;
+        struct raft_recording_say say;
+    };
+    char *text; /* owned */
+    char *why;  /* owned */
 };
 
 enum { RAFT_FACTS_MAX = 2 * RAFT_NODES_MAX };
@@ -189,9 +217,9 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time);
 /* Adds a change, and applies it to the present scene. */
 void raft_recording_change(struct raft_recording *recording,
                            const struct raft_recording_change *change);
-/* The same for a change that has no other number than a. */
+/* The same for a change that has a single value. */
 void raft_recording_set(struct raft_recording *recording, enum raft_recording_kind kind, raft_id id,
-                        uint64_t a);
+                        uint64_t value);
 void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_change *change);
 /* Inserts a change at a place that no step contains yet. */
 void raft_recording_insert(struct raft_recording *recording, size_t place,
@@ -229,15 +257,32 @@ void raft_recording_loss(struct raft_recording *recording, const struct raft_sce
 /* recording_traces.c */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event);
 
-/* recording_cluster.c */
-enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);
+/* recording_rings.c */
+/* Adds a record from the ring of a node: a message, a change of its log, or what it has loaded. */
+void raft_recording_ring_record(struct raft_recording *recording,
+                                const struct raft_shm_message *record);
+/* Ends the overdue flights. is_edge: this is the first or the last read of the table. */
+void raft_recording_update_flights(struct raft_recording *recording, const struct raft_view *view,
+                                   uint64_t now, bool is_edge);
+
+/* recording_time.c: records the event if it freezes or thaws nodes, or drops a held message. */
+void raft_recording_time_event(struct raft_recording *recording,
+                               const struct raft_shm_event *event);
+
+/* recording_faults.c */
 /* Puts each node on its side of the network. */
 void raft_recording_update_sides(struct raft_recording *recording);
 /* Notes that a fault that makes no sides is present, or has ended. */
 void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool is_present);
-/* Records an event about faults, frozen nodes, dropped messages or members. Ignores others. */
-void raft_recording_cluster_event(struct raft_recording *recording,
-                                  const struct raft_shm_event *event);
+/* Records the event if it changes a link or a disk. */
+void raft_recording_fault_event(struct raft_recording *recording,
+                                const struct raft_shm_event *event);
+
+/* recording_members.c */
+enum raft_recording_member raft_recording_member(const struct raft_config *config, raft_id id);
+/* Records the event if it is MEMBER or VOTERS. */
+void raft_recording_member_event(struct raft_recording *recording,
+                                 const struct raft_shm_event *event);
 /* Records the trace event of a real node that has changed its members. */
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event);
@@ -270,9 +315,5 @@ bool raft_facts_are_starts(const struct raft_recording *recording);
 /* describe.c: writes the sentences of a step, from the facts and the state after it. Returns false
  * if there is nothing to tell. */
 bool raft_describe_step(const struct raft_recording *recording, struct raft_describe *out);
-
-/* recording_disks.c: records a fault of a disk, or the loss in a power cut. */
-void raft_recording_disk_fault(struct raft_recording *recording,
-                               const struct raft_shm_event *event);
 
 #endif

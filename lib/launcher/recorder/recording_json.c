@@ -50,8 +50,7 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
             begin = i;
             steps++;
         }
-        /* In a LOG, the field c is the number of entries. */
-        uint64_t entries = change->kind == RAFT_RECORDING_LOG ? change->c : 0;
+        uint64_t entries = change->kind == RAFT_RECORDING_LOG ? change->entries.count : 0;
         bytes +=
             CHANGE_BYTES +
             2 * (entries < RAFT_RECORDING_ENTRIES_SHOWN ? entries : RAFT_RECORDING_ENTRIES_SHOWN);
@@ -72,14 +71,14 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
 static void write_term_heading(struct raft_recording_writer *writer, size_t first)
 {
     const struct raft_recording *recording = writer->recording;
-    const struct raft_recording_change *say = &recording->changes[first];
+    const struct raft_recording_change *end = &recording->changes[first];
     char text[32];
-    while (say->kind != RAFT_RECORDING_SAY) {
-        say++;
+    while (end->kind != RAFT_RECORDING_SAY) {
+        end++;
     }
-    /* In a SAY, the field `count` holds 1 + the kind of the step's first fact. */
-    bool is_election = say->count == 1 + RAFT_FACT_ASK || say->count == 1 + RAFT_FACT_WON ||
-                       say->count == 1 + RAFT_FACT_ROLE;
+    const struct raft_recording_say *say = &end->say;
+    bool is_election =
+        say->fact == RAFT_FACT_ASK || say->fact == RAFT_FACT_WON || say->fact == RAFT_FACT_ROLE;
     if (is_election && say->term > writer->part) { /* `part` is the term of the last heading. */
         writer->part = say->term;
         (void)snprintf(text, sizeof text, "Term %" PRIu64, say->term);
@@ -107,7 +106,8 @@ static void write_late_fates(struct raft_recording_writer *writer)
     for (size_t i = recording->told; i < recording->count; i++) {
         struct raft_recording_change change = recording->changes[i];
         change.time = recording->changes[recording->told - 1].time;
-        if (change.kind == RAFT_RECORDING_WAITS || change.kind == RAFT_RECORDING_GONE) {
+        if (change.kind == RAFT_RECORDING_WAITS || change.kind == RAFT_RECORDING_OVERDUE ||
+            change.kind == RAFT_RECORDING_GONE) {
             raft_recording_write_change(writer, &change);
         }
     }

@@ -2,9 +2,9 @@
  *
  * Records how the logs of the nodes change: appends, truncations, snapshots and commits.
  *
- * Each public function records two things. A "change" edits the scene, the state of all nodes; its
- * fields a, b and c depend on its kind (recording_internal.h). A "fact" says what has happened, for
- * the reader (fact.h). One or more facts make a "step" of the recording, which gets one sentence.
+ * Each public function records two things. A "change" edits the scene, the state of all nodes. A
+ * "fact" says what has happened, for the reader (fact.h). One or more facts make a "step" of the
+ * recording, which gets one sentence.
  *
  * A raftnode reports its log itself. The log of a user's program is inferred from its messages,
  * which may repeat entries or have gaps.
@@ -66,7 +66,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         return;
     }
     const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_LOG, .node = id, .a = first->index, .b = first->term, .c = count};
+        .kind = RAFT_RECORDING_LOG, .node = id, .entries = {first->index, first->term, count}};
     bool leads = node->role == RAFT_SCENE_LEADER;
     const struct raft_fact fact = {.kind = leads ? RAFT_FACT_WRITE : RAFT_FACT_STORE,
                                    .node = id,
@@ -126,7 +126,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
     }
     raft_term term = raft_terms_at(&node->log, first);
     const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_CUT, .node = id, .a = first};
+        .kind = RAFT_RECORDING_CUT, .node = id, .index = first};
     struct raft_fact fact = {
         .kind = RAFT_FACT_DELETE,
         .was_committed = was_committed(recording, node, first),
@@ -151,7 +151,7 @@ void raft_recording_loss(struct raft_recording *recording, const struct raft_sce
                          raft_index first)
 {
     const struct raft_recording_change cut = {
-        .kind = RAFT_RECORDING_CUT, .node = node->id, .a = first};
+        .kind = RAFT_RECORDING_CUT, .node = node->id, .index = first};
     struct raft_fact fact = {
         .kind = RAFT_FACT_LOSS, .node = node->id, .first = first, .last = node->log.last};
     if (first <= node->log.last && raft_scene_reports_log(node)) {
@@ -179,11 +179,10 @@ void raft_recording_install(struct raft_recording *recording, raft_id id,
                             const struct raft_snapshot *snapshot, bool keep_suffix, uint64_t time)
 {
     const struct raft_fact fact = {.kind = RAFT_FACT_SNAPSHOT, .node = id, .last = snapshot->index};
-    const struct raft_recording_change change = {.kind = RAFT_RECORDING_SNAPSHOT,
-                                                 .node = id,
-                                                 .a = snapshot->index,
-                                                 .b = snapshot->term,
-                                                 .c = keep_suffix ? 1 : 0};
+    const struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_SNAPSHOT,
+        .node = id,
+        .snapshot = {snapshot->index, snapshot->term, keep_suffix}};
     raft_recording_advance(recording, time);
     if (raft_recording_info(recording, id) != NULL) {
         raft_facts_record(recording, &fact, &change);
@@ -200,7 +199,7 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
     }
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     const struct raft_recording_change change = {
-        .kind = RAFT_RECORDING_COMMIT, .node = id, .a = commit};
+        .kind = RAFT_RECORDING_COMMIT, .node = id, .index = commit};
     const struct raft_fact fact = {.kind = node->role == RAFT_SCENE_LEADER ? RAFT_FACT_COMMIT
                                                                            : RAFT_FACT_LEARN,
                                    .node = id,

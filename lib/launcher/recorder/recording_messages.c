@@ -34,16 +34,15 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
         .message = *message,
         .number = ++recording->flights_last,
         .wait = {.sent = recording->now, .had_faults = recording->past.has_bad_links}};
-    struct raft_recording_change change = {.kind = RAFT_RECORDING_SEND,
-                                           .node = message->from,
-                                           .a = recording->flights_last,
-                                           .b = message->to,
-                                           .term = message->term};
-    if (has_entries) { /* c is the index of the first one. */
-        change.c = message->append.prev_index + 1;
-        change.count = message->append.count;
+    struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_SEND,
+        .node = message->from,
+        .send = {.flight = recording->flights_last, .term = message->term, .to = message->to}};
+    if (has_entries) {
+        change.send.first = message->append.prev_index + 1;
+        change.send.count = message->append.count;
     } else {
-        change.c = write_label(message, text, sizeof text);
+        change.send.load = write_label(message, text, sizeof text);
         change.text = raft_strdup(text);
     }
     raft_recording_change(recording, &change);
@@ -104,7 +103,9 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
         shown = (struct raft_last){shown.index - 1, 0}; /* Only this entry is sure; term unknown. */
     }
     const struct raft_recording_change set_entry = {
-        .kind = RAFT_RECORDING_LOG, .node = node->id, .a = shown.index, .b = shown.term, .c = 1};
+        .kind = RAFT_RECORDING_LOG,
+        .node = node->id,
+        .entries = {shown.index, shown.term, .count = 1}};
     if (shown.index > node->log.last ||
         (shows_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
         raft_recording_change(recording, &set_entry);
@@ -148,9 +149,9 @@ void raft_recording_set_fate(struct raft_recording *recording, size_t i,
     struct raft_recording_flight *flight = &recording->flights[i];
     raft_recording_advance(recording, time);
     if (fate != RAFT_RECORDING_HELD) {
-        const struct raft_recording_change gone = {
-            .kind = RAFT_RECORDING_GONE, .a = flight->number, .b = fate == RAFT_RECORDING_UNSEEN};
-        raft_recording_change(recording, &gone);
+        raft_recording_set(
+            recording, fate == RAFT_RECORDING_LOST ? RAFT_RECORDING_GONE : RAFT_RECORDING_OVERDUE,
+            0, flight->number);
         end_flight(recording, i);
     } else if (!flight->is_held) {
         flight->is_held = true;

@@ -20,11 +20,9 @@ struct raft_recording_table {
     size_t events_room;
     struct raft_shm_event *events; /* not yet in the recording */
     struct raft_flows_reader messages;
+    struct raft_config stored; /* unused */
     const struct raft_view_checks *checks; /* whose failures become steps; NULL = none */
-    /* The members in cluster.json at the beginning; count 0 = unknown. The supervisor stores the
-     * file just before it writes the event, so the file can be ahead for a moment. */
-    struct raft_config stored;
-    uint32_t failed; /* mask of the checks that have their step */
+    bool has_step[RAFT_LIVE_COUNT];        /* the failure of this check is recorded */
 };
 
 /* Begins with the oldest events and messages. */
@@ -39,11 +37,25 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
 
 void raft_recording_table_free(struct raft_recording_table *table);
 
-/* recording_beginning.c, for recording_table.c */
+/* The rest is for recording_table.c. */
+
+/* recording_beginning.c */
 /* Is there a change of the members that is not in the recording yet? */
 bool raft_recording_has_pending_config(const struct raft_recording_table *table);
-/* Returns false if it is too early: the nodes still load their members. */
-bool raft_recording_infer_beginning(struct raft_recording_table *table,
-                                    const struct raft_view *view, bool is_last);
+/* Do our own nodes still load their members? Until then the view assumes that all nodes vote. */
+bool raft_recording_awaits_members(const struct raft_view *view);
+/* Sets the members before the pending events. `view` is the state after them. */
+void raft_recording_first_members(struct raft_recording_table *table, const struct raft_view *view);
+
+/* recording_masks.c */
+void raft_recording_update_masks(struct raft_recording_table *table, const struct raft_view *view);
+
+/* recording_failures.c: records the failures that are due at this moment. */
+struct raft_recording_moment {
+    raft_time time;                     /* of the cluster */
+    uint64_t real;                      /* by raft_shm_wall() */
+    const struct raft_shm_event *event; /* that is recorded next; or NULL */
+};
+void raft_recording_failures(struct raft_recording_table *table, struct raft_recording_moment at);
 
 #endif

@@ -130,7 +130,7 @@ static void write_timer(const struct raft_recording_writer *writer,
                         const struct raft_recording_change *change)
 {
     struct raft_json *event = add_node_event(writer, change->time, "timer", change->node);
-    uint64_t us = change->a / 1000;
+    uint64_t us = change->left_ns / 1000;
     raft_json_add_number(event, NULL, (double)us / 1000);
 }
 
@@ -144,41 +144,37 @@ static void write_send(const struct raft_recording_writer *writer,
                                         [RAFT_RECORDING_GRANT] = "grant"};
     struct raft_json *event = add_event(writer, change->time, "send");
     const struct raft_scene_node *sender = raft_scene_find(writer->scene, change->node);
-    uint64_t number = change->a;
-    raft_id receiver = (raft_id)change->b;
-    raft_index first_entry = change->c;
+    raft_index first_entry = change->send.first;
     char text[32];
-    raft_json_add_count(event, NULL, number);
+    raft_json_add_count(event, NULL, change->send.flight);
     add_node(writer, event, change->node);
-    add_node(writer, event, receiver);
-    raft_json_add_count(event, NULL, change->term);
+    add_node(writer, event, change->send.to);
+    raft_json_add_count(event, NULL, change->send.term);
     struct raft_json *payload = raft_json_add_object(event, NULL);
     if (change->text != NULL) {
         raft_json_add_string(payload, "text", change->text);
-        raft_json_add_string(payload, "kind", loads[change->c]);
-    } else if (change->count > RAFT_RECORDING_ENTRIES_SHOWN / 4) {
-        (void)snprintf(text, sizeof text, "%u entries", change->count);
+        raft_json_add_string(payload, "kind", loads[change->send.load]);
+    } else if (change->send.count > RAFT_RECORDING_ENTRIES_SHOWN / 4) {
+        (void)snprintf(text, sizeof text, "%u entries", change->send.count);
         raft_json_add_string(payload, "text", text);
     } else {
         raft_json_add_count(payload, "from", first_entry);
         struct raft_json *terms = raft_json_add_array(payload, "terms");
-        for (uint32_t i = 0; i < change->count; i++) {
+        for (uint32_t i = 0; i < change->send.count; i++) {
             raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, first_entry + i));
         }
     }
 }
 
-/* Writes what has become of the message whose number is change->a. */
 static void write_message_fate(const struct raft_recording_writer *writer,
                                const struct raft_recording_change *change)
 {
     static const char *const kinds[] = {[RAFT_RECORDING_GOT] = "got",
                                         [RAFT_RECORDING_WAITS] = "held",
+                                        [RAFT_RECORDING_OVERDUE] = "unseen",
                                         [RAFT_RECORDING_GONE] = "lost"};
-    bool is_unseen = change->kind == RAFT_RECORDING_GONE && change->b == 1; /* only overdue */
-    struct raft_json *event =
-        add_event(writer, change->time, is_unseen ? "unseen" : kinds[change->kind]);
-    raft_json_add_count(event, NULL, change->a);
+    struct raft_json *event = add_event(writer, change->time, kinds[change->kind]);
+    raft_json_add_count(event, NULL, change->flight);
 }
 
 /* Writes the sides of the network: the groups of nodes that reach each other, or an empty list if
@@ -238,21 +234,18 @@ static void write_fact(const struct raft_recording_writer *writer,
                        const struct raft_recording_change *change)
 {
     static const char *const kinds[] = {
-        "comment",
 #define X(name, text) text,
         RAFT_FACT_KINDS(X)
 #undef X
     };
-    uint32_t kind_plus_1 = change->count;                                     /* 0 = a comment */
-    uint64_t broken_at = kind_plus_1 == RAFT_FACT_BROKEN + 1 ? change->b : 0; /* a check failed */
-    bool has_process_failed = kind_plus_1 == RAFT_FACT_PROCESS + 1 && change->c != 0;
+    const struct raft_recording_say *say = &change->say;
     struct raft_json *event = add_event(writer, change->time, "fact");
-    raft_json_add_string(event, NULL, kinds[kind_plus_1]);
+    raft_json_add_string(event, NULL, say->is_comment ? "comment" : kinds[say->fact]);
     add_node(writer, event, change->node);
-    raft_json_add_count(event, NULL, change->term);
-    if (broken_at != 0) {
-        raft_json_add_number(event, NULL, (double)(int64_t)(broken_at - writer->begin) / 1e6);
-    } else if (has_process_failed || change->has_client) {
+    raft_json_add_count(event, NULL, say->term);
+    if (say->failed_at != 0) {
+        raft_json_add_number(event, NULL, (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
+    } else if (say->has_error || say->has_client) {
         raft_json_add_bool(event, NULL, true);
     }
 }
@@ -266,11 +259,11 @@ static void write_sentence(const struct raft_recording_writer *writer,
     if (change->why != NULL) {
         raft_json_add_string(event, NULL, change->why);
     }
-    if (change->why != NULL && change->a != 0) { /* The sentence is about entry a of term b. */
+    if (change->why != NULL && change->say.focus.index != 0) {
         struct raft_json *focus = raft_json_add_object(event, NULL);
-        raft_json_add_count(focus, "index", change->a);
-        raft_json_add_count(focus, "term", change->b);
-        if (change->c != 0) { /* That entry is or will be deleted. */
+        raft_json_add_count(focus, "index", change->say.focus.index);
+        raft_json_add_count(focus, "term", change->say.focus.term);
+        if (change->say.focus.is_doomed) {
             raft_json_add_bool(focus, "doomed", true);
         }
     }
@@ -301,11 +294,15 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         write_votes(writer, change);
         break;
     case RAFT_RECORDING_LOG:
+        write_log(writer, change->time, change->node, change->entries.first, change->entries.term,
+                  change->entries.count);
+        break;
     case RAFT_RECORDING_CUT: /* The same as writing no entries at the first removed index. */
-        write_log(writer, change->time, change->node, change->a, change->b, change->c);
+        write_log(writer, change->time, change->node, change->index, 0, 0);
         break;
     case RAFT_RECORDING_SNAPSHOT:
-        write_snapshot(writer, change->time, change->node, change->a, change->b);
+        write_snapshot(writer, change->time, change->node, change->snapshot.index,
+                       change->snapshot.term);
         write_commit(writer, change->time, node);
         break;
     case RAFT_RECORDING_COMMIT:
@@ -326,6 +323,7 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         break;
     case RAFT_RECORDING_GOT:
     case RAFT_RECORDING_WAITS:
+    case RAFT_RECORDING_OVERDUE:
     case RAFT_RECORDING_GONE:
         write_message_fate(writer, change);
         break;

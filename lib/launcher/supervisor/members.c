@@ -26,6 +26,7 @@
 #include "base/process.h"
 #include "comms/endpoint.h"
 #include "raft/config.h"
+#include "shm/event_fields.h"
 #include "supervisor/children.h"
 #include "supervisor/ports.h"
 #include "supervisor/requests.h"
@@ -336,21 +337,35 @@ static enum raft_spec_member member_of(uint32_t flags)
     return (flags & RAFT_MEMBER_JOINING) != 0 ? RAFT_SPEC_JOINING : RAFT_SPEC_LEARNER;
 }
 
+static const uint32_t member_flags[RAFT_SPEC_MEMBER_KINDS] = {
+    [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
+    [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
+    [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
+
+void raft_members_report_begin(struct raft_supervisor *supervisor, const char *text)
+{
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                   .data.change = RAFT_SHM_CHANGE_BEGUN};
+    struct raft_config config = {.count = 0};
+    for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
+        const struct raft_spec_node *node = &supervisor->spec.nodes[i];
+        (void)raft_config_set(&config, node->id, member_flags[node->member]); /* All fit. */
+    }
+    raft_shm_set_members(&event, &config);
+    raft_supervisor_report(supervisor, &event, "%s", text);
+}
+
 /* Writes an event for each node whose kind of membership differs from that in `former`. */
 static void report_changes(struct raft_supervisor *supervisor, const struct raft_spec *former)
 {
-    static const uint32_t flags[RAFT_SPEC_MEMBER_KINDS] = {
-        [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
-        [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
-        [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
     for (uint32_t i = 0; i < former->nodes_count; i++) {
         enum raft_spec_member was = former->nodes[i].member;
         enum raft_spec_member now = supervisor->spec.nodes[i].member;
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
                                              .node = former->nodes[i].id,
                                              .data = {.change = RAFT_SHM_CHANGE_MEMBER,
-                                                      .member_was = flags[was],
-                                                      .member_now = flags[now]}};
+                                                      .member_was = member_flags[was],
+                                                      .member_now = member_flags[now]}};
         if (now != was) {
             raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
         }

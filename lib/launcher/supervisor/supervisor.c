@@ -69,9 +69,9 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     if (supervisor.is_successor) {
         report_cluster(&supervisor, "supervisor started: it replaces an earlier one");
     } else {
-        report_cluster(&supervisor, access(marker, F_OK) == 0
-                                        ? "supervisor started: cluster created"
-                                        : "supervisor started: cluster resumed");
+        raft_members_report_begin(&supervisor, access(marker, F_OK) == 0
+                                                   ? "supervisor started: cluster created"
+                                                   : "supervisor started: cluster resumed");
     }
     /* Each run begins with the faults of the cluster file. A successor inherits them. */
     if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {

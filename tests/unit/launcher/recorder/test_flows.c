@@ -160,7 +160,7 @@ static void test_a_freeze_hides_no_lost_message(void **state)
         .dropped.from = 1,
         .dropped.to = 2,
         .dropped.id = 1,
-        .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = RAFT_MESSAGE_APPEND}};
+        .data = {.change = RAFT_SHM_CHANGE_DROPPED, .message_type = RAFT_MESSAGE_APPEND}};
     (void)state;
     for (uint32_t held = 0; held <= 1; held++) {
         begin_case(false);

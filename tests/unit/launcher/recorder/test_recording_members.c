@@ -22,23 +22,24 @@
 static void a_change_that_one_node_has_does_not_count_for_the_others(void **state)
 {
     static struct raft_view view = {.nodes_count = 3, .config_index = 2, .supervised = true};
-    const struct raft_sides two = {
-        .nodes_count = 2, .ids = {1, 2}, .sides = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}};
+    enum { VOTER = RAFT_MEMBER_VOTER };
     struct raft_shm *shm = raft_shm_private(1);
     struct raft_recording_table table;
     (void)state;
     (void)raft_config_set(&view.config, 1, RAFT_MEMBER_VOTER);
     (void)raft_config_set(&view.config, 2, RAFT_MEMBER_VOTER);
     raft_recording_table_begin(&table, &(struct raft_archive_source){.shm = shm}, &view);
+    TELL(CLUSTER, 0, .data.change = RAFT_SHM_CHANGE_BEGUN,
+         .data.members = {.count = 3, .ids = {1, 2, 3}, .flags = {VOTER, VOTER, VOTER}});
     for (raft_id id = 1; id <= 3; id++) {
         view.nodes[id - 1] =
             (struct raft_view_node){.id = id, .process = RAFT_SHM_PROCESS_UP, .has_record = true};
-        (void)raft_config_set(&table.stored, id, RAFT_MEMBER_VOTER);
         TELL(PROCESS, id, .process.state = RAFT_SHM_PROCESS_UP);
         TELL(LEADER, id, .leader.id = 1, .leader.term = 1);
     }
     TELL(TRACE, 1, .trace.code = RAFT_TRACE_WON, .trace.votes = 2, .trace.voters = 3);
-    TELL(TRACE, 1, .trace.code = RAFT_TRACE_CONFIG_ADOPTED, .trace.index = 2, .data.nodes = two);
+    TELL(TRACE, 1, .trace.code = RAFT_TRACE_CONFIG_ADOPTED, .trace.index = 2,
+         .data.members = {.count = 2, .ids = {1, 2}, .flags = {VOTER, VOTER}});
     TELL(PROCESS, 1, .process.state = RAFT_SHM_PROCESS_DOWN);
     raft_recording_table_read(&table, &view, true);
     const struct raft_recording *recording = table.recording;

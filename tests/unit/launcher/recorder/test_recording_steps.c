@@ -16,6 +16,7 @@
 #include "raft/effect.h"
 #include "recorder/recording_internal.h"
 #include "recorder/recording_table.h"
+#include "shm/event_fields.h"
 
 #define MS UINT64_C(1000000)
 
@@ -152,9 +153,9 @@ static void a_new_leader_ends_a_change_of_members_that_it_lacks(void **state)
          .node = 1,
          .trace.code = RAFT_TRACE_CONFIG_ADOPTED,
          .trace.index = 2,
-         .data.nodes = {.nodes_count = 2,
-                        .ids = {1, 2},
-                        .sides = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}}},
+         .data.members = {.count = 2,
+                          .ids = {1, 2},
+                          .flags = {RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER}}},
         {.type = RAFT_SHM_EVENT_TRACE,
          .node = 2,
          .trace.code = RAFT_TRACE_WON,
@@ -240,7 +241,8 @@ static void only_messages_with_news_are_recorded_and_each_has_its_label(void **s
         raft_recording_message(recording, true, &rows[i].message, 1);
         const struct raft_recording_change *last = &recording->changes[recording->count - 1];
         if (recording->count > count) {
-            snprintf(label, sizeof label, "%u from %u", last->count, (unsigned)last->c);
+            snprintf(label, sizeof label, "%u from %u", last->send.count,
+                     (unsigned)last->send.first);
         }
         assert_string_equal(recording->count > count && last->text != NULL ? last->text : label,
                             rows[i].label);
@@ -346,13 +348,19 @@ static void a_node_that_has_not_reported_or_has_left_is_like_the_others(void **s
 
 static void a_voter_that_has_lost_its_data_was_a_voter_at_the_beginning(void **state)
 {
+    struct raft_shm_event begun = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                   .data.change = RAFT_SHM_CHANGE_BEGUN};
+    struct raft_shm_event adopted = {.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = 1,
+                                     .trace = {.code = RAFT_TRACE_CONFIG_ADOPTED, .index = 2}};
     (void)state;
     begin(4);
-    for (uint32_t i = 2; i < 4; i++) {
-        (void)raft_config_set(&view.config, i + 1, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
-        view.nodes[i].has_record = true;
-    }
-    view.nodes[3].node.waiting = RAFT_SHM_WAITS_FOR_VOTE;
+    (void)raft_config_set(&view.config, 3, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
+    raft_shm_set_members(&begun, &view.config);
+    (void)raft_shm_event_write(shm, RAFT_SHM_RING_SUPERVISOR, &begun);
+    (void)raft_config_set(&view.config, 4, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
+    raft_shm_set_members(&adopted, &view.config);
+    (void)raft_shm_event_write(shm, 0, &adopted);
     raft_recording_table_read(&table, &view, true);
     assert_has(table.recording, "\"members\",[1,2,4],[3]]");
 }
@@ -368,10 +376,10 @@ static void a_message_to_a_node_that_is_down_is_lost(void **state)
     raft_recording_table_read(&table, &view, true);
     assert_null(raft_recording_in_flight(table.recording, 0));
     const struct raft_recording_change *change = table.recording->changes;
-    while (change->kind != RAFT_RECORDING_GONE) {
+    while (change->kind != RAFT_RECORDING_GONE && change->kind != RAFT_RECORDING_OVERDUE) {
         change++;
     }
-    assert_int_equal(change->b, 0); /* It is not only overdue. */
+    assert_int_equal(change->kind, RAFT_RECORDING_GONE);
 }
 
 static void a_real_run_without_its_first_event_says_so(void **state)

@@ -382,7 +382,7 @@ static void a_drop_ends_only_its_own_message(void **state)
             .kind = RAFT_SHM_SENT, .node = sent[i].from, .message = sent[i]});
     }
     TELL(COMMAND, 0, .dropped.from = 4, .dropped.to = 2, .dropped.id = 7,
-         .data = {.change = RAFT_SHM_CHANGE_DROPPED, .action = RAFT_MESSAGE_TIMEOUT_NOW});
+         .data = {.change = RAFT_SHM_CHANGE_DROPPED, .message_type = RAFT_MESSAGE_TIMEOUT_NOW});
     expect("A held message from n4 to n2 is dropped.");
     assert_null(raft_recording_find(table.recording, 5));
     assert_int_equal(raft_recording_find(table.recording, 4)->id, 6);

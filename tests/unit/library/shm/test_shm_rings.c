@@ -134,8 +134,12 @@ static void the_sentence_of_a_change_follows_from_its_data(void **state)
         const struct raft_shm_event event = {.type = rows[i].type,
                                              .node = 2,
                                              .numbers = {6},
-                                             .data = {rows[i].change, RAFT_BREAK_DROP, rows[i].was,
-                                                      rows[i].now, .kind = "cut", .detail = "it",
+                                             .data = {.change = rows[i].change,
+                                                      .action = RAFT_BREAK_DROP,
+                                                      .member_was = rows[i].was,
+                                                      .member_now = rows[i].now,
+                                                      .kind = "cut",
+                                                      .detail = "it",
                                                       .nodes = {.nodes_count = 2, .ids = {4, 9}}}};
         raft_shm_event_text(&event, text, sizeof text);
         assert_string_equal(text, rows[i].text);
