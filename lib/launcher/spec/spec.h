@@ -82,6 +82,7 @@ struct raft_spec {
     bool pre_vote;      /* options of the core; both are true by default */
     bool check_quorum;
     bool lease_reads;        /* `up --lease-reads`: needs check_quorum */
+    bool fast_failover;      /* `up --fast-failover`: needs pre_vote */
     uint32_t snapshot_every; /* applied entries between two snapshots; 0 = default (8192) */
     uint32_t append_max;     /* entries in one AppendEntries message; 0 = default (512) */
     char http_token[RAFT_HTTP_TOKEN_MAX + 1]; /* "" = none: HTTP is on the loopback only */
@@ -134,6 +135,7 @@ struct raft_spec_options {
     uint16_t base_port; /* of n1, n2 gets the next one ..; 0 = any free ports. See spec_ports.c */
     bool restart_crash; /* overrides the file */
     bool lease_reads;   /* true overrides the file */
+    bool fast_failover; /* true overrides the file */
     bool paper;         /* no pre-vote, no check of the quorum; true overrides the file */
     bool http_open;     /* true overrides the file */
     uint32_t snapshot_every;           /* 0 = from the file, or the default */
