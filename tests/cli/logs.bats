@@ -126,6 +126,20 @@ n1  | 3"
 n1  | the third"
 }
 
+@test "logs -f follows a member that is added later" {
+  cluster_up 1
+  echo "the first" >> "$RAFTCTL_HOME/data/default/n1.log"
+  mkfifo "$RAFTCTL_HOME/lines"
+  raftctl logs -f > "$RAFTCTL_HOME/lines" 3>&- &
+  exec 8< "$RAFTCTL_HOME/lines"
+  read -r _ <&8
+  raftctl member add 8<&-
+  echo "a line" >> "$RAFTCTL_HOME/data/default/n2.log"
+  grep -q '^n2  | ' <&8
+  exec 8<&-
+  wait $! || true
+}
+
 @test "logs sup prints the file of the supervisor alone, also when the cluster is down" {
   cluster_up 1
   echo "a line" >> "$RAFTCTL_HOME/data/default/supervisor.log"

@@ -77,17 +77,51 @@ struct log_file {
 
 struct sources {
     uint32_t count;
+    size_t room;
     struct log_file *list; /* the nodes and the supervisor */
 };
 
 static void add_source(struct sources *sources, const char *name, const char *path)
 {
     static const enum colour colours[] = {CYAN, GREEN, YELLOW, BLUE, MAGENTA};
+    sources->list = raft_array_reserve(sources->list, &sources->room, sources->count + 1,
+                                       sizeof *sources->list);
     struct log_file *source = &sources->list[sources->count];
+    memset(source, 0, sizeof *source);
     snprintf(source->name, sizeof source->name, "%s", name);
     snprintf(source->path, sizeof source->path, "%s", path);
     source->colour = colours[sources->count % (sizeof colours / sizeof colours[0])];
     sources->count++;
+}
+
+/* Adds the file of a node, unless the list has it. */
+static void add_node(const struct call *call, struct sources *sources, raft_id id)
+{
+    char name[16];
+    char path[PATH_MAX];
+    snprintf(name, sizeof name, "n%u", id);
+    for (uint32_t i = 0; i < sources->count; i++) {
+        if (strcmp(sources->list[i].name, name) == 0) {
+            return;
+        }
+    }
+    raft_paths_node_log(&call->paths, id, path, sizeof path);
+    add_source(sources, name, path);
+}
+
+/* The nodes come from cluster.json, because the status table is replaced by each `up`. */
+static void add_new_members(const struct call *call, struct sources *sources)
+{
+    struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+        return; /* The cluster is being deleted. */
+    }
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        add_node(call, sources, spec.nodes[i].id);
+    }
 }
 
 static bool is_about_supervisor(const struct call *call)
@@ -119,12 +153,8 @@ static void choose_sources(struct call *call, struct sources *sources)
     if (!is_about_supervisor(call)) {
         choose_nodes(call, &target);
     }
-    sources->list = raft_calloc((size_t)target.count + 1, sizeof *sources->list);
     for (uint32_t i = 0; i < target.count; i++) {
-        char name[16];
-        snprintf(name, sizeof name, "n%u", target.ids[i]);
-        raft_paths_node_log(&call->paths, target.ids[i], path, sizeof path);
-        add_source(sources, name, path);
+        add_node(call, sources, target.ids[i]);
     }
     if (call->argc == 0 || is_about_supervisor(call)) {
         raft_paths_supervisor_log(&call->paths, path, sizeof path);
@@ -323,7 +353,7 @@ static int open_inotify(const char *data)
     char parent[PATH_MAX];
     snprintf(parent, sizeof parent, "%s/..", data);
     int fd = inotify_init1(IN_CLOEXEC);
-    if (fd >= 0 && (inotify_add_watch(fd, data, IN_MODIFY | IN_CREATE) < 0 ||
+    if (fd >= 0 && (inotify_add_watch(fd, data, IN_MODIFY | IN_CREATE | IN_MOVED_TO) < 0 ||
                     inotify_add_watch(fd, parent, IN_DELETE | IN_MOVED_FROM) < 0)) {
         raft_file_close(&fd);
     }
@@ -342,6 +372,9 @@ static int follow(const struct call *call, struct sources *sources)
     }
     bool more = true;
     while (more) {
+        if (call->argc == 0 || strcmp(call->argv[0], "all") == 0) {
+            add_new_members(call, sources);
+        }
         for (uint32_t i = 0; i < sources->count; i++) {
             read_lines(call, &sources->list[i], 0);
         }
