@@ -6,11 +6,12 @@ load cli.bash
 setup() { cluster_up 3; }
 teardown() { cluster_down; }
 
-@test "timeline has a strip of 80 columns for each node" {
+@test "timeline has a strip of 80 columns for each node, and lists the failover" {
   old=$(kill_leader)
   new=$(leader)
   run -0 raftctl timeline
-  assert_equal "${#lines[@]}" 4
+  assert_equal "$(grep -c '^n[1-3] ' <<< "$output")" 3
+  assert_line --regexp "^[0-9:.]+ +$old down +n[1-3] +[0-9]+ +[0-9.]+ m?s"
   assert_equal "$(awk 'length > 80' <<< "$output")" ""
   assert_line --regexp "^$old .*L.*Dx*$"
   assert_line --regexp "^$new .*L"

@@ -102,6 +102,26 @@ static enum raft_failover_cause check_quorum(const struct raft_timeline *timelin
     return RAFT_FAILOVER_NO_QUORUM;
 }
 
+/* Is it certain that no node can be elected? */
+static bool lacks_majority(const struct raft_timeline *timeline)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        if (check_quorum(timeline, timeline->nodes[i].id) == RAFT_FAILOVER_UNKNOWN) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Adds the time since the last event. The times of two processes may be out of order. */
+static void count_no_majority(struct raft_failover_watch *watch, raft_time now)
+{
+    if (watch->lacks_majority && now > watch->counted_us) {
+        watch->next.no_majority_us += now - watch->counted_us;
+    }
+    watch->counted_us = MAX(watch->counted_us, now);
+}
+
 /* Returns what keeps a leader whose process exists from its work; UNKNOWN = nothing is seen. */
 static enum raft_failover_cause find_cause(const struct raft_timeline *timeline)
 {
@@ -141,6 +161,7 @@ static void watch_leader(struct raft_timeline *timeline, const struct raft_shm_e
         watch->next.cause = cause;
         watch->next.begin = timeline->end - MIN(ago_us * 1000, timeline->end);
         watch->next.has_candidate = false;
+        watch->next.no_majority_us = 0;
         watch->begin_us = event->time - ago_us;
     } else if (watch->next.cause == RAFT_FAILOVER_NO_QUORUM && cause == RAFT_FAILOVER_DOWN) {
         watch->next.cause = cause; /* After `kill all` the nodes end in any order. */
@@ -162,8 +183,8 @@ static void end_failover(struct raft_timeline *timeline, const struct raft_shm_e
     failover.new_term = term;
     failover.end = timeline->end;
     failover.duration_us = measure_us(&failovers->watch, event->time);
-    failovers->watch =
-        (struct raft_failover_watch){.next = {.old_leader = event->node, .old_term = term}};
+    failovers->watch = (struct raft_failover_watch){
+        .next = {.old_leader = event->node, .old_term = term}, .counted_us = event->time};
     if (failover.old_leader == 0) { /* the first leader */
         return;
     }
@@ -219,6 +240,7 @@ void raft_failovers_event(struct raft_timeline *timeline, const struct raft_shm_
         forget_leader(timeline);
     }
     failovers->seq = event->seq;
+    count_no_majority(watch, event->time);
     note_event(failovers, event);
     struct raft_timeline_span span = last_span(raft_timeline_find(timeline, event->node));
     if (span.state == RAFT_TIMELINE_LEADER && is_new_leader(watch, event, span.term)) {
@@ -227,6 +249,7 @@ void raft_failovers_event(struct raft_timeline *timeline, const struct raft_shm_
     if (watch->next.old_leader != 0 && !watch->has_left) {
         watch_leader(timeline, event);
     }
+    watch->lacks_majority = watch->next.cause != RAFT_FAILOVER_UNKNOWN && lacks_majority(timeline);
     if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_CANDIDATE &&
         watch->next.cause != RAFT_FAILOVER_UNKNOWN && !watch->next.has_candidate) {
         watch->next.has_candidate = true;
@@ -261,6 +284,9 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
         if (one->end >= from && one->cause != RAFT_FAILOVER_UNKNOWN &&
             one->cause != RAFT_FAILOVER_TRANSFER) {
             durations[summary.count++] = one->duration_us;
+            if (one->no_majority_us > 0) {
+                summary.no_majority_count++;
+            }
         }
     }
     if (summary.count > 0) {
@@ -296,6 +322,7 @@ void raft_failovers_add_json(const struct raft_timeline *timeline, struct raft_j
         add_ms(row, "end_ms", true, (int64_t)(one->end - timeline->begin) / 1000);
         add_ms(row, "first_candidate_ms", one->has_candidate, (int64_t)one->candidate_us);
         add_ms(row, "duration_ms", is_timed, (int64_t)one->duration_us);
+        add_ms(row, "no_majority_ms", is_timed, (int64_t)one->no_majority_us);
     }
     struct raft_failover_summary summary =
         raft_failovers_summarize(&timeline->failovers, timeline->begin);

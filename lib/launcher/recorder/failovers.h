@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The failovers of a run, for the dashboard, the report and `timeline --json`.
+ * The failovers of a run, for the dashboard, the report and `timeline`.
  *
  * A failover begins with the event that takes the leader out, and ends when a node is elected. A
  * leader that comes back and goes on in its term makes none. If no event shows the beginning, as
@@ -46,6 +46,7 @@ struct raft_failover {
     bool has_candidate;
     uint64_t candidate_us; /* until the first node became a candidate */
     uint64_t duration_us;
+    uint64_t no_majority_us; /* of the duration: too few nodes ran or reached each other */
 };
 
 struct raft_failovers {
@@ -56,6 +57,8 @@ struct raft_failovers {
         struct raft_failover next; /* its old leader is the one that was elected last; 0 = none */
         raft_time begin_us;        /* of `next`, in cluster time */
         bool has_left;             /* no later event can begin or cancel `next` */
+        raft_time counted_us;      /* no_majority_us is counted up to this time */
+        bool lacks_majority;       /* since then */
         bool is_frozen;
         bool is_transferring;
         raft_time hung_us; /* for which its disk had hung when it began to hand over */
@@ -78,6 +81,7 @@ const struct raft_failover *raft_failovers_present(const struct raft_failovers *
 /* The durations of failovers. Transfers and those without a duration are not counted. */
 struct raft_failover_summary {
     size_t count;
+    size_t no_majority_count; /* of these */
     uint64_t median_us;
     uint64_t worst_us;
 };

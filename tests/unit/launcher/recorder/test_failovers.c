@@ -87,7 +87,7 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
     assert_string_equal(
         text, "{\"failovers\":[{\"cause\":\"down\",\"old_leader\":\"n1\",\"old_term\":1,"
               "\"new_leader\":\"n1\",\"new_term\":3,\"begin_ms\":100.0,\"end_ms\":5700.0,"
-              "\"first_candidate_ms\":300.0,\"duration_ms\":600.0}],"
+              "\"first_candidate_ms\":300.0,\"duration_ms\":600.0,\"no_majority_ms\":0.0}],"
               "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0}}");
     free(text);
     raft_json_free(&json);
@@ -136,6 +136,24 @@ static void a_leader_that_is_killed_last_of_all_went_down(void **state)
     process(200, 3, RAFT_SHM_PROCESS_UP);
     turn(700, 2, RAFT_ROLE_LEADER, 2);
     expect_list("n1 down n2 600;");
+}
+
+static void the_time_without_a_majority_counts_lost_nodes_and_cuts(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    isolate(200, 2);
+    isolate(1200, 1);
+    process(1300, 3, RAFT_SHM_PROCESS_PAUSED);
+    process(1320, 3, RAFT_SHM_PROCESS_UP);
+    turn(1500, 2, RAFT_ROLE_LEADER, 2);
+    process(1600, 3, RAFT_SHM_PROCESS_PAUSED); /* The leader survives this. */
+    process(1650, 3, RAFT_SHM_PROCESS_UP);
+    process(1700, 1, RAFT_SHM_PROCESS_UP);
+    isolate(2000, 2);
+    turn(2500, 3, RAFT_ROLE_LEADER, 3);
+    assert_int_equal(timeline.failovers.list[0].no_majority_us, 1020000);
+    assert_int_equal(timeline.failovers.list[1].no_majority_us, 0);
 }
 
 static void a_transfer_for_a_hanging_disk_counts_from_the_last_write(void **state)
@@ -212,6 +230,7 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(each_cause_begins_a_failover, set_up),
         cmocka_unit_test_setup(a_leader_that_is_killed_last_of_all_went_down, set_up),
+        cmocka_unit_test_setup(the_time_without_a_majority_counts_lost_nodes_and_cuts, set_up),
         cmocka_unit_test_setup(a_transfer_for_a_hanging_disk_counts_from_the_last_write, set_up),
         cmocka_unit_test_setup(a_fault_that_the_leader_survives_does_not_count, set_up),
         cmocka_unit_test_setup(a_beginning_that_was_not_seen_gives_no_duration, set_up),

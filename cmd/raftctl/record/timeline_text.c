@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A column of a strip shows its most important role, so that a short election is seen. In a
+ * "crowded" timeline that would be all that is left. There a column shows the role that lasted
+ * longest, and only leaders have a label.
+ */
+#include "record/timeline_text.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/print.h"
+
+/* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.
+ */
+enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
+enum { CROWDED_SPANS = 20 }; /* of one node */
+enum { FAILOVER_ROWS = 20, TIME_TEXT = 32 };
+
+/* How a state is drawn: its letter comes first, and `fill` in the other columns. */
+static const struct {
+    char letter;
+    char fill;
+    enum colour colour;
+} looks[] = {
+    [RAFT_TIMELINE_UNKNOWN] = {' ', ' ', PLAIN},    [RAFT_TIMELINE_FOLLOWER] = {'F', '-', PLAIN},
+    [RAFT_TIMELINE_INSTALLING] = {'F', '-', PLAIN}, [RAFT_TIMELINE_PAUSED] = {'P', '.', MAGENTA},
+    [RAFT_TIMELINE_DOWN] = {'D', 'x', RED},         [RAFT_TIMELINE_PRE_VOTE] = {'C', '~', YELLOW},
+    [RAFT_TIMELINE_CANDIDATE] = {'C', '~', YELLOW}, [RAFT_TIMELINE_STALE] = {'S', '=', YELLOW},
+    [RAFT_TIMELINE_LEADER] = {'L', '=', GREEN},
+};
+
+/* The time at which a column begins. */
+static uint64_t column_time(const struct raft_timeline *timeline, uint32_t column)
+{
+    return timeline->begin + (timeline->end - timeline->begin) / STRIP_COLUMNS * column;
+}
+
+static const char *write_time(uint64_t us, char text[TIME_TEXT])
+{
+    double ms = (double)us / 1000;
+    if (ms < 10000) {
+        snprintf(text, TIME_TEXT, "%.*f ms", ms < 10 ? 1 : 0, ms);
+    } else {
+        snprintf(text, TIME_TEXT, "%.1f s", ms / 1000);
+    }
+    return text;
+}
+
+static bool is_crowded(const struct raft_timeline *timeline)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        const struct raft_timeline_node *node = &timeline->nodes[i];
+        if (node->count >= CROWDED_SPANS &&
+            node->spans[node->count - CROWDED_SPANS].begin >= timeline->begin) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the state that lasted longest in [from, to). Only a leader has a term: its last one. */
+static struct raft_timeline_span find_longest(const struct raft_timeline_node *node, uint64_t from,
+                                              uint64_t to)
+{
+    uint64_t lengths[RAFT_TIMELINE_STATES_COUNT] = {0};
+    struct raft_timeline_span longest = {.state = RAFT_TIMELINE_UNKNOWN};
+    for (uint32_t i = 0; i < node->count && node->spans[i].begin < to; i++) {
+        const struct raft_timeline_span *span = &node->spans[i];
+        uint64_t end = i + 1 < node->count ? MIN(span[1].begin, to) : to;
+        if (end <= from) {
+            continue;
+        }
+        lengths[span->state] += end - MAX(span->begin, from);
+        if (lengths[span->state] >= lengths[longest.state]) {
+            longest = *span;
+        }
+    }
+    if (longest.state != RAFT_TIMELINE_LEADER) {
+        longest.term = 0;
+    }
+    return longest;
+}
+
+static struct raft_timeline_span read_column(const struct raft_timeline *timeline,
+                                             const struct raft_timeline_node *node, uint32_t column)
+{
+    uint64_t from = column_time(timeline, column);
+    uint64_t to = column_time(timeline, column + 1);
+    if (is_crowded(timeline)) {
+        return find_longest(node, from, to);
+    }
+    return raft_timeline_summarize(node, from, column + 1 < STRIP_COLUMNS ? to : UINT64_MAX);
+}
+
+/* Writes columns of one state and term: "L12====". Without room for the term a follower has no
+ * label, and the others only their letter. */
+static void write_piece(const struct raft_timeline_span *span, uint32_t columns, bool crowded,
+                        char text[STRIP_COLUMNS + 1])
+{
+    char label[32];
+    char letter = looks[span->state].letter;
+    size_t bytes = (size_t)snprintf(label, sizeof label, "%c%" PRIu64, letter, span->term);
+    bool has_term = span->term != 0 && span->state != RAFT_TIMELINE_PAUSED &&
+                    span->state != RAFT_TIMELINE_DOWN && span->state != RAFT_TIMELINE_UNKNOWN;
+    bool is_plain = crowded || (letter == 'F' && has_term);
+    memset(text, looks[span->state].fill, columns);
+    text[columns] = 0;
+    if (has_term && (is_plain ? bytes < columns : bytes <= columns)) {
+        memcpy(text, label, bytes);
+    } else if (!is_plain || span->state == RAFT_TIMELINE_STALE) {
+        text[0] = letter;
+    }
+}
+
+/* Adjacent columns with the same letter and term form one piece. */
+static void print_strip(const struct raft_timeline *timeline, const struct raft_timeline_node *node,
+                        bool colour)
+{
+    for (uint32_t begin = 0, end; begin < STRIP_COLUMNS; begin = end) {
+        char text[STRIP_COLUMNS + 1];
+        struct raft_timeline_span piece = read_column(timeline, node, begin);
+        for (end = begin + 1; end < STRIP_COLUMNS; end++) {
+            struct raft_timeline_span next = read_column(timeline, node, end);
+            if (looks[next.state].letter != looks[piece.state].letter || next.term != piece.term) {
+                break;
+            }
+        }
+        write_piece(&piece, end - begin, is_crowded(timeline), text);
+        bool is_painted = colour && looks[piece.state].colour != PLAIN;
+        printf("%s%s%s", print_colour(is_painted, looks[piece.state].colour), text,
+               print_colour(is_painted, PLAIN));
+    }
+    printf("\n");
+}
+
+/* The times of the beginning, the middle and the end. */
+static void print_clocks(const struct raft_timeline *timeline, int name_columns)
+{
+    char clock[3][48];
+    int room = (STRIP_COLUMNS - 3 * CLOCK_COLUMNS) / 2;
+    print_clock(timeline->begin, clock[0], sizeof clock[0]);
+    print_clock(timeline->begin + (timeline->end - timeline->begin) / 2, clock[1], sizeof clock[1]);
+    print_clock(timeline->end, clock[2], sizeof clock[2]);
+    printf("%*s%s%*s%s%*s%s\n", name_columns, "", clock[0], room, "", clock[1], room, "", clock[2]);
+}
+
+void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline)
+{
+    char time[TIME_TEXT];
+    int name_columns = NAME_COLUMNS;
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        int columns = snprintf(NULL, 0, "n%u ", timeline->nodes[i].id);
+        name_columns = MAX(name_columns, columns);
+    }
+    print_clocks(timeline, name_columns);
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        printf("n%-*u", name_columns - 1, timeline->nodes[i].id);
+        print_strip(timeline, &timeline->nodes[i], call->colour);
+    }
+    (void)fflush(stdout); /* The legend goes to stderr. A failed write is reported at the end. */
+    if (is_crowded(timeline)) {
+        say(call,
+            "= leader (L and term), S stale leader, ~ candidate, - follower, x down, . paused");
+        say(call, "A column shows the longest role of %s. --last T shows more detail.",
+            write_time((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000, time));
+    } else if (isatty(STDOUT_FILENO)) {
+        say(call, "L leader, S stale leader, C candidate, F follower, D down, P paused; then term");
+    }
+}
+
+static void add_failover(struct table *table, const struct raft_failover *one)
+{
+    char text[48];
+    bool is_timed = one->cause != RAFT_FAILOVER_UNKNOWN;
+    print_clock(is_timed ? one->begin : one->end, text, sizeof text);
+    table_add(table, PLAIN, "%s", text);
+    table_add(table, PLAIN, "n%u %s", one->old_leader, raft_failover_cause_words(one->cause));
+    table_add(table, PLAIN, "n%u", one->new_leader);
+    snprintf(text, sizeof text, "%" PRIu64, one->new_term);
+    table_add(table, PLAIN, "%s", one->new_term != 0 ? text : "-");
+    const char *duration = is_timed ? write_time(one->duration_us, text) : "-";
+    if (one->no_majority_us > 0) {
+        char time[TIME_TEXT];
+        table_add(table, YELLOW, "%8s  no majority for %s", duration,
+                  write_time(one->no_majority_us, time));
+    } else {
+        table_add(table, PLAIN, "%8s", duration);
+    }
+}
+
+/* changes: all rows, of which transfers and those without a time have no part in the median. */
+static void print_summary(const struct raft_timeline *timeline, size_t changes)
+{
+    char time[2][TIME_TEXT];
+    struct raft_failover_summary sum =
+        raft_failovers_summarize(&timeline->failovers, timeline->begin);
+    if (sum.count < 2) {
+        return;
+    }
+    printf("%zu failovers: median %s, worst %s", sum.count, write_time(sum.median_us, time[0]),
+           write_time(sum.worst_us, time[1]));
+    if (sum.no_majority_count > 0) {
+        printf("; %zu of them waited for a majority", sum.no_majority_count);
+    }
+    printf("\n");
+    if (changes > sum.count) {
+        printf("not counted: %zu that handed over or had no time\n", changes - sum.count);
+    }
+}
+
+void timeline_print_failovers(const struct call *call, const struct raft_timeline *timeline)
+{
+    const struct raft_failovers *failovers = &timeline->failovers;
+    size_t count = 0;
+    while (count < failovers->count &&
+           failovers->list[failovers->count - 1 - count].end >= timeline->begin) {
+        count++;
+    }
+    if (count == 0) {
+        return;
+    }
+    size_t rows = call->verbose ? count : MIN(count, FAILOVER_ROWS);
+    struct table table;
+    table_begin(&table, (const char *const[]){"AT", "OLD LEADER", "NEW", "TERM", "FAILOVER", NULL});
+    table.right = 1 << 3;
+    for (size_t i = failovers->count - rows; i < failovers->count; i++) {
+        add_failover(&table, &failovers->list[i]);
+    }
+    printf("\n");
+    table_print(&table, stdout, call->colour);
+    if (rows < count) {
+        printf("these are the last %zu of %zu; -v lists all\n", rows, count);
+    }
+    print_summary(timeline, count);
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        if (raft_view_is_polled(&call->view->nodes[i])) {
+            printf("probes measured these times, which may be up to 250 ms too long\n");
+            break;
+        }
+    }
+}

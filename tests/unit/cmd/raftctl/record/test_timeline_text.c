@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The text of `timeline` for a long run, in which three nodes lead in turn. Times are in ms.
+ */
+#include "record/timeline_text.h"
+#include "unit/output_fixture.h"
+
+enum { TERMS = 24, TERM_MS = 10000, NS_PER_MS = 1000000 };
+
+static struct raft_timeline timeline;
+static struct raft_view view;
+
+static void add(uint64_t ms, struct raft_shm_event event)
+{
+    event.seq = timeline.seq + 1;
+    event.time = ms * 1000;
+    raft_timeline_event(&timeline, &event, 1 + ms * NS_PER_MS);
+}
+
+static void process(uint64_t ms, raft_id id, enum raft_shm_process state)
+{
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = state});
+}
+
+/* Each leader is killed. Before the last election a second node is down for 300 ms. */
+static int set_up(void **state)
+{
+    (void)state;
+    raft_timeline_free(&timeline);
+    for (raft_term term = 1; term <= TERMS; term++) {
+        uint64_t ms = (term - 1) * TERM_MS;
+        raft_id leader = (raft_id)((term - 1) % 3 + 1);
+        if (term == TERMS) {
+            process(ms - 400, leader, RAFT_SHM_PROCESS_DOWN);
+            process(ms - 100, leader, RAFT_SHM_PROCESS_UP);
+        }
+        for (raft_id id = 1; id <= 3; id++) {
+            enum raft_role role = id == leader ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
+            process(ms, id, RAFT_SHM_PROCESS_UP);
+            add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                            .node = id,
+                                            .role = {.to = role, .term = term}});
+        }
+        process(ms + TERM_MS - 500, leader, RAFT_SHM_PROCESS_DOWN);
+    }
+    return 0;
+}
+
+static void print(bool is_verbose)
+{
+    const struct call call = {.view = &view, .verbose = is_verbose};
+    output_begin();
+    timeline_print_strips(&call, &timeline);
+    timeline_print_failovers(&call, &timeline);
+    output_end();
+}
+
+static void a_long_run_shows_who_led_and_its_last_failovers(void **state)
+{
+    (void)state;
+    print(false);
+    expect_output("n1   L1=------L4=------");
+    expect_output("n2   ---L2=------L5=------");
+    expect_output("the last 20 of 23");
+    expect_output("500 ms  no majority for 300 ms\n");
+    expect_output("23 failovers: median 500 ms, worst 500 ms; 1 of them waited for a majority\n");
+    print(true);
+    expect_part("the last 20", false);
+}
+
+static void a_part_of_it_has_all_details_and_its_own_figures(void **state)
+{
+    (void)state;
+    timeline.begin = timeline.end - (uint64_t)2 * TERM_MS * NS_PER_MS;
+    print(false);
+    expect_output("F23---");
+    expect_output("=D");
+    expect_output("\n2 failovers: ");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_long_run_shows_who_led_and_its_last_failovers, set_up),
+        cmocka_unit_test_setup(a_part_of_it_has_all_details_and_its_own_figures, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
