@@ -123,6 +123,8 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
   "$raftctl" wait "up $old" converged --timeout 30
   screen_until "3/3 up .* healthy"
   screen_until "> $old +follower"
+  screen_keys R
+  screen_until "^:kill $old; start $old +killed $old.*; started $old"
 }
 
 @test "p pauses and resumes, i isolates and rejoins, c cuts, d delays, u and H heal, w writes" {

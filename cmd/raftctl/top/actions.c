@@ -230,6 +230,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
     }
     bool can_go_on = actions->exit_code == 0 && actions->words[actions->next_step];
     if (can_go_on && !actions->cancelled) {
+        (void)raft_spawn_result_take(actions->result_fd); /* Only that of the last step counts. */
         start_step(actions);
     }
     if (actions->child.pidfd >= 0) {

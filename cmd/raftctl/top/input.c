@@ -87,6 +87,7 @@ static void toggle_tag(struct top_model *model)
     const struct raft_view_node *node = top_model_selected(model);
     if (node && node->slot < RAFT_NODES_MAX) {
         model->tagged[node->slot] = top_model_is_tagged(model, node) ? 0 : node->id;
+        model->has_used_tags = false;
         move_selection(model, &model->selected, 1);
     }
 }
@@ -165,16 +166,25 @@ static bool needs_node(const struct top_key *key)
     return key->command && strstr(key->command, "%n");
 }
 
+static bool acts_on_tags(const struct top_key *key)
+{
+    return key->act == TOP_ACT_FREEZE || key->act == TOP_ACT_STEP ||
+           (needs_node(key) && !key->ignores_tags);
+}
+
 static void run_action(struct top_model *model, const struct top_key *key, uint32_t pressed,
                        struct top_request *request)
 {
     switch (key->act) {
     case TOP_ACT_MOVE_DOWN:
     case TOP_ACT_MOVE_UP:
+        top_model_drop_used_tags(model);
         move_selection(model, &model->selected, key->act == TOP_ACT_MOVE_DOWN ? 1 : -1);
         return;
     case TOP_ACT_SELECT:
-        (void)select_digit(model, pressed, &model->selected); /* There may be no such node. */
+        if (select_digit(model, pressed, &model->selected)) {
+            top_model_drop_used_tags(model);
+        }
         return;
     case TOP_ACT_TAG:
         toggle_tag(model);
@@ -262,6 +272,7 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
         top_request_refuse(model, row->command ? request->text : row->help,
                            "not run: --readonly disables this key");
     } else if (row && (!needs_node(row) || top_model_selected(model))) {
+        model->has_used_tags |= acts_on_tags(row);
         run_action(model, row, key, request);
     } else if (!row) {
         say_key_is_unused(model, key, "has no function here (? lists the keys)");
@@ -336,6 +347,7 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
     } else if (key == KEY_CTRL_C) {
         request->want = TOP_WANT_DETACH;
     } else if (model->mode == TOP_MODE_INSPECT && (key == TOP_KEY_LEFT || key == TOP_KEY_RIGHT)) {
+        top_model_drop_used_tags(model);
         move_selection(model, &model->selected, key == TOP_KEY_RIGHT ? 1 : -1);
     } else if (key == 'y') {
         request->want = TOP_WANT_COPY;

@@ -90,6 +90,9 @@ const char *top_key_label(uint32_t key, char letter[2])
     if (key == TOP_KEY_ENTER) {
         return "Enter";
     }
+    if (key == TOP_KEY_ESCAPE) {
+        return "Esc";
+    }
     if (key == TOP_KEY_TAB) {
         return "Tab";
     }

@@ -11,6 +11,7 @@
 #include "top/edit.h"
 #include "top/keys.h"
 #include "top/panes.h"
+#include "top/requests.h"
 #include "top/why.h"
 #include "top/words.h"
 #include "view/fields.h"
@@ -257,14 +258,21 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     bool is_held = model->mode == TOP_MODE_HELD;
     struct top_pen right = top_pen_at(frame, frame->width - (int)sizeof "? help  q detach", y);
     struct top_pen pen = top_pen_at(frame, 1, y);
+    char tagged[TOP_COMMAND_BYTES];
     pen.end = right.x - 2;
+    if (!is_held && top_model_targets(model, tagged, sizeof tagged)) {
+        top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
+        pen.x++;
+        draw_hint(&pen, TOP_KEY_ESCAPE, "untag");
+    }
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
         if (key == NULL) {
             key = top_key_find(hint->key);
         }
         if (!model->readonly || !key->changes) { /* readonly hides keys that change the cluster. */
-            draw_hint(&pen, hint->key, hint->name);
+            const char *reversal = model->simulated ? NULL : top_request_reversal(model, key);
+            draw_hint(&pen, hint->key, reversal != NULL ? reversal : hint->name);
         }
     }
     draw_hint(&right, '?', "help");

@@ -33,17 +33,23 @@ struct top_live {
     bool was_frozen;  /* at a read since the last start in `clients` */
     struct top_tap tap;
     struct raft_view_checks checks;
-    ino_t checked_inode; /* of the status table that the checks have read */
 };
+
+/* The main queue goes on: its commands may be those that have started this run. */
+static void begin_run(struct top_live *live, struct top_model *model)
+{
+    raft_view_checks_finish(&live->checks);
+    raft_view_checks_init(&live->checks);
+    top_tap_close(&live->tap);
+    top_fetcher_destroy(&live->fetcher);
+    live->fetcher = top_fetcher_create(live->table.paths);
+    top_actions_destroy(&live->load);
+    top_actions_cancel(live->clients);
+    top_model_begin_run(model);
+}
 
 static void read_checks(struct top_live *live, struct top_model *model)
 {
-    if (live->checked_inode != live->table.file.st_ino) { /* Perhaps another cluster. */
-        raft_view_checks_finish(&live->checks);
-        raft_view_checks_init(&live->checks);
-        live->checked_inode = live->table.file.st_ino;
-        top_tap_close(&live->tap);
-    }
     raft_view_checks_read(&live->checks, live->table.shm);
     model->has_checks = true;
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
@@ -61,6 +67,9 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 {
     struct top_live *live = context;
     top_table_check(&live->table);
+    if (live->table.shm != NULL && live->table.archive == NULL) {
+        begin_run(live, model);
+    }
     live->has_news = false;
     top_actions_list(find_shown_queue(live), model->queued, sizeof model->queued);
     model->has_load = live->load != NULL;
@@ -74,7 +83,6 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         raft_paths_spec(live->table.paths, spec, sizeof spec);
         top_model_vanish(model, top_table_time(&live->table));
         model->is_deleted = access(spec, F_OK) != 0;
-        live->checked_inode = 0; /* The next table may get the same inode. */
         return;
     }
     live->is_frozen = top_model_is_frozen(model);

@@ -60,10 +60,6 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
 {
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
-    if (event->seq < model->timeline.seq) { /* A new cluster, whose terms may begin anew. */
-        track_freeze(model, false, event->real);
-        model->timeline.term = 0;
-    }
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
         track_freeze(model, event->freeze.state != RAFT_SHM_THAWED, event->real);
     }
@@ -183,8 +179,27 @@ void top_model_forget(struct top_model *model)
     memset(&model->rates, 0, sizeof model->rates);
     memset(&model->log, 0, sizeof model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);
+    memset(model->progress, 0, sizeof model->progress);
+    model->is_in_gap = false;
+    model->healed_id = 0;
     model->frozen_total = 0;
     model->frozen_since = 0;
+}
+
+void top_model_begin_run(struct top_model *model)
+{
+    top_model_forget(model);
+    memset(&model->details, 0, sizeof model->details);
+    memset(model->tagged, 0, sizeof model->tagged);
+    model->selected = 0;
+    model->has_steps = false;
+    if (model->prompt.state != TOP_RUN_RUNNING) {
+        model->prompt.state = TOP_RUN_NONE;
+    }
+    if (model->mode == TOP_MODE_HELD || model->mode == TOP_MODE_CUT ||
+        model->mode == TOP_MODE_DIALOG) {
+        model->mode = TOP_MODE_NODES;
+    }
 }
 
 void top_model_tick(struct top_model *model, uint64_t real)
@@ -257,6 +272,14 @@ uint32_t top_model_place(const struct top_model *model, raft_id id)
 bool top_model_is_tagged(const struct top_model *model, const struct raft_view_node *node)
 {
     return node->slot < RAFT_NODES_MAX && model->tagged[node->slot] == node->id;
+}
+
+void top_model_drop_used_tags(struct top_model *model)
+{
+    if (model->has_used_tags) {
+        memset(model->tagged, 0, sizeof model->tagged);
+        model->has_used_tags = false;
+    }
 }
 
 bool top_model_targets(const struct top_model *model, char *text, size_t bytes)

@@ -110,6 +110,7 @@ struct top_model {
     raft_id selected;
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */
     raft_id tagged[RAFT_NODES_MAX]; /* by slot: id of a tagged node, 0 = none */
+    bool has_used_tags;             /* a key has acted on the tagged nodes */
     uint32_t held_place;            /* of the selected message in details.held */
     uint64_t held_id;               /* its id, and the node at which it waits */
     raft_id held_node;
@@ -144,6 +145,10 @@ void top_model_vanish(struct top_model *model, uint64_t real);
  * events are then read again. */
 void top_model_forget(struct top_model *model);
 
+/* The cluster has a new status table. Forgets all that belongs to the former run, also the user's
+ * choice of nodes and an open question. */
+void top_model_begin_run(struct top_model *model);
+
 /* Returns the time for `rates` in ms. Its columns begin with those of shm/history.h. */
 uint64_t top_model_rates_ms(const struct top_model *model, uint64_t real);
 
@@ -175,6 +180,10 @@ void top_model_choose_held(struct top_model *model, int64_t place);
 uint32_t top_model_place(const struct top_model *model, raft_id id);
 
 bool top_model_is_tagged(const struct top_model *model, const struct raft_view_node *node);
+
+/* Call this when the user selects a node. Tags that a key has acted on end then, so the next key
+ * acts on that node. Until then they stay, so that s starts the nodes that X has killed. */
+void top_model_drop_used_tags(struct top_model *model);
 
 /* Writes the tagged nodes ("n1,n4"), or else the selected one; "" if there is no node. Returns true
  * if there are tags. */

@@ -29,8 +29,12 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
         top_pen_field(&pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
                       is_timed ? top_words_failover(model, one->duration_us, time[0]) : "-",
                       -TIME_WIDTH);
-        top_pen_format(&pen, TOP_PLAIN, "  n%u %s, n%u elected", one->old_leader,
-                       raft_failover_cause_words(one->cause), one->new_leader);
+        top_pen_format(&pen, TOP_PLAIN, "  n%u %s, ", one->old_leader,
+                       raft_failover_cause_words(one->cause));
+        if (one->no_majority_us > 0) {
+            top_pen_text(&pen, TOP_YELLOW, "no majority, ");
+        }
+        top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader);
     }
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
     if (summary.count > 1) {

@@ -12,6 +12,7 @@ static void click(struct top_model *model, enum top_pane pane, const struct top_
     uint32_t place = top_pane_messages_first(model, box) + (uint32_t)row;
     bool has_nodes = pane == TOP_PANE_NODES || pane == TOP_PANE_ROLES || pane == TOP_PANE_LOGS;
     if (has_nodes && node != NULL) {
+        top_model_drop_used_tags(model);
         model->selected = node->id;
         model->mode = TOP_MODE_NODES;
     } else if (pane == TOP_PANE_MESSAGES && place < model->details.held_count &&

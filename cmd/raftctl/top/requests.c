@@ -155,6 +155,24 @@ static bool request_rejoin(const struct top_model *model, struct top_request *re
     return has_own;
 }
 
+const char *top_request_reversal(const struct top_model *model, const struct top_key *key)
+{
+    struct top_request unused;
+    bool has_tags = top_model_targets(model, unused.text, sizeof unused.text);
+    if (key->act == TOP_ACT_PAUSE && is_true_of_all(model, is_paused)) {
+        return "resume";
+    }
+    if (key->act == TOP_ACT_ISOLATE && is_true_of_all(model, is_isolated) &&
+        request_rejoin(model, &unused)) {
+        return "rejoin";
+    }
+    if (key->act == TOP_ACT_FREEZE &&
+        (model->view.frozen || (has_tags && is_true_of_all(model, is_frozen)))) {
+        return "thaw";
+    }
+    return NULL;
+}
+
 /* freeze, thaw or step: for the tagged nodes, else for the whole cluster. */
 static void request_time(struct top_model *model, const struct top_key *key,
                          struct top_request *request)
@@ -162,8 +180,7 @@ static void request_time(struct top_model *model, const struct top_key *key,
     char command[TOP_COMMAND_BYTES];
     char targets[TOP_COMMAND_BYTES / 2];
     bool has_tags = top_model_targets(model, targets, sizeof targets);
-    bool thaws = key->act == TOP_ACT_FREEZE &&
-                 (model->view.frozen || (has_tags && is_true_of_all(model, is_frozen)));
+    bool thaws = top_request_reversal(model, key) != NULL;
     has_tags &= !(thaws && model->view.frozen); /* A frozen cluster thaws only as a whole. */
     /* With --message a step does not stop at the inputs of clients. */
     bool is_to_message = key->act == TOP_ACT_STEP && !model->simulated;
@@ -176,15 +193,12 @@ static void request_time(struct top_model *model, const struct top_key *key,
 static void request_toggle(struct top_model *model, const struct top_key *key,
                            struct top_request *request)
 {
-    bool pauses = key->act == TOP_ACT_PAUSE;
-    if (pauses && is_true_of_all(model, is_paused)) {
-        top_request_command(model, "resume %n", request);
-        return;
-    }
-    bool has_rejoined =
-        !pauses && is_true_of_all(model, is_isolated) && request_rejoin(model, request);
-    if (!has_rejoined) {
+    if (top_request_reversal(model, key) == NULL) {
         top_request_command(model, key->command, request);
+    } else if (key->act == TOP_ACT_PAUSE) {
+        top_request_command(model, "resume %n", request);
+    } else {
+        (void)request_rejoin(model, request); /* The reversal has found a cut. */
     }
 }
 

@@ -19,6 +19,9 @@ void top_request_command(const struct top_model *model, const char *command,
 void top_request_key(struct top_model *model, const struct top_key *key,
                      struct top_request *request);
 
+/* Returns "resume", "rejoin" or "thaw" if the key would end its fault at present; else NULL. */
+const char *top_request_reversal(const struct top_model *model, const struct top_key *key);
+
 /* Writes a command that breaks at messages like this one. */
 void top_request_break(const struct top_held *held, char *text, size_t bytes);
 

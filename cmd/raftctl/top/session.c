@@ -184,6 +184,10 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
                      const struct top_model *model)
 {
     const char *line = outcome->command;
+    if (!outcome->has_ended && session->cluster != model->view.cluster.cluster) {
+        memset(session, 0, sizeof *session);
+        session->cluster = model->view.cluster.cluster;
+    }
     if (strlen(session->text) + ROOM_MIN > sizeof session->text) {
         session->is_full = true;
     } else if (outcome->is_beside && !outcome->is_unfrozen) { /* It would block the steps. */

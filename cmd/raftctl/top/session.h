@@ -16,6 +16,7 @@ enum {
 };
 
 struct top_session {
+    uint64_t cluster;      /* its id; the first command on another cluster begins a new script */
     raft_term term;        /* when the last command began */
     uint32_t count;        /* of the commands */
     bool is_full;          /* later commands are missing */

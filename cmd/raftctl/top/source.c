@@ -8,9 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "control/exits.h"
 
 enum { NEWER_EVENTS = 20000 }; /* than the view, in one read: a flood must not block the screen */
+enum { PROMPT_COLUMNS = 76 };  /* for a command and its output, on a terminal of 80 */
 
 /* The event list shows the sentence about a gap as an event of the cluster. */
 static void list_gap(struct top_model *model, const struct raft_archive_gap *gap)
@@ -49,6 +51,31 @@ static bool has_several_lines(const char *output)
     return end != NULL && end[strspn(end, " \t\r\n")] != '\0';
 }
 
+/* Puts all lines of the output on the prompt line, as far as they fit. */
+static void join_lines(const char *output, struct top_prompt *prompt)
+{
+    prompt->result[0] = '\0';
+    for (output += strspn(output, " \r\n"); *output != '\0'; output += strspn(output, " \r\n")) {
+        size_t length = strcspn(output, "\r\n");
+        raft_text_append(prompt->result, sizeof prompt->result, "%s%.*s",
+                         prompt->result[0] != '\0' ? "; " : "", (int)length, output);
+        output += length;
+    }
+}
+
+/* A page would hide what a change of the cluster causes. So only a long answer gets one. */
+static void show_lines(struct top_model *model, const struct top_outcome *outcome)
+{
+    struct top_prompt joined = model->prompt;
+    join_lines(outcome->output, &joined);
+    bool fits = strlen(outcome->command) + strlen(joined.result) <= PROMPT_COLUMNS;
+    if (outcome->result.has_seq || fits) {
+        model->prompt = joined;
+    } else if (model->mode == TOP_MODE_NODES) {
+        top_model_show(model, outcome->command, outcome->output, strlen(outcome->output));
+    }
+}
+
 /* True after a command like "next comment" of the simulator. The caption shows its result. */
 static bool is_shown_by_caption(const struct top_model *model, const struct top_outcome *outcome)
 {
@@ -84,10 +111,8 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     bool is_one_command = strchr(outcome->command, ';') == NULL;
     if (is_normal_screen && outcome->result.can_force && is_one_command) {
         top_model_ask_force(model, outcome->command, outcome->output);
-    } else if (is_normal_screen && outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
-        char title[TOP_TITLE_BYTES];
-        snprintf(title, sizeof title, "%.150s", outcome->command);
-        top_model_show(model, title, output, strlen(output));
+    } else if (outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
+        show_lines(model, outcome);
     }
 }
 

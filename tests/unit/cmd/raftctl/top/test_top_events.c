@@ -230,14 +230,20 @@ static void test_lines_of_a_step_become_events(void **state)
 
 static void test_result_opens_a_page_only_over_the_normal_screen(void **state)
 {
+    static const char table[] =
+        "the first line of an answer that is long\nand the second line of the same answer\n";
     static const struct {
         struct top_outcome end;
         enum top_mode before, after;
     } rows[] = {
-        {{"log", .output = "a\nb\n"}, TOP_MODE_NODES, TOP_MODE_TEXT},
+        {{"log", .output = table}, TOP_MODE_NODES, TOP_MODE_TEXT},
+        {{"log", .output = "a\nb\n"}, TOP_MODE_NODES, TOP_MODE_NODES},
+        {{"kill n1; start n1", .output = table, .result.has_seq = true},
+         TOP_MODE_NODES,
+         TOP_MODE_NODES},
         {{"log", .output = "a\n \n"}, TOP_MODE_NODES, TOP_MODE_NODES},
-        {{"log", .output = "a\nb\n", .exit_code = 1}, TOP_MODE_NODES, TOP_MODE_NODES},
-        {{"log", .output = "a\nb\n"}, TOP_MODE_PROMPT, TOP_MODE_PROMPT},
+        {{"log", .output = table, .exit_code = 1}, TOP_MODE_NODES, TOP_MODE_NODES},
+        {{"log", .output = table}, TOP_MODE_PROMPT, TOP_MODE_PROMPT},
         /* The next y of a typed line must not force a command. */
         {{"kill n1", .output = "", .result.can_force = true}, TOP_MODE_PROMPT, TOP_MODE_PROMPT},
         {{"kill n1; thaw", .output = "", .result.can_force = true}, TOP_MODE_NODES, TOP_MODE_NODES},

@@ -294,18 +294,30 @@ static void a_change_is_read_at_once_only_in_a_frozen_cluster(void **state)
     standing = 0;
 }
 
-static void a_table_that_was_replaced_between_two_reads_is_read_from_its_start(void **state)
+static void nothing_of_a_run_stays_when_its_table_is_replaced(void **state)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND};
     (void)state;
-    (void)raft_shm_event_write(shm, 0, &event);
+    for (raft_id id = 1; id <= 2; id++) {
+        const struct raft_shm_event won = {
+            .type = RAFT_SHM_EVENT_ROLE, .node = id, .role = {.to = RAFT_ROLE_LEADER, .term = id}};
+        (void)raft_shm_event_write(shm, 0, &won);
+    }
+    (void)raft_shm_event_write(
+        shm, 0,
+        &(struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_FROZEN});
     open_source();
-    uint64_t events = model.log.order;
+    assert_true(model.timeline.failovers.count == 1 && model.frozen_since != 0);
+    source.toggle_load(source.context, "hang");
+    model.tagged[0] = 7;
+    top_model_ask_force(&model, "kill n7", "no quorum");
     remove_table();
     create_table();
-    (void)raft_shm_event_write(shm, 0, &event);
+    (void)raft_shm_event_write(shm, 0, &(struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
     read_source();
-    assert_int_equal(model.log.order, events + 1);
+    assert_int_equal(model.log.order, 1);
+    assert_true(model.timeline.failovers.count == 0 && model.frozen_since == 0);
+    assert_null(raft_timeline_find(&model.timeline, 2));
+    assert_true(model.tagged[0] == 0 && model.mode == TOP_MODE_NODES && !model.has_load);
 }
 
 static void the_page_of_a_log_has_its_end(void **state)
@@ -423,8 +435,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_change_is_read_at_once_only_in_a_frozen_cluster, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(
-            a_table_that_was_replaced_between_two_reads_is_read_from_its_start, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(nothing_of_a_run_stays_when_its_table_is_replaced, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(the_page_of_a_log_has_its_end, set_up, tear_down),
         cmocka_unit_test_setup_teardown(plain_frames_tell_that_the_cluster_is_gone, set_up,
                                         tear_down),

@@ -138,25 +138,16 @@ static void test_role_of_a_start_is_not_assumed(void **state)
     }
 }
 
-/* The dashboard may see the time between the two clusters, or only the events of the new one. */
 static void test_freeze_ends_with_its_cluster(void **state)
 {
     (void)state;
     const struct raft_shm_event freeze = {
         .seq = 900, .type = RAFT_SHM_EVENT_FREEZE, .real = TF_NOW, .freeze.state = RAFT_SHM_FROZEN};
-    const struct raft_shm_event start = {
-        .seq = 1, .type = RAFT_SHM_EVENT_PROCESS, .real = TF_NOW + TF_SECOND, .node = 1};
-    for (int is_seen = 0; is_seen < 2; is_seen++) {
-        tf_begin(3);
-        top_model_event(&tf_model, &freeze);
-        if (is_seen) {
-            top_model_vanish(&tf_model, start.real);
-        } else {
-            top_model_event(&tf_model, &start);
-        }
-        top_model_tick(&tf_model, start.real + TF_SECOND);
-        assert_int_equal(tf_model.timeline.end, TF_NOW + TF_SECOND);
-    }
+    tf_begin(3);
+    top_model_event(&tf_model, &freeze);
+    top_model_vanish(&tf_model, TF_NOW + TF_SECOND);
+    top_model_tick(&tf_model, TF_NOW + 2 * TF_SECOND);
+    assert_int_equal(tf_model.timeline.end, TF_NOW + TF_SECOND);
 }
 
 static void test_rates(void **state)

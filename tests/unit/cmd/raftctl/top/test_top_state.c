@@ -51,6 +51,16 @@ static void test_tag_belongs_to_its_node(void **state)
     expect_run('t', "transfer n2");
     tf_node(5)->id = 6; /* A new node has taken the slot. */
     expect_run('x', "stop n4");
+    tf_node(4)->process = RAFT_SHM_PROCESS_PAUSED;
+    char *screen = tf_draw(140, 24);
+    assert_true(strstr(screen, "keys act on n4  Esc untag") && strstr(screen, "p resume"));
+    free(screen);
+    tf_type("2"); /* Used tags end with any choice of a node, also of the selected one. */
+    expect_run('X', "kill n2");
+    tf_type(" 1");
+    expect_run('X', "kill n2");
+    tf_type("k");
+    expect_run('X', "kill n1");
 }
 
 static void test_editing_keys(void **state)
