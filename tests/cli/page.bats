@@ -98,12 +98,15 @@ fails() {
   run -0 browse start.html
   assert_output --partial 'led term'
   refute_output --partial 'was down for'
-  assert_output --regexp 'No check failed: [1-8] held, and [1-8] had nothing to compare'
+  assert_output --regexp '[1-8] of 9 were tested and held'
+  assert_output --regexp 'in this run tests [^<]*a node loses no vote'
+  assert_output --partial ">default: raftctl's own Raft</h2>"
+  assert_output --regexp '<p>Timing: election timeout [0-9]+-[0-9]+ ms, heartbeat'
   raftctl freeze
   raftctl poke n2 term=99
   raftctl report "$RAFTCTL_HOME/edited.html"
   run -0 browse edited.html
-  refute_output --regexp 'Safe: all|No check failed: [0-9]'
+  refute_output --regexp 'Safe: all|[1-9] of 9 were tested'
   assert_output --regexp '9 of 9 [^<]* edited by hand'
 }
 

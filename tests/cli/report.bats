@@ -18,6 +18,18 @@ data = json.loads(re.search(r"<script type=\"application/json\" id=\"data\">(.*?
 print(eval("data" + sys.argv[2]))' "$@"
 }
 
+@test "a report says what ran and with which timing, also when the cluster has changed since" {
+  cd "$RAFTCTL_HOME"
+  raftctl up 1 -d --timing 200-210/30
+  raftctl down
+  raftctl up -d --timing 300
+  raftctl report --previous old.html
+  raftctl report new.html
+  assert_equal "$(data old.html '["program"]')" "raftctl's own Raft"
+  assert_equal "$(data old.html '["timing"]')" "election timeout 200-210 ms, heartbeat 30 ms, pre-vote"
+  assert_equal "$(data new.html '["timing"]')" "election timeout 300-450 ms, heartbeat 30 ms, pre-vote"
+}
+
 @test "the report of a split vote says why there was no leader" {
   run -0 raftctl sim --story "$stories/split_vote.story" --report "$RAFTCTL_HOME/page.html"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][0]["title"]')" "Split vote: term 1 got no leader"

@@ -122,10 +122,10 @@ function describeButtons() {
   if (!canControl) return [[["Write", write]], [], []];
   return [
     [["Write", write], isFrozen ? toggle("Thaw", send("thaw")) : toggle("Freeze", send("freeze")), ["Step", stepOn, isFrozen],
-      ["Split", () => askForSide(node), nodes.length > 1], ["Heal", send("heal")]],
+      ["Partition", () => askForSide(node), nodes.length > 1], ["Heal", send("heal")]],
     [isUp || isPaused ? toggle("Kill", send("kill", { node })) : toggle("Start", send("start", { node })),
-      isPaused ? toggle("Resume", send("resume", { node })) : toggle("Suspend", send("pause", { node }), isUp),
-      ["Time out", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Cut off", send("split", { node }), nodes.length > 1]],
+      isPaused ? toggle("Resume", send("resume", { node })) : toggle("Pause", send("pause", { node }), isUp),
+      ["Campaign", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Isolate", send("isolate", { node }), nodes.length > 1]],
     [["Deliver", "deliver"], ["Drop", "drop"], ["Copy", "copy"]].map(([text, word]) => [text, send(word, { message }), message !== ""]),
   ];
 }
@@ -215,10 +215,15 @@ function listTimers() {
   });
 }
 
+const listSamples = () => live.present.logs.map((log) => ["sample", live.steps.head.nodes.indexOf(log.id) + 1, log]).filter(([, n]) => n > 0);
+
 function showFilm(isNew) {
-  const film = films[0] = Object.assign(makeFilm(live.steps, listTimers()), { live: live.trouble || "live", isFrozen: live.present.runs && live.present.frozen,
+  const film = films[0] = Object.assign(makeFilm(live.steps, [...listTimers(), ...listSamples()]), { live: live.trouble || "live", isFrozen: live.present.runs && live.present.frozen,
     clusterMs: live.present.cluster_time_ms });
   const before = now.film;
+  const { program, timing } = live.present;
+  if (program) film.title += `: ${readable("", program)}`;
+  film.about = `Timing: ${timing || "not known"}.`;
   film.longest = max(film.longest, 5); // The first writes do not move the logs.
   endFlights(film, live.present, live.ends);
   if (isNew) {

@@ -143,7 +143,8 @@ function pause(passed, hurry) {
 function play(on) {
   if (!now.film) return;
   now.isPlaying = on;
-  $("play").textContent = on ? "Pause" : "Play";
+  const pauseText = now.film.live ? "Pause view" : "Pause"; // The live page also has a button that pauses a node.
+  $("play").textContent = on ? pauseText : "Play";
   $("play").setAttribute("aria-pressed", on);
   $("tell").setAttribute("aria-live", on && !now.film.live ? "off" : "polite");
   if (on && !now.film.live && now.goal === lastStep()) go(0, true);

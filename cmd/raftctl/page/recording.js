@@ -37,6 +37,7 @@ const changing = {
   },
   commit(world, { rest: [n, commit, source] }) { Object.assign(world.nodes[n - 1], { commit, source }); },
   late(world, { rest: [n, isLate] }) { world.nodes[n - 1].isLate = isLate; },
+  sample(world, { rest: [n, sample] }) { takeSample(world.nodes[n - 1], sample); },
   timer(world, { ms, rest: [n, length] }) { world.nodes[n - 1].timer = [ms, length]; },
   sides(world, { rest: [sides] }) {
     // The side with the most voters is the one that is not cut off.
@@ -61,7 +62,9 @@ function worldAt(film, at) {
   const world = copyWorld(film.saved[saved]);
   for (let i = saved * saveEvery + 1; i <= whole; i++) change(world, film.steps[i].changes);
   const next = film.steps[whole + 1];
-  return next && at > whole ? change(world, next.changes.filter((one) => one.at <= at)) : world;
+  if (next && at > whole) change(world, next.changes.filter((one) => one.at <= at));
+  alignBusyLogs(world);
+  return world;
 }
 
 // The write that an entry has, as [key, value]; the key is "" if it has the members. Only the course knows them.

@@ -110,25 +110,37 @@ function describeLeaders(spans) {
     list(stale) && `Not counted are stale leaders: ${list(stale)}.`].filter(Boolean).join(" ");
 }
 
+const isUntested = (check) => check.state === "held" && check.compared === 0;
+const nameCheck = (check) => check.name.replace(/[_-]/g, " ");
+
+// No check has failed. Says which of them have seen too little to pass.
+function showSafety(parent) {
+  const all = data.checks.length;
+  const unknown = data.checks.filter((check) => check.state === "unknown");
+  const unchecked = data.checks.filter((check) => check.state === "not_checked");
+  const untested = data.checks.filter(isUntested);
+  const held = all - unknown.length - unchecked.length - untested.length;
+  const isGood = held > 0 && unknown.length + unchecked.length === 0;
+  add(parent, "p", held === all ? `Safe: all ${all} checks of Raft’s rules held.` : `No rule of Raft was seen to be broken. ${held} of ${all} were tested and held.`, isGood ? "good" : "figure");
+  if (unknown.length > 0) add(parent, "p", `${unknown.length} of ${all} are unknown: events were overwritten, or a node was edited by hand.`);
+  if (unchecked.length > 0) add(parent, "p", `Not checked: ${unchecked.map(nameCheck).join(", ")}. “Checks” below says why.`);
+  if (untested.length > 0) add(parent, "p", `Nothing that was seen in this run tests ${untested.length > 1 ? "these rules" : "this rule"}: ${untested.map((check) => check.demands ?? nameCheck(check)).join("; ")}.`);
+}
+
 function showSummary(spans) {
   const parent = $("summary");
   const failed = data.checks.filter((check) => check.state === "broken");
-  const unknown = data.checks.filter((check) => check.state === "unknown");
   const members = listMembers(listStepsOfRun().at(-1)).length;
   if (films.length === 0) document.title = data.title;
-  $("run-title").textContent = data.title;
-  $("run-about").textContent = [data.simulated ? "simulated cluster" : `cluster on real processes, from ${data.begin}`,
+  $("run-title").textContent = [data.title, data.program].filter(Boolean).join(": ");
+  $("run-about").textContent = [data.simulated ? "simulated cluster" : `${data.watched ? "connected cluster" : "real processes on one machine"} · ${data.begin.slice(0, 19).replace("T", " ")} UTC`,
     count(data.nodes.length, "node") + (members < data.nodes.length ? `, ${data.new_voters ? `${members} with a vote` : count(members, "member")} at the end` : ""),
     duration(data.length_ms), `raftctl ${data.version}`].join(" · ");
-  const unchecked = data.checks.filter((check) => check.state === "not_checked");
-  const idle = data.checks.filter((check) => check.compared === 0).length;
   if (ended >= 0) add(parent, "p", whole.steps[ended].why, "bad");
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
-  else if (unknown.length > 0) add(parent, "p", `No check failed, but ${unknown.length} of ${data.checks.length} are unknown: events were overwritten, or a node was edited by hand.`);
-  else if (unchecked.length > 0) add(parent, "p", `No check failed, but ${unchecked.length} of ${data.checks.length} were not checked.`);
-  else if (idle > 0) add(parent, "p", `No check failed: ${data.checks.length - idle} held, and ${idle} had nothing to compare.`, idle < data.checks.length ? "good" : undefined);
-  else if (data.checks.length > 0) add(parent, "p", `Safe: all ${data.checks.length} checks held.`, "good");
+  else if (data.checks.length > 0) showSafety(parent);
   if (describeFailovers()) add(parent, "p", describeFailovers(), "figure");
+  add(parent, "p", `Timing: ${data.timing || "not known"}.`);
   for (const gap of data.gaps ?? []) add(parent, "p", gap.text);
   const source = sourceOf(listStepsOfRun().flatMap((step) => step.roles ?? []));
   if (source) add(parent, "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`);
@@ -458,8 +470,9 @@ function showChecks() {
   const states = { held: "✓ held", broken: "✗ broken", unknown: "? unknown", not_checked: "- not checked" };
   for (const check of data.checks) {
     const line = add($("checks"), "p");
-    add(line, "span", states[check.state], { held: "good", not_checked: "" }[check.state] ?? "bad");
-    add(line, "b", ` ${check.name.replace(/[_-]/g, " ")} `);
+    if (isUntested(check)) add(line, "span", "- not tested");
+    else add(line, "span", states[check.state], { held: "good", not_checked: "" }[check.state] ?? "bad");
+    add(line, "b", ` ${nameCheck(check)} `);
     line.append(check.text ? describeProof(check) : splitLines(check.meaning || ""));
   }
 }

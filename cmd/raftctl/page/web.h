@@ -44,6 +44,7 @@ struct web_stream {
     struct top_table file;                   /* the status table; each `up` makes a new one */
     char current[RAFT_CLUSTER_NAME_MAX + 1]; /* the current cluster at the last read */
     uint64_t run;                            /* id of this recording */
+    struct raft_summary summary;
     struct raft_recording_table table;
     struct raft_view_checks checks; /* of that table; live is NULL before the first one */
     struct raft_recording_stream *lines;

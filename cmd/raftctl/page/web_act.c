@@ -34,6 +34,7 @@ static const struct {
     {"timeout", "campaign", NODE},
     {"cut", "partition", NODE},
     {"split", "partition --add", GROUP},
+    {"isolate", "partition --add isolate", NODE},
     {"deliver", "held deliver", MESSAGE},
     {"drop", "held drop", MESSAGE},
     {"copy", "held copy", MESSAGE},

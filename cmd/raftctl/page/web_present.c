@@ -49,6 +49,21 @@ static struct raft_json *render_nodes(const struct call *call)
     return nodes;
 }
 
+/* Adds the end of each log. The recording has those of busy nodes only at intervals. */
+static void add_logs(const struct raft_view *view, struct raft_json *logs)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_knows(node, RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT)) {
+            struct raft_json *log = raft_json_add_object(logs, NULL);
+            raft_json_add_id(log, "id", 'n', node->id);
+            raft_json_add_count(log, "last", node->node.last);
+            raft_json_add_count(log, "last_term", node->node.last_term);
+            raft_json_add_count(log, "commit", node->node.commit);
+        }
+    }
+}
+
 char *web_present(struct web *web, bool has_key)
 {
     const struct raft_view *view = web->call->view;
@@ -65,6 +80,9 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
     raft_json_add(json, "nodes", web->nodes);
+    add_logs(view, raft_json_add_array(json, "logs"));
+    raft_json_add_string(json, "program", web->stream.summary.program);
+    raft_json_add_string(json, "timing", web->stream.summary.timing);
     if (has_key) { /* The browser has sent the secret that allows it to run commands. */
         raft_json_add_bool(json, "can_control", raft_view_can(view, RAFT_CAN_CONTROL));
         raft_json_add_bool(json, "can_manage", raft_view_can(view, RAFT_CAN_MANAGE));

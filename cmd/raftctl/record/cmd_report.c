@@ -121,6 +121,7 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
         struct raft_json *json = status_json_check(i, &results[i], checks->verdicts[i]);
         bool has_text = results[i].state == RAFT_LIVE_OK && results[i].text[0] != 0;
         raft_json_add_string(json, "meaning", has_text ? results[i].text : raft_live_meaning(i));
+        raft_json_add_string(json, "demands", raft_live_meaning(i));
         raft_json_add_integer(json, "zero_us",
                               raft_json_integer(checks->verdicts[i], "zero_us", 0));
         raft_json_add(list, NULL, json);
@@ -172,6 +173,7 @@ static int run_report(struct call *call)
     struct raft_archive *archive = raft_archive_open(&source);
     raft_recording_table_begin(&recording, &source, call->view);
     if (call->shm != NULL) {
+        report.summary = raft_summary_read(&call->paths);
         report_read_members(call, &recording.stored);
     }
     raft_view_checks_init(&checks);

@@ -401,6 +401,8 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     print_timestamp(report->timeline.begin, when, sizeof when);
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "version", RAFTCTL_VERSION);
+    raft_json_add_string(json, "program", report->summary.program);
+    raft_json_add_string(json, "timing", report->summary.timing);
     raft_json_add_bool(json, "simulated", report->is_simulated);
     raft_json_add_string(json, "begin", report->is_simulated ? NULL : when);
     raft_json_add_count(json, "zero_us", report->timeline.begin / 1000);

@@ -44,6 +44,7 @@ struct report_events {
 
 struct report {
     bool is_simulated;
+    struct raft_summary summary;
     struct raft_json *recordings; /* for the player of the page; owned */
     struct raft_timeline timeline;
     struct raft_elections elections;

@@ -4,6 +4,7 @@
  * table on the way, and writes the HTML page. The page is also written after a failed assertion.
  */
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -103,8 +104,27 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     return checks;
 }
 
+/* A user's program has its own timers, so its timing is not known. */
+static void describe_nodes(struct raft_summary *summary)
+{
+    const struct raft_shm_cluster *cluster = &page.view->cluster;
+    if (page.guest != NULL && page.call->argc == 0) {
+        snprintf(summary->program, sizeof summary->program, "a solution of MIT's Raft lab");
+        return;
+    }
+    if (page.guest != NULL) {
+        raft_summary_program(page.call->argv, (size_t)page.call->argc, summary->program);
+        return;
+    }
+    snprintf(summary->program, sizeof summary->program, RAFT_SUMMARY_OWN);
+    snprintf(summary->timing, sizeof summary->timing,
+             "election timeout from %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
+             cluster->election_timeout / 1000, cluster->heartbeat_interval / 1000);
+}
+
 static int save_page(void)
 {
+    describe_nodes(&page.report.summary);
     (void)raft_assert_set_hook(page.former_hook);
     record_sim_end(&page.sim);
     raft_timeline_end(&page.report.timeline, page.view, page.sim.now);

@@ -75,7 +75,7 @@ static void describe_gap(const struct raft_recording *recording, struct raft_des
     WHY("The picture shows the next state that is known.");
 }
 
-/* For a step about logs, says whether it is inferred, may be reported late, or is incomplete. */
+/* For a step about logs, says whether it is inferred or incomplete. */
 static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
@@ -89,15 +89,12 @@ static void describe_source(const struct raft_recording *recording, struct raft_
         const char *source = (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages";
         SAY("According to the %s, ", source);
         WHY("Only %s are seen, not what a node does or when. ", source);
-    } else if (is_about_log && kind != RAFT_FACT_BUSY && fact->is_late) {
-        SAY("This may have happened earlier: ");
-        WHY("A busy node reports its log at intervals. ");
     }
     bool is_late = false;
     for (uint32_t i = 0; i < recording->past.count; i++) {
         is_late |= recording->past.nodes[i].is_late;
     }
-    if (is_about_log && is_late) {
+    if (is_about_log && is_late && !fact->is_late) {
         WHY("Some changes of the marked logs may not be recorded, so they may be longer. ");
     }
 }

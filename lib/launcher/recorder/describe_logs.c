@@ -237,6 +237,13 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_scene_node *node =
         raft_scene_find(&recording->past, recording->facts.list[0].node);
+    if (recording->facts.list[0].is_late && node->log.last > 0) {
+        SAY("Entries are replicated. The log of n%u has reached %s.", node->id,
+            raft_scene_entries(&node->log, node->log.last, node->log.last, text));
+        WHY("A busy node reports its log at intervals, so single entries and messages get no "
+            "step.");
+        return;
+    }
     SAY("%s ", out->text[0] == '\0' ? "The" : "the");
     if (node->log.last == 0) {
         SAY("commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);

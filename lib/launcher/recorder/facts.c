@@ -10,7 +10,8 @@
  *    sentence, and the sentence is inserted after these changes. recording->told is the next place.
  *
  * "Routine" facts are those of log replication. Only recording->routine_left more of their steps
- * are told singly. After that, a write opens one BUSY step that absorbs all routine facts.
+ * are told singly. After that, a write opens one BUSY step that absorbs all routine facts. So does
+ * a fact that a busy node has reported late, because its order among the others is not known.
  *
  * recording_internal.h describes the public functions.
  */
@@ -74,12 +75,12 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     struct raft_recording_facts *facts = &recording->facts;
     bool is_busy = raft_facts_are_busy(recording);
     const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
-    bool is_late = is_routine(fact) && node->is_late;
-    if ((is_busy && is_routine(fact)) || merge_into_open_step(recording, fact)) {
+    bool is_late = is_routine(fact) && node->is_late && raft_scene_is_own(node);
+    if ((is_busy && is_routine(fact)) || (!is_late && merge_into_open_step(recording, fact))) {
         facts->list[0].is_late |= is_late;
         return;
     }
-    if (facts->count > 0 && (is_busy || !fits_open_step(recording, fact))) {
+    if (facts->count > 0 && (is_busy || is_late || !fits_open_step(recording, fact))) {
         raft_facts_end_step(recording, find_step_begin(recording, fact));
     }
     facts->list[facts->count] = *fact;
@@ -87,7 +88,7 @@ void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fa
     /* If the node's log is not seen, a new commit index is the first sign of a write. */
     bool begins_write = fact->kind == RAFT_FACT_WRITE ||
                         (is_routine(fact) && node->log.last == 0 && fact->kind != RAFT_FACT_STORE);
-    if (facts->count == 0 && begins_write && recording->routine_left == 0) {
+    if (facts->count == 0 && (is_late || (begins_write && recording->routine_left == 0))) {
         facts->list[0].kind = RAFT_FACT_BUSY;
     }
     if (facts->count == 0) {

@@ -166,6 +166,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
     bool is_new = is_new_information(&server->changes, outgoing, message);
     is_new &= !is_retry(&server->changes, outgoing, message);
+    is_new &= is_vote || !server->changes.has_unwritten; /* The log gets the quota first. */
     if (is_vote) {
         server->changes.used_until = 0;
     }

@@ -200,10 +200,7 @@ static void each_kind_of_record_changes_the_log(void **state)
     NOTE(LOG, 4, .first = 6, .last = 6, .term = 2, .commit = 3);
     NOTE(LOG, 2, .first = 4, .last = 4, .term = 2);
     NOTE(LOG, 2, .first = 5, .last = 4, .commit = 4);
-    expect("This may have happened earlier: A client writes: n4 appends an entry at index 6 (term "
-           "2). / This may have happened earlier: n4 commits its log up to index 3 (term 2). / "
-           "This may have happened earlier: n2 appends the entry at index 4 (term 2). / n2 learns "
-           "that the log is committed up to index 4.");
+    expect("Entries are replicated. The log of n4 has reached index 6 (term 2).");
 }
 
 static void the_end_of_a_process_has_its_words(void **state)

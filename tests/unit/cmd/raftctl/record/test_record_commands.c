@@ -28,7 +28,9 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "     01:00:00.000                   01:00:00.037                   01:00:00.074\n"
            "n2   F9---C~L10=======================S10==============Dxxxxxxxxxxxxxxxxxxxxxxx\n"
            "n4   F9--------F10-----------------C11L11======================================\n"
-           "n6   F9------------------P.....................................................\n");
+           "n6   F9------------------P.....................................................\n"
+           "\nAT            OLD LEADER    NEW  TERM  FAILOVER\n"
+           "01:00:00.033  n2 lost role  n4     11         -\n");
     expect("timeline --last 37ms",
            "     01:00:00.037                   01:00:00.055                   01:00:00.074\n"
            "n2   S10=======================Dxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx\n"
@@ -112,7 +114,10 @@ static void the_present_has_what_each_node_hears(void **state)
         view->nodes[i].process = i < 2 ? RAFT_SHM_PROCESS_UP : RAFT_SHM_PROCESS_PAUSED;
         view->nodes[i].heartbeat_age_ms = 0;
         view->nodes[i].node.leader = 6;
+        view->nodes[i].has_record = i == 0;
     }
+    view->nodes[0].node =
+        (struct raft_shm_node){.leader = 6, .last = 9, .last_term = 2, .commit = 8};
     web.acts[3] = (struct web_act){.number = 5, .command = "kill n2", .output = "no"};
     ask("GET /now" KEY "\r\n", false);
     expect_output("\r\n\r\n{'run':0,'runs':false,'exists':false,'is_elsewhere':false,'frozen':true,"
@@ -120,6 +125,7 @@ static void the_present_has_what_each_node_hears(void **state)
                   "'nodes':[{'id':'n2','process':'up','hears':'n6','frozen':false},"
                   "{'id':'n4','process':'up','hears':null,'frozen':true},"
                   "{'id':'n6','process':'paused','hears':null,'frozen':false}],"
+                  "'logs':[{'id':'n2','last':9,'last_term':2,'commit':8}],'program':'','timing':'',"
                   "'can_control':true,'can_manage':false,"
                   "'acts':[{'error':'raftctl kill n2: no','number':5,'running':false}]}\n");
 }

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MIT */
+#include "spec/summary.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/words.h"
+#include "spec/timing.h"
+
+static const char *skip_folders(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* The name may end with a version, as python3.11 does. */
+static bool is_interpreter(const char *name)
+{
+    static const char *const names[] = {"bash", "bun",  "deno", "dotnet", "elixir", "java",
+                                        "node", "perl", "php",  "python", "ruby",   "sh"};
+    size_t length = strcspn(name, "0123456789");
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strlen(names[i]) == length && strncmp(name, names[i], length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT])
+{
+    raft_text_format(text, RAFT_SUMMARY_TEXT, "%s", count > 0 ? skip_folders(words[0]) : "");
+    if (!is_interpreter(text)) {
+        return;
+    }
+    for (size_t i = 1; i < count; i++) {
+        if (words[i][0] == '-' || strcmp(words[i - 1], "-cp") == 0) {
+            continue;
+        }
+        if (strchr(words[i], ' ') == NULL) { /* Else it may be code, as after sh -c. */
+            raft_text_append(text, RAFT_SUMMARY_TEXT, " %s", skip_folders(words[i]));
+        }
+        return;
+    }
+}
+
+struct raft_summary raft_summary_read(const struct raft_paths *paths)
+{
+    struct raft_summary summary = {.program = ""};
+    struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(paths, path, sizeof path);
+    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+        return summary;
+    }
+    if (!raft_spec_is_foreign(&spec)) {
+        raft_text_format(summary.program, sizeof summary.program, RAFT_SUMMARY_OWN);
+        raft_text_format(
+            summary.timing, sizeof summary.timing,
+            "election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64 " ms, %s",
+            spec.election_timeout / 1000, raft_timing_longest(&spec) / 1000,
+            spec.heartbeat_interval / 1000, spec.pre_vote ? "pre-vote" : "no pre-vote");
+        return summary;
+    }
+    struct raft_words words = {.count = 0};
+    if (raft_words_split(spec.program, &(struct raft_words_rules){0}, &words, why, sizeof why)) {
+        raft_summary_program((const char *const *)words.words, words.count, summary.program);
+    }
+    raft_words_finish(&words);
+    /* Other programs have their own timers, of which raftctl's default says nothing. */
+    if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0) {
+        raft_text_format(summary.timing, sizeof summary.timing,
+                         "election timeout %" PRIu64 " ms (as given to raftctl, not measured)",
+                         spec.election_timeout / 1000);
+    }
+    return summary;
+}
