@@ -225,6 +225,7 @@ set_source_files_properties(cmd/raftctl/cmd_version.c PROPERTIES
     COMPILE_DEFINITIONS "RAFTCTL_INTERFACE=${interface};RAFTCTL_COMMIT=\"${commit}\"")
 # Only these files print the version, so that a new one does not recompile all others.
 set_property(SOURCE cmd/raftctl/cmd_version.c cmd/raftctl/record/report.c cmd/raftnode/process.c
+    cmd/raftctl/failover/subject.c
     APPEND PROPERTY COMPILE_DEFINITIONS RAFTCTL_VERSION="${PROJECT_VERSION}")
 
 include(lib/package/variants.cmake)
