@@ -13,10 +13,12 @@
 enum {
     READ_BYTES = 256 * 1024,
     SLICE_BYTES = 2 * 1024 * 1024, /* applied at once: some milliseconds */
-    ENTRY_COST_BYTES = 1024        /* the fixed cost of an entry, counted as bytes of a slice */
+    ENTRY_COST_BYTES = 1024,       /* the fixed cost of an entry, counted as bytes of a slice */
+    BACKLOG_TAILS = 8 /* entries that wait for a slow app may fill so many tails in memory */
 };
 
 static bool is_blocked(const struct raft_native *node);
+static bool is_out_of_time(const struct raft_native *node);
 static bool may_apply(struct raft_native *node, const struct raft_entry *entry);
 static void apply_entry(struct raft_native *node, const struct raft_entry *entry);
 static enum raft_reply_status apply_command(struct raft_native *node,
@@ -31,7 +33,7 @@ void raft_node_apply(struct raft_native *node)
         if (entry != NULL && may_apply(node, entry)) {
             bytes += ENTRY_COST_BYTES + entry->bytes;
             apply_entry(node, entry);
-            node->apply_yielded = bytes >= SLICE_BYTES;
+            node->apply_yielded = bytes >= SLICE_BYTES || is_out_of_time(node);
         } else if (entry == NULL) { /* The token blocks the loop until the read has its result. */
             node->apply_token = ++node->token;
             node->ports.writer->ops->read(
@@ -46,10 +48,22 @@ void raft_node_apply(struct raft_native *node)
 
 void raft_node_apply_next_slice(struct raft_native *node)
 {
-    if (node->apply_yielded) {
-        node->apply_yielded = false;
-        raft_node_apply(node);
+    if (!node->apply_yielded) {
+        return;
     }
+    raft_node_read_serve(node); /* first, because the entries may take all the time */
+    node->apply_yielded = false;
+    raft_node_apply(node);
+    /* The leader does not wait for the app of a follower. Its backlog is read from the log. */
+    if (node->clients.pending_count == 0) {
+        raft_tail_trim(&node->tail, node->commit, BACKLOG_TAILS * node->options.tail_bytes_max);
+    }
+}
+
+bool raft_node_must_yield(const struct raft_native *node)
+{
+    const struct raft_node_options *options = &node->options;
+    return options->must_yield != NULL && options->must_yield(options->must_yield_context);
 }
 
 /* Applies the result of a read of the log. False: the read was not for raft_node_apply(). */
@@ -65,6 +79,10 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
         if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
             apply_entry(node, &entries[i]);
+            if (is_out_of_time(node)) {
+                node->apply_yielded = true;
+                break;
+            }
         }
     }
     raft_node_apply(node);
@@ -76,6 +94,12 @@ static bool is_blocked(const struct raft_native *node)
 {
     return node->apply_yielded || node->apply_token != 0 || node->taking.blocking ||
            node->apply_waits || !raft_node_has_state(node);
+}
+
+/* Whether entries are left that must wait for the next slice. */
+static bool is_out_of_time(const struct raft_native *node)
+{
+    return node->applied < raft_node_last_to_apply(node) && raft_node_must_yield(node);
 }
 
 /* An app that keeps its state on disk gets only durable entries. Otherwise a crash could leave its

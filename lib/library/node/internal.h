@@ -195,6 +195,8 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
 
 /* apply.c: applies entries up to the commit index, as far as their bytes are available. */
 void raft_node_apply(struct raft_native *node);
+/* Whether the host wants the present slice of entries or reads to end. */
+bool raft_node_must_yield(const struct raft_native *node);
 raft_index raft_node_last_to_apply(const struct raft_native *node);
 void raft_node_apply_next_slice(struct raft_native *node); /* the next slice of many entries */
 bool raft_node_apply_entries(struct raft_native *node, uint64_t token,

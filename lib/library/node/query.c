@@ -156,6 +156,10 @@ void raft_node_read_serve(struct raft_native *node)
         answer_read(node, &read, (struct raft_span){read.command, read.command_bytes});
         free(read.command);
         node->forwards.stall_check = 0;
+        if (node->reads.known > 0 && raft_node_must_yield(node)) {
+            node->apply_yielded = true; /* The next slice serves the others. */
+            break;
+        }
     }
     if (node->options.forwards && node->reads.known > 0 && node->forwards.stall_check == 0) {
         node->forwards.stall_check = node->now + raft_node_forward_timeout(node);
