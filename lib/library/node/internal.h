@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "node/forward.h"
 #include "node/founding/folders.h"
+#include "node/leader_watch.h"
 #include "node/metadata.h"
 #include "node/native.h"
 #include "node/outbox.h"
@@ -96,6 +97,7 @@ struct raft_native {
     struct raft_clients clients;
     struct raft_proposals gathered; /* commands that are proposed together, see `gathers` */
     struct raft_forwards forwards;
+    struct raft_leader_watch watch;
     struct raft_waiting_reads reads;
     struct raft_sessions *sessions; /* as of applied */
 
