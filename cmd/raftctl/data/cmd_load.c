@@ -9,6 +9,7 @@
 
 #include "common/exit_watcher.h"
 #include "data/ask.h"
+#include "data/down_watcher.h"
 #include "data/workload.h"
 
 enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
@@ -30,8 +31,8 @@ const struct command command_load = {
     .summary = "write until it is stopped",
     .usage = "",
     .details = "One client writes the key \"load\", credits 1, or puts a message into the topic\n"
-               "\"load\" and takes it again. It waits for each answer, so the rate can be lower\n"
-               "than wanted. Prints a line about once a second. At its end, also after ^C, it\n"
+               "\"load\" and takes it again. It waits for each answer, and warns if the rate is\n"
+               "not reached. Prints a line about once a second. At its end (--for, ^C, down) it\n"
                "prints the sum and the longest stall to stderr. Exit code 6: no write was\n"
                "acknowledged; the message says if some may have been applied.",
     .options = load_options,
@@ -49,10 +50,18 @@ struct load_tally {
     /* A stall lasts from the start of a write until it, or a later one, succeeds. */
     uint64_t stalled_us;       /* when the present one began; 0 = there is none */
     uint64_t longest_stall_us; /* of the whole run */
+    bool has_warned_of_rate;   /* in the sum only */
 };
 
 static volatile sig_atomic_t caught_signal;
 static struct raft_client *_Atomic writing_client;
+static struct down_watcher *watcher;
+
+/* Has the user ended the load, by a signal or by `down`? */
+static bool is_ended(void)
+{
+    return caught_signal != 0 || down_watcher_is_down(watcher);
+}
 
 static void note_signal(int number)
 {
@@ -99,7 +108,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     if (answer.outcome == RAFT_CLIENT_OK) {
         tally->written++;
         tally->stalled_us = 0;
-    } else if (caught_signal != 0) {
+    } else if (is_ended()) {
         return; /* The user has ended this write; it has not failed. */
     } else {
         tally->failed++;
@@ -136,10 +145,32 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
     (void)fflush(stdout); /* A closed output ends the loop. */
 }
 
+/* Warns once if the writes of a second or more all succeed, but stay a tenth below the rate. The
+ * slowest write is left out, so that one failover gives no warning. */
+static void check_rate(const struct call *call, const struct load_tally *tally,
+                       struct load_tally *sum)
+{
+    uint64_t wanted = options_number(&call->options, "rate", RATE_DEFAULT);
+    uint64_t duration_us = workload_now_us() - tally->begun_us;
+    if (sum->has_warned_of_rate || call->json || is_ended() || tally->failed > 0 ||
+        duration_us < SECOND_US) {
+        return;
+    }
+    double due = (double)wanted * (double)(duration_us - tally->slowest_us) / SECOND_US;
+    if ((double)tally->written < 0.9 * due) {
+        sum->has_warned_of_rate = true;
+        call_warn(call,
+                  "the rate is %.1f/s, not %" PRIu64
+                  "/s: load waits for each answer (bench --rate sends several writes at once)",
+                  (double)tally->written * SECOND_US / (double)duration_us, wanted);
+    }
+}
+
 /* Prints a tally, adds it to the sum, and begins the next one. */
 static void end_tally(const struct call *call, struct load_tally *tally, struct load_tally *sum)
 {
     print_tally(call, tally);
+    check_rate(call, tally, sum);
     if (tally->failed > 0 && strcmp(tally->why, sum->why) != 0) { /* a new reason */
         memcpy(sum->why, tally->why, sizeof sum->why);
         if (!call->json) {
@@ -149,6 +180,7 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
     sum->written += tally->written;
     sum->unknown += tally->unknown;
     sum->failed += tally->failed;
+    sum->slowest_us = MAX(sum->slowest_us, tally->slowest_us);
     *tally = (struct load_tally){.begun_us = workload_now_us(),
                                  .stalled_us = tally->stalled_us,
                                  .longest_stall_us = tally->longest_stall_us};
@@ -176,11 +208,11 @@ static struct load_tally write_entries(const struct call *call, const struct ask
     struct pollfd output = output_reader();
     uint64_t number = 0;
     struct load_tally sum = {.begun_us = next_us};
-    for (uint64_t now = next_us; now < end_us && caught_signal == 0; now = workload_now_us()) {
+    for (uint64_t now = next_us; now < end_us && !is_ended(); now = workload_now_us()) {
         uint64_t wake_us = next_us < end_us ? next_us : end_us;
         uint64_t left_ms = wake_us > now ? (wake_us - now) / 1000 : 0;
         /* Sleeps until the next write is due. A closed output ends the poll and the loop. */
-        if (poll(&output, 1, (int)left_ms) > 0 || next_us >= end_us || caught_signal != 0) {
+        if (poll(&output, 1, (int)left_ms) > 0 || next_us >= end_us || is_ended()) {
             break;
         }
         write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
@@ -193,6 +225,7 @@ static struct load_tally write_entries(const struct call *call, const struct ask
     if (tally.written + tally.failed > 0) {
         end_tally(call, &tally, &sum);
     }
+    check_rate(call, &sum, &sum);
     sum.longest_stall_us = tally.longest_stall_us;
     return sum;
 }
@@ -205,7 +238,12 @@ static int run_load(struct call *call)
     writing_client = asking.client;
     catch_once(SIGINT);
     catch_once(SIGTERM);
+    watcher = down_watcher_start(call, asking.client);
     const struct load_tally sum = write_entries(call, &asking);
+    if (down_watcher_is_down(watcher)) {
+        say(call, "cluster %s is down", call->paths.name);
+    }
+    down_watcher_stop(&watcher);
     writing_client = NULL;
     ask_close(&asking);
     if (sum.written > 0) {
