@@ -217,7 +217,8 @@ static const struct {
     {"checkers", print_checkers, ""},
     {"qualities", NULL, qualities},
     {"conditions", print_nodes,
-     "leader\nno-leader\nquorum\nconverged\nstable\nhealed\nup\ndown\npaused\nfrozen\nbreak\n"
+     "leader\nno-"
+     "leader\nquorum\nconverged\nstable\nhealthy\nhealed\nup\ndown\npaused\nfrozen\nbreak\n"
      "new-leader\nstate\nsubstate\nlast\nevent\nnot\nterm>=\ncommit>=\n"},
     {"nodes", print_nodes, ""},
     {"faults", print_faults, ""},

@@ -121,3 +121,16 @@ EOF
   assert_equal "$code" 143
   grep -E '[0-9]+ written in [0-9.]+ s, [0-9]+ failed.*; longest stall [0-9.]+ ms$' "$CLUSTER_HOME/sum"
 }
+
+@test "load warns if it misses its rate, goes on without nodes, and ends with down" {
+  cluster_up 3 --timing wan
+  raftctl link all delay=20ms
+  "$RAFTCTL_BIN" load > /dev/null 2> "$CLUSTER_HOME/said" 3>&- &
+  until grep -qsE 'warning: the rate is [0-9.]+/s, not 100/s' "$CLUSTER_HOME/said"; do kill -0 $! && poll_pause || return; done
+  raftctl kill all
+  raftctl assert not healthy
+  kill -0 $!
+  raftctl down
+  wait $!
+  grep -x 'cluster default is down' "$CLUSTER_HOME/said"
+}

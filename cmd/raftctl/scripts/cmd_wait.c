@@ -31,7 +31,7 @@ const struct command command_wait = {
     .summary = "wait for a condition",
     .usage = "COND..",
     .details = "Conditions:\n"
-               "  leader  leader=n3  leader!=n3  no-leader  quorum  converged  healed\n"
+               "  leader  leader=n3  leader!=n3  no-leader  quorum  converged  healthy  healed\n"
                "  new-leader         the leader last killed, paused or cut off has a successor\n"
                "  stable             the leader stays the same for --hold\n"
                "  term>=7  commit>=N  commit+N\n"

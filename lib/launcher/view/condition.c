@@ -448,6 +448,7 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
                     raft_condition_can_infer(term->number);
     return (view->unknown & cluster) == 0 && is_shown &&
            (term->kind != RAFT_CONDITION_QUORUM || is_quorum_known) &&
+           (term->kind != RAFT_CONDITION_HEALTHY || view->health != RAFT_HEALTH_UNKNOWN) &&
            (!is_comparison || is_comparison_known(term, view, cluster));
 }
 
@@ -477,6 +478,8 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
         return is_converged(view);
     case RAFT_CONDITION_STABLE:
         return is_stable(condition, view);
+    case RAFT_CONDITION_HEALTHY:
+        return view->health == RAFT_HEALTH_HEALTHY;
     case RAFT_CONDITION_HEALED:
         return view->faults.used == 0;
     case RAFT_CONDITION_EVENT:

@@ -3,7 +3,7 @@
  * Conditions of `wait` and `assert`, which a view and the events can meet.
  *
  *   leader  leader=n3  leader!=n3  no-leader  new-leader  quorum  term>=7  commit>=N  commit+N
- *   converged  stable  healed  up|down|paused|frozen NODE  frozen  break  break=b1
+ *   converged  stable  healthy  healed  up|down|paused|frozen NODE  frozen  break  break=b1
  *   state NODE=follower  substate NODE=NAME  last NODE>=N  event REGEX
  *
  * They are joined by & | not (also as separate words); several arguments are joined by &. NODE is

@@ -250,6 +250,9 @@ void raft_condition_print_value(const struct raft_condition *condition,
     case RAFT_CONDITION_CONVERGED:
         print_converged(term, view, file);
         break;
+    case RAFT_CONDITION_HEALTHY:
+        fputs(raft_health_text(view->health), file);
+        break;
     case RAFT_CONDITION_HEALED:
         print_faults(view, file);
         break;

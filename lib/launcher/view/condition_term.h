@@ -33,6 +33,7 @@ enum {
     X(COMMIT, "commit", COMPARISON)                                                                \
     X(CONVERGED, "converged", NOTHING)                                                             \
     X(STABLE, "stable", NOTHING)                                                                   \
+    X(HEALTHY, "healthy", NOTHING)                                                                 \
     X(HEALED, "healed", NOTHING)                                                                   \
     X(UP, "up", NODE)                                                                              \
     X(DOWN, "down", NODE)                                                                          \

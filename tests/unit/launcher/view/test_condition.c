@@ -265,7 +265,7 @@ static void every_term_has_an_explanation(void **state)
         "leader",   "no-leader", "quorum",    "term>=9",         "commit>=9",
         "commit+3", "converged", "stable",    "healed",          "up n1",
         "down n4",  "paused n9", "frozen n1", "state n5=leader", "substate n5=voting",
-        "event x",  "frozen",    "break",     "break=b1",
+        "event x",  "frozen",    "break",     "break=b1",        "healthy",
     };
     struct fixture fixture;
     open_mixed(&fixture);
