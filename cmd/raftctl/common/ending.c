@@ -53,6 +53,22 @@ static void explain_lookalike(int argc, char *const *argv)
     }
 }
 
+/* Tells a user who has tried to make a fault for clients what is possible instead. */
+static void explain_client_fault(const struct command *command, int argc, char *const *argv)
+{
+    if (command == NULL || command->group != GROUP_FAULTS || strcmp(command->name, "chaos") == 0) {
+        return; /* chaos has an option --clients. */
+    }
+    for (int i = 0; i < argc; i++) {
+        if (strstr(argv[i], "client") != NULL) {
+            fputs("  Faults never cut clients off. After pause NODE, its clients get no answer;\n"
+                  "  after partition isolate NODE, they reach a node without a majority.\n",
+                  stderr);
+            return;
+        }
+    }
+}
+
 void ending_prepare(const struct call *call, int argc, char *const *argv)
 {
     program.call = call;
@@ -71,6 +87,9 @@ void end_program(int code)
 {
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {
         explain_lookalike(program.argc, program.argv);
+    }
+    if (code == EXIT_USAGE && program.call != NULL) {
+        explain_client_fault(program.call->command, program.argc, program.argv);
     }
     int cause = fflush(stdout) != 0 ? errno : 0;
     bool is_lost = cause != 0 || ferror(stdout) != 0;
