@@ -207,6 +207,7 @@ endif()
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/raftctl)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/own/labrpc ${PROJECT_BINARY_DIR}/share/raftctl/lab SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/testing/raftctl.bash ${PROJECT_BINARY_DIR}/share/raftctl/raftctl.bash SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/testing/load.bash ${PROJECT_BINARY_DIR}/share/raftctl/load.bash SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/recipes ${PROJECT_BINARY_DIR}/share/raftctl/recipes SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/exercises ${PROJECT_BINARY_DIR}/share/raftctl/exercises SYMBOLIC)
 

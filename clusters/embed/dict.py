@@ -19,7 +19,8 @@ RESTORE = ctypes.CFUNCTYPE(ctypes.c_int, pointer, pointer, size)
 
 def check_field(error, _, arguments):
     if error:
-        raise ValueError(f"{arguments[1].decode()}: there is no such field, or its value is not valid")
+        raise ValueError(f"{arguments[1].decode()}: there is no such field, "
+                         "or its value is not valid")
 
 
 lib.raftctl_config_set.errcheck = check_field  # ctypes calls it with each result
@@ -38,9 +39,12 @@ class Dict:
     def __init__(self, **config):
         self.state = {}
         self.functions = {  # kept here as long as the node calls them
-            "apply": APPLY(lambda _, index, data, count, out: write(out, self.change(*read(data, count)))),
-            "query": QUERY(lambda _, data, count, out: write(out, self.state.get(read(data, count)))),
-            "snapshot": SNAPSHOT(lambda _, out: write(out, list(self.state.items()))),  # a JSON object has only text keys
+            "apply": APPLY(lambda _, index, data, count, out:
+                           write(out, self.change(*read(data, count)))),
+            "query": QUERY(lambda _, data, count, out:
+                           write(out, self.state.get(read(data, count)))),
+            # A JSON object has only text keys.
+            "snapshot": SNAPSHOT(lambda _, out: write(out, list(self.state.items()))),
             "restore": RESTORE(lambda _, data, count: self.restore(read(data, count)))}
         given = pointer(lib.raftctl_config_new())
         why = ctypes.create_string_buffer(256)
@@ -64,7 +68,8 @@ class Dict:
         return 0
 
     def send(self, function, value):
-        text, result, room = json.dumps(value).encode(), ctypes.create_string_buffer(65536), size(65536)
+        text = json.dumps(value).encode()
+        result, room = ctypes.create_string_buffer(65536), size(65536)
         error = function(self.node, text, size(len(text)), 10000, result, ctypes.byref(room))
         if error:
             raise RuntimeError(lib.raftctl_error_text(error).decode())
@@ -83,7 +88,8 @@ class Dict:
 if __name__ == "__main__":
     folder, port = sys.argv[1], int(sys.argv[2])
     places = " ".join(f"{i}=127.0.0.1:{port + i}" for i in (1, 2, 3))
-    nodes = [Dict(cluster="dict", id=i, members=places, directory=f"{folder}/n{i}") for i in (1, 2, 3)]
+    nodes = [Dict(cluster="dict", id=i, members=places, directory=f"{folder}/n{i}")
+             for i in (1, 2, 3)]
     for node, colour in zip(nodes, ("green", "red", "blue")):
         print("put", colour, "after", node.put("colour", colour))
     print("get", [node.get("colour") for node in nodes])

@@ -9,21 +9,25 @@
 #
 #   cluster_home              a home without a cluster in it; cluster_up calls it if need be
 #   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
-#   cluster_down              ends all clusters of the home and removes it; fails if a process, a socket
-#                             or a lock is left; after a failed test it shows the status and the last changes
+#   cluster_down              ends the raftctl commands and clusters of the home and removes it; fails if a
+#                             process, a socket or a lock is left. After a failed test it shows the status and
+#                             the last changes, and keeps the logs and a report
 #   leader, followers         print n3; n1 n2 ..
 #   node_pid NODE             the pid of a node
 #   supervisor_pid            the pid of the supervisor
 #   kill_leader               kills it, waits for the next one, prints the killed one
 #   seq_of COMMAND..          runs a changing command and prints its seq, for wait --after
-#   wait_for COND..           raftctl wait, with the status on failure
+#   wait_for COND..           raftctl wait; the status is shown if the test fails
 #   must_put KEY VALUE        writes it; an unknown outcome is a failure
 #
 # put, del and cas go on until they know: also while a leader is killed, each runs once, so a test may
 # count on every exit status but 7 (unknown when the time was over).
 #
-# RAFTCTL_BIN names the program; without it the raftctl of PATH is used, or else the one that this
-# file came with. With RAFTCTL_SHOW_LOGS=1 a failed test also shows the nodes' logs and all types of events.
+#   RAFTCTL_BIN               the program; without it the raftctl of PATH, or else the one that this file came with
+#   RAFTCTL_TEST_TIMING       the default of --timing for cluster_up, such as wan
+#   RAFTCTL_TEST_TIMEOUT      the default of --timeout for all commands that wait
+#   RAFTCTL_TEST_ARTIFACTS    the folder for the files of failed tests (./raftctl-failures)
+#   RAFTCTL_SHOW_LOGS=1       a failed test also shows the nodes' logs and all types of events
 
 # This file is in clusters/testing of a checkout or in share/raftctl of an installation: bin is two levels up.
 if [[ -z ${RAFTCTL_BIN:-} ]] && ! type -P raftctl > /dev/null; then
@@ -32,7 +36,10 @@ if [[ -z ${RAFTCTL_BIN:-} ]] && ! type -P raftctl > /dev/null; then
     echo "raftctl.bash: raftctl is not in PATH; set RAFTCTL_BIN to its path, such as CHECKOUT/bin/raftctl" >&2
 fi
 
+# Tests that load this file directly may export this function. load.bash removes it.
 raftctl() { command "${RAFTCTL_BIN:-raftctl}" "$@"; }
+
+_RAFTCTL_START_FOLDER=${BATS_CWD:-$PWD} # A test may change its folder.
 
 cluster_home() {
   RAFTCTL_HOME=$(mktemp -d "${BATS_TEST_TMPDIR:-${TMPDIR:-/tmp}}/raftctl.XXXXXX") || return 1
@@ -41,11 +48,13 @@ cluster_home() {
   # No test gets a port of a cluster that another test has stopped.
   export RAFTCTL_PORT_COUNTER=${RAFTCTL_PORT_COUNTER:-${BATS_RUN_TMPDIR:-$RAFTCTL_HOME}/raftctl-ports}
   unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED RAFTCTL_TIMING RAFTCTL_APP
+  [[ -z ${RAFTCTL_TEST_TIMEOUT:-} ]] || export RAFTCTL_TIMEOUT=$RAFTCTL_TEST_TIMEOUT
 }
 
 cluster_up() {
   [[ -n ${CLUSTER_HOME:-} && $CLUSTER_HOME == "${RAFTCTL_HOME:-}" ]] || cluster_home || return 1
-  raftctl up "${@:-3}" --detach > /dev/null
+  # The timing is for this command only: a later `up` refuses one that the cluster does not have.
+  RAFTCTL_TIMING=${RAFTCTL_TIMING:-${RAFTCTL_TEST_TIMING:-}} raftctl up --detach "${@:-3}" > /dev/null
 }
 
 # Processes of this home, whoever started them.
@@ -59,13 +68,26 @@ cluster_processes() {
   return 0
 }
 
-# If chaos is killed or cannot undo a fault, its guard process does that after chaos has ended.
+# Ends the commands that a test has left in the background, such as `raftctl load &`.
+_raftctl_end_commands() {
+  local pid
+  for pid in $(cluster_processes); do
+    [[ $(readlink "/proc/$pid/exe") == */raftctl ]] || continue
+    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    *' supervise '* | ' raftctl -c '*' restore '* | ' raftctl -c '*' discard '*) continue ;;
+    esac
+    { kill "$pid" && kill -CONT "$pid"; } 2> /dev/null || continue
+    timeout 30 tail --pid="$pid" -s 0.01 -f /dev/null || true # cluster_down reports one that stays.
+  done
+}
+
+# If chaos or `bench failover` is killed, its guard process undoes the faults or deletes the scratch clusters.
 cluster_await_guards() {
   local pid guards=
   for pid in $(cluster_processes); do
     case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
     *' supervise '*) ;;
-    ' raftctl -c '*' restore '*) guards+=" $pid" ;;
+    ' raftctl -c '*' restore '* | ' raftctl -c '*' discard '*) guards+=" $pid" ;;
     */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
     esac
   done
@@ -80,16 +102,50 @@ _raftctl_show() {
     raftctl events | tail -n 20
   else
     raftctl events --type command,process,fault,role,cause,program | tail -n 8
-    echo "RAFTCTL_SHOW_LOGS=1 shows the logs too."
   fi
+}
+
+# _raftctl_keep_cluster NAME FOLDER: copies neither the data nor the key, since CI may publish the folder.
+_raftctl_keep_cluster() {
+  local run=()
+  mkdir "$2" || return
+  cp "$CLUSTER_HOME/data/$1"/*.log "$2"
+  raftctl -c "$1" status > "$2/status.txt" 2>&1 || (($? != 3)) || run=(--previous)
+  raftctl -c "$1" events "${run[@]}" > "$2/events.txt" 2>&1
+  raftctl -c "$1" -q report "${run[@]}" "$2/report.html" > /dev/null
+}
+
+_raftctl_keep() {
+  local names name folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME##*/}
+  names=$(raftctl names clusters)
+  [[ -n $names ]] || return 0
+  title=${title%.bats}-${BATS_TEST_DESCRIPTION:-file}
+  title=${title//[^A-Za-z0-9]/-}
+  [[ $folder == /* ]] || folder=$_RAFTCTL_START_FOLDER/$folder
+  if ! mkdir -p "$folder" || ! folder=$(mktemp -u "$folder/${title:0:80}.XXXX") || ! mkdir "$folder"; then
+    echo "cluster_down: the logs are not kept: set RAFTCTL_TEST_ARTIFACTS to a folder that you can write"
+    return
+  fi
+  for name in $names; do _raftctl_keep_cluster "$name" "$folder/$name"; done
+  echo "The logs and a report are in $folder"
+}
+
+# Is this the teardown of a failed test, or the teardown_file after one?
+_raftctl_has_failed() {
+  [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || ${bats_exec_file_status:-0} != 0 ]]
 }
 
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
   local status=0 left pid
-  [[ -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_show >&2 || true
+  if _raftctl_has_failed; then
+    _raftctl_show >&2 || true
+    _raftctl_keep >&2 || true
+  fi
+  _raftctl_end_commands
   cluster_await_guards
-  raftctl down --all > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
+  # A server that is cut off waits for its peers, which is of no use for data that is deleted.
+  raftctl down --all --timeout 2 > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
   left=$(cluster_processes)
   if [[ -n $left ]]; then
     echo "cluster_down: left behind: $(for pid in $left; do tr '\0' ' ' < "/proc/$pid/cmdline"; echo; done)" >&2
@@ -140,7 +196,8 @@ kill_leader() {
 wait_for() {
   local status=0
   raftctl wait "$@" || status=$?
-  [[ $status -eq 0 ]] || raftctl status >&2 || true
+  # In a test with its own home, cluster_down shows the status.
+  [[ $status -eq 0 || -n ${CLUSTER_HOME:-} && -n ${BATS_TEST_NAME:-} ]] || raftctl status >&2 || true
   return $status
 }
 

@@ -7,10 +7,18 @@
         cluster.kill_leader()
         assert cluster("get", "colour") == "blue"
 
-Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it ends.
-A failed test shows the status and the last events. RAFTCTL_BIN names the program; the default is the raftctl of PATH.
+Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it
+ends. A failed test shows the status and the last events, and keeps the logs and a report.
+
+    RAFTCTL_BIN               the program; the default is the raftctl of PATH
+    RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
+    RAFTCTL_TEST_TIMEOUT      the default of --timeout for all commands that wait
+    RAFTCTL_TEST_ARTIFACTS    the folder for the files of failed tests (./raftctl-failures)
 """
 import os
+import re
+import secrets
+import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,6 +26,7 @@ from pathlib import Path
 import pytest
 
 DEFAULTS = ("RAFTCTL_CLUSTER", "RAFTCTL_TIMEOUT", "RAFTCTL_SEED", "RAFTCTL_TIMING", "RAFTCTL_APP")
+NOT_RUNNING = 3  # an exit code
 
 
 class Cluster:
@@ -28,10 +37,22 @@ class Cluster:
         self.env["RAFTCTL_HOME"] = str(home)
         # No test gets a port of a cluster that another test has stopped.
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
+        if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):
+            self.env["RAFTCTL_TIMEOUT"] = timeout
+        self._started: list[subprocess.Popen[bytes]] = []
+
+    def _command(self, words: tuple[object, ...]) -> list[str]:
+        return [self.env.get("RAFTCTL_BIN") or "raftctl", *map(str, words)]
+
+    def start(self, *words: object) -> subprocess.Popen[bytes]:
+        """Starts a command in the background, such as load. It ends with the test at the latest."""
+        process = subprocess.Popen(self._command(words), env=self.env, stdin=subprocess.DEVNULL)
+        self._started.append(process)
+        return process
 
     def run(self, *words: object) -> subprocess.CompletedProcess[str]:
         """Runs a command that may fail."""
-        command = [self.env.get("RAFTCTL_BIN") or "raftctl", *map(str, words)]
+        command = self._command(words)
         return subprocess.run(command, env=self.env, stdin=subprocess.DEVNULL, capture_output=True,
                               encoding="utf-8", errors="surrogateescape", check=False)
 
@@ -40,11 +61,15 @@ class Cluster:
         __tracebackhide__ = True
         result = self.run(*words)
         if result.returncode != 0:
-            pytest.fail(f"{' '.join(result.args)}: exit code {result.returncode}\n{result.stdout}{result.stderr}")
+            pytest.fail(f"{' '.join(result.args)}: exit code {result.returncode}\n"
+                        f"{result.stdout}{result.stderr}")
         return result.stdout.removesuffix("\n")
 
     def up(self, *words: object) -> None:
         """Starts a cluster with the arguments of `raftctl up`, and waits for its leader."""
+        timing = self.env.get("RAFTCTL_TEST_TIMING")
+        if timing and "RAFTCTL_TIMING" not in self.env:
+            words = ("--timing", timing, *words)  # The last value of an option counts.
         self("up", "--detach", *words)
 
     def leader(self) -> str:
@@ -65,15 +90,56 @@ class Cluster:
         self("wait", f"leader!={old}")
         return old
 
+    def keep(self, folder: Path) -> None:
+        """Saves the logs and a report of each cluster, but neither its data nor its key."""
+        folder.mkdir(parents=True, exist_ok=True)
+        for name in self.run("names", "clusters").stdout.split():
+            kept = folder / name
+            kept.mkdir(exist_ok=True)
+            for log in Path(self.env["RAFTCTL_HOME"], "data", name).glob("*.log"):
+                shutil.copyfile(log, kept / log.name)
+            status = self.run("-c", name, "status")
+            which = ["--previous"] if status.returncode == NOT_RUNNING else []
+            events = self.run("-c", name, "events", *which)
+            for file, result in (("status.txt", status), ("events.txt", events)):
+                (kept / file).write_text(result.stdout + result.stderr, "utf-8", "surrogateescape")
+            print(self.run("-c", name, "-q", "report", *which, kept / "report.html").stderr, end="")
+
+    def close(self) -> None:
+        """Ends the commands of start(), and deletes the clusters."""
+        for process in self._started:
+            process.terminate()
+            try:
+                process.wait(30)
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.wait()
+        self("down", "--all", "--wipe", "--yes")
+
+
+def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> None:
+    print(made.run("status").stdout, *made.run("events").stdout.splitlines()[-15:], sep="\n")
+    parent = made.env.get("RAFTCTL_TEST_ARTIFACTS") or "raftctl-failures"
+    title = re.sub(r"[^A-Za-z0-9_]+", "-", request.node.name)[:80]
+    folder = request.config.invocation_params.dir / parent / f"{title}.{secrets.token_hex(3)}"
+    try:
+        made.keep(folder)
+        print(f"The logs and a report are in {folder}")
+    except OSError as error:
+        print(f"The logs are not kept: {error}. Set RAFTCTL_TEST_ARTIFACTS to another folder.")
+
 
 @pytest.fixture
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+def cluster(request: pytest.FixtureRequest,
+            tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """A home without a cluster in it."""
     base = tmp_path_factory.getbasetemp()
     shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
     made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports")
+    failures_before = request.session.testsfailed
     yield made
-    try:  # pytest shows this output only for a failed test.
-        print(made.run("status").stdout, *made.run("events").stdout.splitlines()[-15:], sep="\n")
+    try:
+        if request.session.testsfailed > failures_before:
+            _report_failure(made, request)
     finally:
-        made("down", "--all", "--wipe", "--yes")
+        made.close()

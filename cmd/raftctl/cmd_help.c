@@ -11,6 +11,7 @@
 #include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
+#include "spec/program.h"
 
 static int run_help(struct call *call);
 
@@ -21,7 +22,7 @@ const struct command command_help = {
     .usage = "[COMMAND]",
     .details = "help options, help targets and help exit-codes explain what all commands share;\n"
                "help time how to stop a cluster and go on message by message.\n"
-               "help bats prints a first test for bats.",
+               "help bats prints a first test for bats, help bats-library the file it loads.",
     .completes = "commands",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
     .args_max = 2,
@@ -131,8 +132,8 @@ static void print_overview(void)
         printf("%-*s%s\n", left_width, left.lines[i], right.lines[i]);
     }
     print_group_in_one_line("Nodes", GROUP_NODES, "man raftctl");
-    print_group_in_one_line("Data ", GROUP_DATA, "man 7 raftctl-rest");
-    print_group_in_one_line("Tools", GROUP_TOOLS, "man raftctl");
+    print_group_in_one_line("Data ", GROUP_DATA, "bench failover");
+    print_group_in_one_line("Tools", GROUP_TOOLS, "help bats");
 }
 
 static const char targets_help[] =
@@ -171,20 +172,27 @@ static const char bats_example[] = "setup() { cluster_up 3; }\n"
                                    "  [ \"$(raftctl get colour)\" = blue ]\n"
                                    "}\n";
 
-/* Prints a whole test file, with the path that raftctl.bash has on this machine. */
-static int print_bats(const struct call *call)
+/* Finds a folder of this installation, by its path from the folder of the programs. */
+static void find_own_folder(const struct call *call, const char *relative, char folder[PATH_MAX])
 {
     char beside[PATH_MAX] = "";
-    char folder[PATH_MAX];
-    if (!find_node_program("../share/raftctl", beside, sizeof beside) ||
-        realpath(beside, folder) == NULL) {
-        return complain(call, EXIT_FALSE, "there is no folder %s: install raftctl again", beside);
+    if (!find_node_program(relative, beside, sizeof beside) || realpath(beside, folder) == NULL) {
+        fatal(call, EXIT_FALSE, "there is no folder %s: install raftctl again", beside);
     }
-    printf("# A first test: raftctl help bats > first.bats; bats first.bats\n"
-           "# The top of the loaded file lists its functions.\n"
-           "load %s/raftctl.bash\n\n%s",
-           raft_quote_word(folder).text, bats_example);
-    return EXIT_DONE;
+}
+
+/* Prints a whole test file. It names a path only if it could not find raftctl here otherwise. */
+static void print_bats(const struct call *call)
+{
+    const char *chosen = getenv("RAFTCTL_BIN");
+    printf("# Needs raftctl in PATH, or its path in RAFTCTL_BIN. See man 7 raftctl-guide.\n");
+    if ((chosen == NULL || chosen[0] == 0) && !raft_spec_program_is_installed("raftctl")) {
+        char folder[PATH_MAX];
+        find_own_folder(call, ".", folder);
+        printf("PATH=$PATH:%s # only for this machine, where raftctl is in neither\n",
+               raft_quote_word(folder).text);
+    }
+    printf("load \"$(\"${RAFTCTL_BIN:-raftctl}\" help bats-library)\"\n\n%s", bats_example);
 }
 
 static int run_help(struct call *call)
@@ -207,7 +215,11 @@ static int run_help(struct call *call)
     } else if (strcmp(topic, "time") == 0) {
         fputs(time_help, stdout);
     } else if (strcmp(topic, "bats") == 0) {
-        return print_bats(call);
+        print_bats(call);
+    } else if (strcmp(topic, "bats-library") == 0) {
+        char folder[PATH_MAX];
+        find_own_folder(call, "../share/raftctl", folder);
+        printf("%s/load.bash\n", folder);
     } else if (command != NULL &&
                ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != NULL)) {
         print_command(command);

@@ -9,7 +9,14 @@ install(TARGETS raftctl raftnode raftadapter raftserver RUNTIME)
 if(TARGET raftshim)
     install(TARGETS raftshim RUNTIME)
 endif()
-install(FILES clusters/testing/raftctl.bash clusters/testing/raftctl_pytest.py DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
+install(FILES clusters/testing/load.bash clusters/testing/raftctl.bash clusters/testing/raftctl_pytest.py
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
+# `bats_load_library raftctl` looks in /usr/lib/bats.
+file(RELATIVE_PATH to_data ${CMAKE_INSTALL_PREFIX}/lib/bats/raftctl ${CMAKE_INSTALL_FULL_DATADIR})
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/bats/load.bash @ONLY CONTENT [[
+source "${BASH_SOURCE[0]%/*}/@to_data@/raftctl/load.bash"
+]])
+install(FILES ${PROJECT_BINARY_DIR}/bats/load.bash DESTINATION lib/bats/raftctl)
 install(FILES lib/library/server/grafana.json DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
 # For `up --lab`, which looks in ../share beside its own folder. Small systems install nothing in the folder doc.
 install(DIRECTORY clusters/own/labrpc/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl/lab)

@@ -15,8 +15,11 @@ unset library part
 
 export RAFTCTL_BIN=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
 export RAFTCTL_SHOW_LOGS=1
+export RAFTCTL_TEST_ARTIFACTS=${RAFTCTL_BUILD:-$BATS_TEST_DIRNAME/../../build}/failures
+unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
 # shellcheck source=clusters/testing/raftctl.bash
 source "$BATS_TEST_DIRNAME/../../clusters/testing/raftctl.bash"
+_raftctl_end_commands() { :; } # A command that is left fails our tests.
 
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.

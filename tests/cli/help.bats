@@ -8,6 +8,7 @@ load cli.bash
   assert [ "${#lines[@]}" -le 24 ]
   assert_equal "$(awk 'length > 80' <<< "$output")" ""
   refute_output --partial supervise
+  assert_output --regexp "bench failover.*help bats"
   for command in $(raftctl names commands | grep -vxE 'exit-codes|options|targets|time|help|version'); do
     assert_output --regexp "  $command +[a-z]"
   done
@@ -76,11 +77,7 @@ load cli.bash
   run -2 raftctl help supervise
 }
 
-@test "help bats prints a test that passes in any folder, without raftctl in PATH; a failure is short" {
-  cd "$BATS_TEST_TMPDIR"
-  raftctl help bats > first.bats
-  echo '@test "fails" { false; }' >> first.bats
-  run -1 env -u RAFTCTL_BIN -u RAFTCTL_SHOW_LOGS PATH=/usr/bin:/bin "$BATS_ROOT/bin/bats" --tap first.bats 3>&-
-  assert_line "ok 1 a value outlives its leader"
-  assert [ "${#lines[@]}" -le 30 ]
+@test "a refused fault for clients names what comes closest" {
+  run -2 raftctl link n1 --client
+  assert_output --regexp 'pause NODE.*partition isolate NODE'
 }

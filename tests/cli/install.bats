@@ -45,6 +45,8 @@ $(cd "$BATS_TEST_DIRNAME/../../man" && for page in *.[1-8].md; do echo "usr/shar
 $(cd "$BATS_TEST_DIRNAME/../../clusters" && printf 'usr/share/raftctl/%s 644\n' exercises/* recipes/*)
 usr/share/raftctl/grafana.json 644
 $(printf 'usr/share/raftctl/lab/%s 644\n' build.sh disk.go fields.go labrpc.go store.go)
+usr/lib/bats/raftctl/load.bash 644
+usr/share/raftctl/load.bash 644
 usr/share/raftctl/raftctl.bash 644
 usr/share/raftctl/raftctl_pytest.py 644
 usr/share/zsh/site-functions/_raftctl 644
@@ -89,7 +91,7 @@ $usr/share/doc/raftctl/notes"
 @test "install: a test suite runs with what was installed alone" {
   # bats would take a line that begins with @test for one of this file's own.
   sed 's/^AT/@/' > "$RAFTCTL_HOME/try.bats" << 'EOF'
-load "$USR/share/raftctl/raftctl.bash"
+bats_load_library raftctl
 setup() { cluster_up 3; }
 teardown() { cluster_down; }
 ATtest "a value outlives its leader" {
@@ -102,7 +104,7 @@ ATtest "a value outlives its leader" {
   done
 }
 EOF
-  USR=$usr PATH=$usr/bin:$PATH run -0 env -u RAFTCTL_BIN -u RAFTCTL_HOME -u CLUSTER_HOME bats "$RAFTCTL_HOME/try.bats"
+  USR=$usr BATS_LIB_PATH=$usr/lib/bats PATH=$usr/bin:$PATH run -0 env -u RAFTCTL_BIN -u RAFTCTL_HOME -u CLUSTER_HOME bats "$RAFTCTL_HOME/try.bats"
   assert_line "ok 1 a value outlives its leader"
 }
 

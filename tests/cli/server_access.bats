@@ -122,23 +122,3 @@ END
     done
   done
 }
-
-@test "the fixture for pytest starts a cluster, and deletes it also after a failure" {
-  cp "$BATS_TEST_DIRNAME/../../clusters/testing/raftctl_pytest.py" conftest.py
-  cat > test_app.py << 'END'
-def test_failover(cluster):
-    cluster.up(3, "--timing", "lan")
-    cluster("put", "colour", "blue")
-    assert cluster.kill_leader() not in cluster.followers()
-    assert cluster("get", "colour") == "blue" and "127.0.0.1" in cluster.address("n1")
-
-def test_failure(cluster):
-    cluster.up(1)
-    cluster("get", "nothing")
-END
-  run -1 /usr/bin/python3 -m pytest -q --basetemp homes
-  assert_output --partial '1 failed, 1 passed'
-  assert_output --partial 'get nothing: exit code 1'
-  assert_output --partial 'default: healthy'
-  assert_equal "$(find homes -name cluster.json)" ''
-}

@@ -38,8 +38,7 @@ bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_
            stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-/* Does PATH have this program? */
-static bool is_installed(const char *name)
+bool raft_spec_program_is_installed(const char *name)
 {
     const char *folders = getenv("PATH");
     char path[PATH_MAX];
@@ -107,7 +106,7 @@ enum raft_error raft_spec_program_extend(char *const *words, size_t count, const
         char path[PATH_MAX];
         bool is_file = raft_spec_find_file(base_dir, words[i], path);
         bool is_bare_program = is_program && strchr(words[0], '/') == NULL;
-        bool is_in_path = is_bare_program && is_installed(words[0]);
+        bool is_in_path = is_bare_program && raft_spec_program_is_installed(words[0]);
         /* Debian has some servers in a folder that only the PATH of root lists. */
         is_file = is_file || (is_bare_program && !is_in_path &&
                               raft_spec_find_file("/usr/sbin", words[0], path));

@@ -13,6 +13,9 @@
 /* Writes the absolute path of a name that is relative to base_dir. False: it is no file. */
 bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_MAX]);
 
+/* Does PATH have this program? */
+bool raft_spec_program_is_installed(const char *name);
+
 /* Appends a word to a line, quoted for base/words.h if necessary. False: there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
 

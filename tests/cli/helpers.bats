@@ -1,0 +1,103 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# The helpers for the tests of users, in clusters/testing.
+# bats file_tags=cmd
+load cli.bash
+
+setup() {
+  cluster_home
+  cd "$RAFTCTL_HOME" || return
+  testing=$BATS_TEST_DIRNAME/../../clusters/testing
+}
+teardown() { cluster_down; }
+
+# as_user [NAME=VALUE..] COMMAND..: runs it without the variables of our own tests.
+as_user() {
+  env -u RAFTCTL_SHOW_LOGS -u RAFTCTL_TEST_ARTIFACTS -u RAFTCTL_HOME -u BATS_TEST_NAME -u BATS_NO_PARALLELIZE_WITHIN_FILE "$@" 3>&-
+}
+
+# write_tests FILE: the head of `help bats`, then stdin. bats would take a line with @test for one of this file.
+write_tests() { { raftctl help bats | sed '/^setup/,$d' && sed 's/^AT/@/'; } > "$1"; }
+
+@test "help bats names a path only if the test could not find raftctl otherwise" {
+  refute grep / <<< "$(raftctl help bats)"
+  refute grep / <<< "$(env -u RAFTCTL_BIN PATH="${RAFTCTL_BIN%/*}" raftctl help bats)"
+  env -u RAFTCTL_BIN PATH=/nowhere "$RAFTCTL_BIN" help bats > first.bats
+  run -0 as_user -u RAFTCTL_BIN PATH=/usr/bin:/bin "$BATS_ROOT/bin/bats" --tap first.bats
+  assert_line "ok 1 a value outlives its leader"
+  assert [ ! -e raftctl-failures ]
+}
+
+@test "the example tests pass side by side" {
+  run -0 as_user RAFTCTL_TEST_TIMEOUT=60 "$BATS_ROOT/bin/bats" --tap --jobs 2 --no-parallelize-across-files "$testing/example.bats"
+  assert_line --regexp "^ok 8 "
+}
+
+@test "a failed bats test shows the status once, and keeps logs and reports but no key" {
+  write_tests my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "a/b: fails" {
+  cluster_up 1 -c stopped
+  raftctl -c stopped down
+  cluster_up 1
+  cd /
+  wait_for no-leader -t 10ms
+}
+ATtest "passes" { cluster_up 1; cluster_down; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(grep -c PROCESS <<< "$output")" 1
+  assert [ "${#lines[@]}" -le 30 ]
+  assert_line "# The logs and a report are in $(echo "$PWD"/raftctl-failures/*)"
+  cd raftctl-failures/my-a-b--fails.*
+  assert_equal "$(echo ./*/*)" "$(echo ./{default,stopped}/{events.txt,n1.log,report.html,status.txt,supervisor.log})"
+}
+
+@test "a bats test gets the timing of CI and the pid of a command, and its servers get little time to end" {
+  write_tests my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "settings" {
+  cluster_up 1
+  cluster_up 1 -c own --timing fast
+  raftctl -c own up -d
+  [[ $(raftctl ls) == *default*wan*own*fast && $RAFTCTL_TIMEOUT == 77 ]]
+  raftctl load 3>&- &
+  wait_for commit+2
+  [ "/proc/$!/exe" -ef "$RAFTCTL_BIN" ]
+  raftctl() { echo "$*" >> commands; command raftctl "$@"; }
+}
+END
+  run -0 as_user RAFTCTL_TIMING=fast RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=77 "$BATS_ROOT/bin/bats" my.bats
+  grep -x 'down --all --timeout 2' commands
+}
+
+@test "a bats test of version 0.4 loads the helper from tests/cli, and exports its function" {
+  printf '%s\n' "load '$BATS_TEST_DIRNAME/raftctl.bash'" '@test "old" { export -f raftctl; bash -c "raftctl version"; }' > old.bats
+  run -0 as_user "$BATS_ROOT/bin/bats" old.bats
+}
+
+@test "the fixture for pytest deletes its cluster, and keeps the logs of a failed test" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+def test_failure(cluster):
+    cluster.up(1)
+    assert "wan" in cluster("ls") and cluster.env["RAFTCTL_TIMEOUT"] == "77"
+    cluster("get", "nothing")
+
+def test_failover(cluster):
+    cluster.up(3, "--timing", "lan")
+    cluster.start("load")
+    cluster("put", "colour", "blue")
+    assert cluster.kill_leader() not in cluster.followers()
+    assert cluster("get", "colour") == "blue" and "127.0.0.1" in cluster.address("n1")
+END
+  run -1 as_user RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=77 RAFTCTL_TEST_ARTIFACTS=kept \
+    /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --partial '1 failed, 1 passed'
+  assert_output --partial 'get nothing: exit code 1'
+  assert_output --partial 'default: healthy'
+  assert_line "The logs and a report are in $(echo "$(pwd -P)"/kept/*)"
+  assert_equal "$(find homes -name cluster.json)" ''
+  cd kept/test_failure.*/default
+  assert_equal "$(echo *)" "events.txt n1.log report.html status.txt supervisor.log"
+}
