@@ -59,7 +59,7 @@ agrees_with_etcdctl() {
 }
 
 @test "the bats test of raftctl-servers(7) passes" {
-  read_program raftctl-servers.7 "TEST YOUR APPLICATION" | sed "s|/usr/share/raftctl|$BATS_TEST_DIRNAME|" > app.bats
+  read_program raftctl-servers.7 "TEST YOUR APPLICATION" > app.bats
   run bats app.bats
   assert_line "ok 1 the application writes during a partition"
 }
