@@ -3,6 +3,7 @@
  * The table of all commands, and the options that all of them have.
  */
 #include "common/command.h"
+#include "failover/scratch.h"
 
 const struct command *const commands[] = {
     &command_up,       &command_down,      &command_ls,        &command_use,
@@ -20,7 +21,7 @@ const struct command *const commands[] = {
     &command_bench,    &command_wait,      &command_assert,    &command_check,
     &command_run,      &command_sim,       &command_lab,       &command_completion,
     &command_version,  &command_help,      &command_supervise, &command_names,
-    &command_restore,  &command_port,      &command_failover,
+    &command_restore,  &command_port,      &command_failover,  &command_discard,
 };
 
 const uint32_t commands_count = sizeof commands / sizeof commands[0];

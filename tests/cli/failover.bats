@@ -27,9 +27,12 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   refute_output --partial isolate
   cp result.json 'a,<b>.json'
   run -0 raftctl bench failover --times 1 --timeout 1ms --compare 'a,<b>.json' --compare result.json --report page.html
-  assert_line --regexp '^next write +over +over +over( +[0-9.]+ ms){6}$'
+  assert_line --regexp '^  default +1 +over +- +over +over$'
+  assert_line --regexp '^  --by +kill +partition +partition$'
+  assert_line 'next write with result: not compared with a,<b>: each needs 6 rounds'
   assert_line --regexp '^default: 1 kill, 1 over 0.001 s, '
-  grep -q 'a,&#60;b&#62;</text>' page.html
+  grep -q 'a,&#60;b&#62;, 1 round</text>' page.html
+  grep -q "UTC &middot; $(raftctl version)" page.html
 }
 
 @test "bench failover prints what it has after a signal, and repairs the cluster also after kill -9" {
@@ -95,4 +98,75 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   raftctl up 3 -d --disk-faults -- python3 node.py
   raftctl bench failover --times 1 --by disk --json > result.json
   holds 'r["next_write_ms"] is not None and w["lost"] == 0'
+}
+
+@test "bench failover --vary copies the settings, lists what differs, and leaves the cluster alone" {
+  cluster_up 3 --timing 200
+  RAFTCTL_TIMING=wan run -0 raftctl bench failover --vary pre_vote=true,false --times 1 --report both.json
+  assert_line --regexp '^  election_timeout_ms +200-300 +200-400$'
+  assert_equal "$(json '["differing_settings"]' < both.json)" "['election_timeout_ms', 'pre_vote']"
+  run -0 raftctl bench failover --times 0 --compare both.json --compare ./both.json
+  assert_line --regexp '^false #4: 1 kill, .*no acknowledged write was lost$'
+  for values in nodes nodes=3,x 'nodes=3,' nods=3 like=nothing; do run -2 raftctl bench failover --vary "$values"; done
+  run -5 raftctl bench failover --vary nodes=3,2
+  assert_equal "$(ls "$RAFTCTL_HOME/data")" default
+  run -0 raftctl events --type command
+  refute_output --partial kill
+}
+
+@test "bench failover --vary removes its clusters after a signal, also after kill -9" {
+  for signal in TERM KILL; do
+    "$RAFTCTL_BIN" bench failover --vary timing=fast,fast --times 1000 &> "$signal" 3>&- &
+    until grep -qs '^1/1000' "$signal"; do poll_pause; done
+    kill -$signal $!
+    wait $! || true
+    while [[ $signal == KILL && -n $(cluster_processes) ]]; do poll_pause; done
+    assert_equal "$(find "$RAFTCTL_HOME" -name 'scratch-*')" ''
+  done
+  grep -q '^no setting differs' TERM
+}
+
+@test "bench failover times a server that has no put and prints only its victories" {
+  # The node that holds a lock leads.
+  cat > node.py << 'END'
+import fcntl, signal, socket, sys
+port = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+with open("state", "w") as state:
+    state.write("started")
+terms = open(sys.argv[2], "ab", buffering=0)
+fcntl.flock(terms, fcntl.LOCK_EX)
+terms.write(b".")
+print("I am leader in term", terms.tell(), flush=True)
+signal.pause()
+END
+  cat > recipe.yaml << END
+run: python3 node.py {port} $PWD/terms
+election_timeout_ms: 100
+probe: {file: log, role: 'I am (\w+)', term: 'in term (\d+)'}
+END
+  raftctl up -d -f recipe.yaml
+  raftctl bench failover --times 1 --json > result.json
+  holds 'r["new_leader_ms"] is not None and r["next_write_ms"] is None and not r["over"]'
+}
+
+@test "bench failover shows no outage if the leader goes on writing" {
+  cat > node.py << 'END'
+import http.server, sys
+class Request(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(b"leader" if sys.argv[1] == "1" else b"follower")
+http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Request).serve_forever()
+END
+  cat > recipe.yaml << 'END'
+run: python3 node.py {id} {port}
+election_timeout_ms: 100
+probe: {http: 'GET {port}/', role: '(\w+)'}
+put: {http: 'GET {port}/{key}/{value}', ok: leader}
+END
+  raftctl up -d -f recipe.yaml
+  run -0 raftctl bench failover --times 1 --by partition --timeout 3
+  assert_line --regexp '^next write +- +- +- +0$'
+  assert_line --partial '1 partition, in 1 the writes went on without a new leader'
 }

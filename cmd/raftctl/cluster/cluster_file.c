@@ -25,19 +25,29 @@ static const char *find_default(void)
     return NULL;
 }
 
+const char *cluster_file_path(const struct call *call)
+{
+    return options_text(&call->options, "file", find_default());
+}
+
 const char *cluster_file_like(const struct call *call)
 {
-    static char real_path[PATH_MAX];
-    char name[96];
-    char path[PATH_MAX];
     const char *like = options_text(&call->options, "like", NULL);
     if (like == NULL) {
-        return options_text(&call->options, "file", find_default());
+        return cluster_file_path(call);
     }
     if (options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--like names a cluster file too: give it or --file, not both");
     }
-    /* `--like etcd` names an installed recipe. It is found relative to the installed programs. */
+    return cluster_file_recipe(call, like);
+}
+
+/* It is found relative to the installed programs. */
+const char *cluster_file_recipe(const struct call *call, const char *like)
+{
+    static char real_path[PATH_MAX];
+    char name[96];
+    char path[PATH_MAX];
     snprintf(name, sizeof name, "../share/raftctl/recipes/%.32s.yaml", like);
     if (!raft_paths_is_name(like) || !find_node_program(name, path, sizeof path) ||
         realpath(path, real_path) == NULL) {

@@ -25,6 +25,12 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes);
     ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|zookeeper",                                 \
                 "an installed recipe: etcd, consul, nats or zookeeper")
 
+/* Returns the path of -f, else ./raftctl.yaml; NULL = none. */
+const char *cluster_file_path(const struct call *call);
+
+/* Returns the path of an installed recipe, valid until the next call. An error is fatal. */
+const char *cluster_file_recipe(const struct call *call, const char *like);
+
 /* Returns the path of the recipe of --like, else that of -f, else ./raftctl.yaml; NULL = none. */
 const char *cluster_file_like(const struct call *call);
 

@@ -10,6 +10,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "chaos/chaos_choose.h"
 #include "chaos/chaos_restore.h"
@@ -20,7 +21,7 @@
 enum {
     LOOK_MS = 20,          /* between two looks at the cluster; no figure depends on it */
     PATIENCE_MS = 30000,   /* the least time that a cluster gets to settle */
-    CATCH_UP_TIMEOUTS = 4, /* a follower may never show the last commit index */
+    CATCH_UP_TIMEOUTS = 4, /* a follower may never show its role or the last commit index */
     TIE_TIMEOUTS = 5,      /* without a leader, before break_tie() */
     FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
     WRITES_BEFORE = 3,     /* in each round, before the fault */
@@ -30,29 +31,38 @@ enum {
     AFTER_SIGNAL_MS = 2000 /* for reading the keys back */
 };
 
+/* The state for one cluster. */
 struct experiment {
     struct call *call;
     struct failover_plan plan;
+    struct failover_subject subject;
     struct failover_result *result;
+    char label[FAILOVER_NAME + 2]; /* begins its messages: "" or the value of --vary */
     struct chaos_before before;
     struct raft_process guard;
-    struct script_child child;
+    struct script_child *child; /* shared by all clusters */
     struct failover_writer writer;
     int code; /* of the first error or signal; then no more rounds begin */
     uint32_t spoiled;
-    bool has_progress_line;
+    bool needs_repair;
+    struct {
+        raft_id leader; /* 0 = none */
+        raft_term term;
+        uint64_t since_ms;
+    } followed; /* by all nodes */
 };
 
 /* On a terminal each text replaces the last one, and "" removes it. */
 static void show_progress(struct experiment *run, const char *text)
 {
+    static bool has_progress_line;
     const char *terminal = getenv("TERM");
-    if (run->call->quiet || (text[0] == 0 && !run->has_progress_line)) {
+    if (run->call->quiet || (text[0] == 0 && !has_progress_line)) {
         return;
     }
     if (isatty(STDERR_FILENO) && (terminal == NULL || strcmp(terminal, "dumb") != 0)) {
         fprintf(stderr, "\r\033[K%s\r", text);
-        run->has_progress_line = text[0] != 0;
+        has_progress_line = text[0] != 0;
     } else if (!run->call->json) {
         fprintf(stderr, "%s\n", text);
     }
@@ -61,7 +71,7 @@ static void show_progress(struct experiment *run, const char *text)
 static bool fail(struct experiment *run, int code, const char *why)
 {
     show_progress(run, "");
-    run->code = complain(run->call, code, "%s", why);
+    run->code = complain(run->call, code, "%s%s", run->label, why);
     return false;
 }
 
@@ -69,20 +79,20 @@ static bool fail(struct experiment *run, int code, const char *why)
 static bool look_after(struct experiment *run, uint64_t us)
 {
     struct signalfd_siginfo info;
-    struct pollfd signals = {.fd = run->child.signals, .events = POLLIN};
+    struct pollfd signals = {.fd = run->child->signals, .events = POLLIN};
     const struct timespec time = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
     if (run->code != EXIT_DONE) {
         return false;
     }
-    if (run->child.signal == 0 && ppoll(&signals, 1, &time, NULL) > 0 &&
+    if (run->child->signal == 0 && ppoll(&signals, 1, &time, NULL) > 0 &&
         read(signals.fd, &info, sizeof info) == (ssize_t)sizeof info) {
-        run->child.signal = (int)info.ssi_signo;
+        run->child->signal = (int)info.ssi_signo;
     }
     call_refresh(run->call);
     const struct raft_view *view = run->call->view;
-    if (run->child.signal != 0) {
-        run->code = EXIT_SIGNAL + run->child.signal;
-        run->child.signal = 0; /* Another signal would kill the commands of the repair. */
+    if (run->child->signal != 0) {
+        run->code = EXIT_SIGNAL + run->child->signal;
+        run->child->signal = 0; /* Another signal would kill the commands of the repair. */
     } else if (!view_runs(view) || view->cluster.going_down != 0) {
         fail(run, EXIT_NOT_RUNNING, "the cluster went down");
     } else if (view->frozen || view->rate != REAL_RATE_PPM) {
@@ -103,8 +113,9 @@ static uint64_t patience_ms(const struct experiment *run)
            CATCH_UP_TIMEOUTS * run->call->view->cluster.election_timeout / 1000;
 }
 
-/* Returns a node that does not follow the leader, or with needs_log lags behind it; NULL = none. */
-static const struct raft_view_node *find_unsettled(const struct experiment *run, bool needs_log)
+/* Returns a node that does not follow the leader; NULL = none. is_strict also finds one that lags
+ * behind, or that runs and may follow without showing it. */
+static const struct raft_view_node *find_unsettled(const struct experiment *run, bool is_strict)
 {
     const struct raft_view *view = run->call->view;
     for (uint32_t i = 0; i < run->before.nodes.count; i++) {
@@ -112,10 +123,13 @@ static const struct raft_view_node *find_unsettled(const struct experiment *run,
         if (node == NULL || node->id == view->leader || !raft_view_is_voter(node)) {
             continue;
         }
+        if (!is_strict && run->subject.may_hide_followers && raft_view_is_up(node)) {
+            continue;
+        }
         bool follows =
             raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
             (node->node.leader == view->leader || !raft_view_knows(node, RAFT_KNOWN_LEADER));
-        if (!follows || (needs_log && node->lag > 0)) {
+        if (!follows || (is_strict && node->lag > 0)) {
             return node;
         }
     }
@@ -141,44 +155,54 @@ static void break_tie(struct experiment *run)
     if (best != NULL && raft_view_can(view, RAFT_CAN_MANAGE)) {
         snprintf(name, sizeof name, "n%u", best->id);
         char *argv[] = {"raftctl", "-c", run->call->paths.name, "campaign", name, NULL};
-        (void)script_child_run(&run->child, argv, message, sizeof message); /* It is repeated. */
+        (void)script_child_run(run->child, argv, message, sizeof message); /* It is repeated. */
     }
+}
+
+/* `node` does not follow the leader; NULL = there is no such node. */
+static void report_unsettled(struct experiment *run, const struct raft_view_node *node)
+{
+    char why[FAILOVER_TEXT] = "the cluster does not settle: no leader stays";
+    int code = EXIT_NOT_LIVE;
+    if (node != NULL && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+        snprintf(why, sizeof why, "the role of n%u is not known, so no round can begin", node->id);
+        code = EXIT_REFUSED;
+    } else if (node != NULL && run->call->view->leader != 0) {
+        snprintf(why, sizeof why, "the cluster does not settle: n%u does not follow the leader",
+                 node->id);
+    }
+    fail(run, code, why);
+    explain_cause(run->call);
 }
 
 /* Waits until all nodes have followed one leader for an election timeout. A restarted node may
  * refuse its vote for so long, which would slow the next round. */
 static bool settle(struct experiment *run)
 {
-    uint64_t since_ms = raft_clock_ms();
-    uint64_t end_ms = since_ms + patience_ms(run);
-    uint64_t led_ms = since_ms;
-    raft_id leader = 0;
+    uint64_t led_ms = raft_clock_ms();
+    uint64_t end_ms = led_ms + patience_ms(run);
     while (look(run)) {
         const struct raft_view *view = run->call->view;
         const struct raft_view_node *unsettled = find_unsettled(run, false);
         uint64_t timeout_ms = view->cluster.election_timeout / 1000;
         uint64_t now_ms = raft_clock_ms();
-        if (view->leader == 0 || view->leader != leader || unsettled != NULL) {
-            leader = view->leader;
-            since_ms = now_ms;
-        } else if (now_ms - since_ms >=
+        if (view->leader == 0 || view->leader != run->followed.leader ||
+            view->term != run->followed.term || unsettled != NULL) {
+            run->followed.leader = view->leader;
+            run->followed.term = view->term;
+            run->followed.since_ms = now_ms;
+        } else if (now_ms - run->followed.since_ms >=
                    timeout_ms * (find_unsettled(run, true) == NULL ? 1 : CATCH_UP_TIMEOUTS)) {
             return true;
         }
-        if (leader != 0) {
+        if (view->leader != 0) {
             led_ms = now_ms;
         } else if (now_ms - led_ms > TIE_TIMEOUTS * timeout_ms) {
             break_tie(run);
             led_ms = now_ms;
         }
         if (now_ms > end_ms) {
-            char why[FAILOVER_TEXT] = "the cluster does not settle: ";
-            append(why, sizeof why,
-                   leader != 0 && unsettled != NULL ? "n%u does not follow the leader"
-                                                    : "no leader stays",
-                   unsettled != NULL ? unsettled->id : 0);
-            fail(run, EXIT_NOT_LIVE, why);
-            explain_cause(run->call);
+            report_unsettled(run, unsettled);
         }
     }
     return false;
@@ -209,8 +233,9 @@ static bool begin_writes(struct experiment *run)
     if (before > 0) {
         return fail(run, EXIT_NOT_LIVE, why);
     }
-    call_warn(run->call, "%s; only the elections are measured", why);
-    run->plan.can_write = false;
+    show_progress(run, "");
+    call_warn(run->call, "%s%s; only the elections are measured", run->label, why);
+    run->subject.can_write = false;
     return true;
 }
 
@@ -218,7 +243,9 @@ static bool begin_writes(struct experiment *run)
 static void choose_fault(struct experiment *run)
 {
     if (run->plan.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
-        call_warn(run->call, "the nodes have stored nothing, so the leader is paused instead");
+        show_progress(run, "");
+        call_warn(run->call, "%sthe nodes have stored nothing, so the leader is paused instead",
+                  run->label);
         run->plan.by = run->plan.by_without_files;
     }
 }
@@ -229,8 +256,8 @@ static bool hit_leader(struct experiment *run, struct failover_election *electio
     char line[FAILOVER_TEXT];
     snprintf(line, sizeof line, "-q %s n%u %s", run->plan.by->command, election->hit,
              run->plan.by->argument != NULL ? run->plan.by->argument : "");
-    run->code = chaos_command(run->call, &run->child, line);
-    const char *output = run->child.output;
+    run->code = chaos_command(run->call, run->child, line);
+    const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
     election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
     return run->code == EXIT_DONE;
@@ -244,43 +271,57 @@ static double phase_ms(const struct experiment *run, const struct failover_elect
     return at != 0 && us <= run->plan.timeout_ms * 1000 ? (double)us / 1000 : INFINITY;
 }
 
-/* A probe sees a role late, so only messages give the times of an election. */
+/* What the client saw after the fault. */
+struct writes_seen {
+    uint64_t next_at; /* the first write that another node acknowledged; 0 = none */
+    bool went_on;     /* to the end of the round, although no new leader was seen */
+};
+
+/* With has_late_roles, the election is timed only if there are no writes to time. */
 static void add_round(struct experiment *run, const struct failover_election *election,
-                      uint64_t written_at, bool is_polled)
+                      struct writes_seen writes, bool has_late_roles)
 {
     const struct raft_view *view = run->call->view;
     char text[FAILOVER_TEXT];
     char times[2][FAILOVER_TEXT];
     bool may_lack_timeout =
-        (election->leader != 0 && election->timeout_at == 0) ||
+        (election->timeout_at == 0 && (election->leader != 0 || run->subject.may_hide_followers)) ||
         (run->plan.by->may_hand_over && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT));
     raft_term term = election->leader != 0 ? election->term : view->term;
-    bool knows_terms = !is_polled && election->hit_term != 0 && term >= election->hit_term;
     struct failover_round *round = &run->result->rounds[run->result->count++];
-    *round = (struct failover_round){
-        .seq = election->hit_seq,
-        .hit = election->hit,
-        .leader = election->leader,
-        .split_votes = knows_terms ? (int64_t)MAX(term - election->hit_term, 1) - 1 : -1,
-        .ms = {is_polled || may_lack_timeout ? NAN : phase_ms(run, election, election->timeout_at),
-               is_polled ? NAN : phase_ms(run, election, election->leader_at),
-               run->plan.can_write ? phase_ms(run, election, written_at) : NAN}};
+    *round = (struct failover_round){.seq = election->hit_seq,
+                                     .hit = election->hit,
+                                     .leader = election->leader,
+                                     .split_votes = -1,
+                                     .has_kept_writing = writes.went_on,
+                                     .ms = {NAN, NAN, NAN}};
+    if (!has_late_roles && election->hit_term != 0 && term >= election->hit_term) {
+        round->split_votes = (int64_t)MAX(term - election->hit_term, 1) - 1;
+    }
+    if (!has_late_roles && !may_lack_timeout) {
+        round->ms[FAILOVER_TIMEOUT] = phase_ms(run, election, election->timeout_at);
+    }
+    if (!has_late_roles || !run->subject.can_write) {
+        round->ms[FAILOVER_LEADER] = phase_ms(run, election, election->leader_at);
+    }
+    if (run->subject.can_write && !writes.went_on) {
+        round->ms[FAILOVER_WRITE] = phase_ms(run, election, writes.next_at);
+    }
     round->is_over = isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE]);
-    raft_text_format(text, sizeof text, "%u/%u  %s n%u  new leader %s  next write %s",
-                     run->result->count, run->plan.times, run->plan.by->name, round->hit,
-                     failover_time_text(round->ms[FAILOVER_LEADER], times[0]),
+    raft_text_format(text, sizeof text, "%u/%u  %s%s n%u  new leader %s  next write %s",
+                     run->result->count, run->plan.times, run->label, run->plan.by->name,
+                     round->hit, failover_time_text(round->ms[FAILOVER_LEADER], times[0]),
                      failover_time_text(round->ms[FAILOVER_WRITE], times[1]));
     show_progress(run, text);
 }
 
 /* Follows the failover to its end, and adds the round unless it is spoiled. */
 static void measure(struct experiment *run, struct failover_election *election,
-                    struct raft_shm_cursor *cursor, bool is_polled)
+                    struct raft_shm_cursor *cursor, bool has_late_roles)
 {
     struct raft_shm_event event;
     /* The old leader may have committed an earlier write, although another node answers it. */
     struct failover_span after = {.begun = raft_shm_wall(run->call->shm)};
-    size_t before = failover_writer_count(&run->writer);
     while (look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
         while (raft_shm_event_next(run->call->shm, cursor, &event)) {
@@ -292,20 +333,30 @@ static void measure(struct experiment *run, struct failover_election *election,
         }
         after.ended = election->leader != 0 ? election->leader_at : UINT64_MAX;
         uint64_t written_at = failover_writer_find(&run->writer, after);
-        bool is_done = election->leader != 0 && (written_at != 0 || !run->plan.can_write);
+        bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
         if (is_done || isinf(phase_ms(run, election, now))) {
             run->spoiled = 0;
-            add_round(run, election, written_at, is_polled);
-            size_t since = failover_writer_count(&run->writer) - before;
-            if (election->leader == 0 && since > run->writer.threads_count) {
-                show_progress(run, "");
-                call_warn(
-                    run->call,
-                    "no new leader was seen, but %zu writes were acknowledged during the fault",
-                    since);
-            }
+            /* After other faults, an answer of another node proves a leader that was not seen. */
+            bool may_still_lead =
+                election->leader == 0 && (written_at == 0 || run->plan.by->holds_disk);
+            uint64_t last_quarter = now - (now - after.begun) / 4;
+            bool went_on = may_still_lead && failover_writer_last(&run->writer) > last_quarter;
+            add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
             return;
         }
+    }
+}
+
+/* Says once that the times are upper bounds, and keeps that in the result. */
+static void note_late_roles(struct experiment *run)
+{
+    static const char note[] = "the times include the wait for the next probe";
+    struct failover_result *result = run->result;
+    if (raft_json_get(result->settings, "roles") == NULL) {
+        raft_json_add_string(result->settings, "roles", "polled");
+        append(result->setting, sizeof result->setting, "; %s", note);
+        show_progress(run, "");
+        call_warn(run->call, "%swithout a put, %s (man raftctl-servers)", run->label, note);
     }
 }
 
@@ -319,25 +370,22 @@ static void play_round(struct experiment *run)
         .hit = leader->id,
         .hit_term = raft_view_knows(leader, RAFT_KNOWN_TERM) ? leader->node.term : 0,
         .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT)};
-    bool is_polled = raft_view_is_polled(leader);
+    bool has_late_roles = run->subject.has_late_roles && raft_view_is_polled(leader);
     /* Other nodes than ours choose their own heartbeat; it is shorter than their timeout. */
     raft_time period = election.reports_timeouts ? view->cluster.heartbeat_interval
                                                  : view->cluster.election_timeout;
-    if (run->plan.can_write && !begin_writes(run)) {
+    if (run->subject.can_write && !begin_writes(run)) {
         return;
     }
-    if (is_polled && !run->plan.can_write) {
-        fail(run, EXIT_REFUSED,
-             "probes show a new leader only late, so the recipe needs a put that works (man "
-             "raftctl-servers)");
-        return;
+    if (has_late_roles && !run->subject.can_write) {
+        note_late_roles(run);
     }
     if (run->result->count == 0) {
         choose_fault(run);
     }
     if (look_after(run, raft_random_system() % (period + 1)) && hit_leader(run, &election)) {
         run->writer.is_disk_held = run->plan.by->holds_disk;
-        measure(run, &election, &cursor, is_polled);
+        measure(run, &election, &cursor, has_late_roles);
     }
 }
 
@@ -346,12 +394,13 @@ static void play_round(struct experiment *run)
 static bool read_back(struct experiment *run, struct raft_acked_write *write, bool is_settled)
 {
     const struct raft_target *nodes = &run->before.nodes;
-    uint32_t count = run->plan.has_stale_reads ? nodes->count : 1;
+    uint32_t count = run->subject.has_stale_reads ? nodes->count : 1;
     bool has_answers = true;
     for (uint32_t i = 0; i < count && write->state == RAFT_ACKED_UNREAD; i++) {
         uint64_t value = 0;
         const struct raft_client_target target = {
-            .hint = run->call->view->leader, .only = run->plan.has_stale_reads ? nodes->ids[i] : 0};
+            .hint = run->call->view->leader,
+            .only = run->subject.has_stale_reads ? nodes->ids[i] : 0};
         if (!failover_writer_read(&run->writer, write, target, &value)) {
             has_answers = false;
         } else if (is_settled || value == write->value) {
@@ -365,11 +414,11 @@ static void check_writes(struct experiment *run)
 {
     struct raft_acked *acked = &run->writer.acked;
     char text[4 * FAILOVER_TEXT];
-    bool is_settled = look_after(run, run->plan.has_stale_reads ? STALE_MS * 1000 : 0);
+    bool is_settled = look_after(run, run->subject.has_stale_reads ? STALE_MS * 1000 : 0);
     uint64_t end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
     uint32_t failures = 0; /* in a row */
-    raft_acked_begin(acked,
-                     run->plan.has_stale_reads ? (UINT64_C(1) << run->before.nodes.count) - 1 : 0);
+    raft_acked_begin(
+        acked, run->subject.has_stale_reads ? (UINT64_C(1) << run->before.nodes.count) - 1 : 0);
     for (size_t i = 0; i < acked->count && failures < READS_MAX; i += failures == 0) {
         if (look_after(run, 0)) {
             end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
@@ -383,49 +432,93 @@ static void check_writes(struct experiment *run)
     if (run->result->lost > 0) {
         raft_acked_describe(acked, text, sizeof text);
         show_progress(run, "");
-        fprintf(stderr, "%s\n", text);
+        fprintf(stderr, "%s%s\n", run->label, text);
         run->code = EXIT_VIOLATED;
     }
 }
 
-int failover_run(struct call *call, const struct failover_plan *plan,
-                 struct failover_result *result)
+static void begin(struct experiment *run)
 {
-    static struct experiment run;
-    bool is_whole = true;
-    run = (struct experiment){.call = call,
-                              .plan = *plan,
-                              .result = result,
-                              .before.fault = call->view->faults.next_id,
-                              .child.guard = &run.guard};
-    must(call_target(call, "up", &run.before.nodes));
-    failover_writer_open(call, &run.writer);
-    chaos_guard_start(call, &run.before, &run.guard);
-    script_child_open(call, &run.child);
-    while (settle(&run) && result->count < plan->times) {
-        play_round(&run);
-        failover_writer_stop(&run.writer);
-        int code = chaos_restore(call, &run.child, &run.before);
-        is_whole = code == EXIT_DONE && run.child.signal == 0;
-        if (run.code == EXIT_DONE) {
-            run.code = code;
+    run->before.fault = run->call->view->faults.next_id;
+    must(call_target(run->call, "up", &run->before.nodes));
+    failover_writer_open(run->call, &run->writer);
+    if (run->subject.scratch_guard != NULL) {
+        run->guard = *run->subject.scratch_guard;
+        snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
+    } else {
+        chaos_guard_start(run->call, &run->before, &run->guard);
+    }
+}
+
+/* Adds one round. The cluster is settled afterwards, so it does not disturb the next one. */
+static int take_turn(struct experiment *run)
+{
+    uint32_t count = run->result->count;
+    run->child->guard = &run->guard;
+    while (settle(run) && run->result->count == count) {
+        play_round(run);
+        failover_writer_stop(&run->writer);
+        int code = chaos_restore(run->call, run->child, &run->before);
+        run->needs_repair = code != EXIT_DONE || run->child->signal != 0;
+        run->followed.leader = 0;
+        if (run->code == EXIT_DONE) {
+            run->code = code;
         }
-        if (run.spoiled == SPOILED_MAX && run.code == EXIT_DONE) {
-            fail(&run, EXIT_NOT_LIVE,
+        if (run->spoiled == SPOILED_MAX && run->code == EXIT_DONE) {
+            fail(run, EXIT_NOT_LIVE,
                  "elections begin without a fault (raftctl timeline shows them)");
         }
     }
-    if (is_whole || chaos_restore(call, &run.child, &run.before) == EXIT_DONE) {
-        chaos_guard_end(&run.guard); /* Else it tries again after this process. */
+    return run->code;
+}
+
+static void finish(struct experiment *run)
+{
+    struct failover_result *result = run->result;
+    run->child->guard = &run->guard;
+    bool is_whole =
+        !run->needs_repair || chaos_restore(run->call, run->child, &run->before) == EXIT_DONE;
+    if (is_whole && run->subject.scratch_guard == NULL) {
+        chaos_guard_end(&run->guard); /* Else it tries again after this process. */
     }
-    if (plan->can_read) {
-        check_writes(&run);
+    run->child->guard = NULL;
+    if (run->subject.can_read) {
+        check_writes(run);
     }
-    show_progress(&run, "");
-    snprintf(result->by, sizeof result->by, "%s", run.plan.by->name);
-    result->timeout_ms = plan->timeout_ms;
-    result->acknowledged = run.writer.acked.count;
-    failover_writer_close(&run.writer);
-    script_child_close(&run.child);
-    return run.code;
+    show_progress(run, "");
+    snprintf(result->by, sizeof result->by, "%s", run->plan.by->name);
+    raft_json_add_string(result->settings, "--by", result->by);
+    result->acknowledged = run->writer.acked.count;
+    failover_writer_close(&run->writer);
+}
+
+int failover_run(const struct failover_plan *plan, const struct failover_subject *subjects,
+                 uint32_t count, struct script_child *child)
+{
+    struct experiment *runs = raft_calloc(count, sizeof *runs);
+    int code = EXIT_DONE;
+    for (uint32_t i = 0; i < count; i++) {
+        runs[i] = (struct experiment){.call = subjects[i].call,
+                                      .plan = *plan,
+                                      .subject = subjects[i],
+                                      .result = subjects[i].result,
+                                      .child = child};
+        begin(&runs[i]);
+    }
+    for (uint32_t round = 0; round < plan->times; round++) {
+        for (uint32_t i = 0; i < count && code == EXIT_DONE; i++) {
+            code = take_turn(&runs[i]);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (code >= EXIT_SIGNAL && runs[i].code == EXIT_DONE) {
+            runs[i].code = code; /* It limits the time for reading the keys back. */
+        }
+        finish(&runs[i]);
+        if (code == EXIT_DONE || runs[i].code == EXIT_VIOLATED) {
+            code = runs[i].code;
+        }
+    }
+    free(runs);
+    return code;
 }

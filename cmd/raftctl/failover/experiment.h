@@ -2,7 +2,8 @@
  *
  * The experiment of `raftctl bench failover`. A round waits until the cluster has settled, begins
  * to write, hits the leader, waits for the next leader and the next write, and repairs the old
- * leader.
+ * leader. Several clusters take their rounds in turn, so that a change of the machine's load
+ * affects all of them.
  *
  * Faults and repairs are raftctl commands in child processes. The times count from the event of
  * such a command, so the start of its process is not included. The guard of `chaos` repairs the
@@ -11,7 +12,10 @@
 #ifndef RAFTCTL_FAILOVER_EXPERIMENT_H
 #define RAFTCTL_FAILOVER_EXPERIMENT_H
 
+#include "common/script_child.h"
 #include "failover/result.h"
+
+enum { FAILOVER_VOTERS_MIN = 3 };
 
 /* A value of --by. chaos_restore() must be able to undo its command. */
 struct failover_fault {
@@ -28,14 +32,27 @@ struct failover_plan {
     const struct failover_fault *by_without_files; /* for nodes that store nothing */
     uint32_t times;
     uint64_t timeout_ms;
+};
+
+/* A cluster that is measured. The caller sets the first three fields. */
+struct failover_subject {
+    struct call *call;
+    struct failover_result *result;
+    const struct raft_process *scratch_guard; /* NULL = it is a cluster of the user */
     bool can_write;
     bool can_read;
     bool has_stale_reads;
+    bool has_late_roles;     /* a probe asks for them from time to time */
+    bool may_hide_followers; /* roles show only in what a server prints or sends */
 };
 
-/* Runs the rounds on the open cluster, and adds them to the result, also after an error or a
- * signal. Returns the exit code. */
-int failover_run(struct call *call, const struct failover_plan *plan,
-                 struct failover_result *result);
+/* Opens and checks the cluster, fills in the other fields, and notes in the result what runs.
+ * Returns an exit code (subject.c). */
+int failover_subject_open(struct failover_subject *subject, const struct failover_plan *plan);
+
+/* Runs the rounds, and adds them to the results. An error or a signal ends those of all clusters.
+ * Returns the exit code. */
+int failover_run(const struct failover_plan *plan, const struct failover_subject *subjects,
+                 uint32_t count, struct script_child *child);
 
 #endif

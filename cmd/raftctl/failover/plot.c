@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws results as Figure 16 of the Raft paper does: the share of the rounds that have reached a
- * phase, by time. A line that ends below 100 % has rounds that were over. The page has no script.
+ * phase, by time. A line that ends below 100 % has rounds that were over.
  */
+#include "failover/plot.h"
+
 #include <math.h>
 #include <string.h>
 
-#include "failover/result.h"
-
-/* In pixels. The legend is right of the plot. */
-enum { WIDTH = 860, HEIGHT = 320, LEFT = 56, RIGHT = 660, TOP = 40, BOTTOM = 270, LEGEND = 684 };
-enum { LEGEND_BYTES = 20, LOGARITHMIC_RATIO = 10 };
+/* In pixels. The legend is below the plot, with one row for each result. */
+enum { LEFT = 46, MARGIN = 22, TOP = 40, BOTTOM = 250, LEGEND = 308, ROW = 20, LETTER = 8 };
+enum { PICTURE_WIDTH = 760, TICK_WIDTH = 44, LOGARITHMIC_RATIO = 10 };
 
 /* Colour-blind readers can tell these colours apart (Okabe and Ito); the dashes survive a print. */
 static const struct {
@@ -24,9 +24,10 @@ struct time_axis {
     double first; /* ms */
     double last;
     double step; /* between two ticks; 0 = the axis is logarithmic */
+    int right;   /* the pixel of `last` */
 };
 
-static void write_text(FILE *file, const char *text)
+void failover_write_text(FILE *file, const char *text)
 {
     for (; *text != 0; text++) {
         fprintf(file, strchr("<>&\"'", *text) != NULL ? "&#%d;" : "%c", *text);
@@ -43,7 +44,7 @@ static double round_up(double ms)
     return round;
 }
 
-/* False: no result has a time for this phase. */
+/* Fills an axis that has its `right`. False: no result has a time for this phase. */
 static bool choose_axis(const struct failover_result *results, uint32_t count,
                         enum failover_phase phase, struct time_axis *axis)
 {
@@ -54,17 +55,16 @@ static bool choose_axis(const struct failover_result *results, uint32_t count,
             double ms = result->rounds[i].ms[phase];
             if (isfinite(ms)) {
                 least = fmin(least, ms);
-            }
-            if (isfinite(ms)) {
                 most = fmax(most, ms);
             }
         }
     }
     if (most > LOGARITHMIC_RATIO * least) {
-        *axis = (struct time_axis){pow(10, floor(log10(fmax(least, 0.1)))), round_up(most), 0};
+        axis->first = pow(10, floor(log10(fmax(least, 0.1))));
+        axis->last = round_up(most);
     } else {
-        double step = round_up(most / 10);
-        *axis = (struct time_axis){0, (floor(most / step) + 1) * step, step};
+        axis->step = round_up(most * TICK_WIDTH / (axis->right - LEFT));
+        axis->last = (floor(most / axis->step) + 1) * axis->step;
     }
     return isfinite(least);
 }
@@ -73,26 +73,37 @@ static double x_of(const struct time_axis *axis, double ms)
 {
     double share = axis->step > 0 ? ms / axis->last
                                   : log(fmax(ms / axis->first, 1)) / log(axis->last / axis->first);
-    return LEFT + share * (RIGHT - LEFT);
+    return LEFT + share * (axis->right - LEFT);
+}
+
+/* A logarithmic axis has ticks at 2 and 5 only if there is room for their numbers. */
+static double next_tick(const struct time_axis *axis, double ms)
+{
+    if (axis->step > 0) {
+        return ms + axis->step;
+    }
+    bool has_room = x_of(axis, 2 * ms) - x_of(axis, ms) >= TICK_WIDTH;
+    return has_room ? round_up(ms * 1.5) : ms * 10;
 }
 
 static void write_grid(FILE *file, const struct time_axis *axis)
 {
     for (int percent = 0; percent <= 100; percent += 25) {
         int y = BOTTOM - percent * (BOTTOM - TOP) / 100;
-        fprintf(file, "<path d='M%d %dH%d' stroke='#ddd'/>", LEFT, y, RIGHT);
+        fprintf(file, "<path d='M%d %dH%d' class='grid' stroke='#ddd'/>", LEFT, y, axis->right);
         fprintf(file, "<text x='%d' y='%d' text-anchor='end'>%d%%</text>\n", LEFT - 8, y + 4,
                 percent);
     }
     double ms = axis->first;
     while (ms < axis->last * 1.001) {
-        fprintf(file, "<path d='M%.1f %dV%d' stroke='#ddd'/>", x_of(axis, ms), TOP, BOTTOM);
+        fprintf(file, "<path d='M%.1f %dV%d' class='grid' stroke='#ddd'/>", x_of(axis, ms), TOP,
+                BOTTOM);
         fprintf(file, "<text x='%.1f' y='%d' text-anchor='middle'>%g</text>\n", x_of(axis, ms),
                 BOTTOM + 18, ms);
-        ms = axis->step > 0 ? ms + axis->step : round_up(ms * 1.5);
+        ms = next_tick(axis, ms);
     }
     fprintf(file, "<text x='%d' y='%d' text-anchor='middle'>ms after the fault%s</text>\n",
-            (LEFT + RIGHT) / 2, BOTTOM + 38, axis->step > 0 ? "" : " (logarithmic)");
+            (LEFT + axis->right) / 2, BOTTOM + 38, axis->step > 0 ? "" : " (logarithmic)");
 }
 
 /* Writes the line of one result, with its entry in the legend. */
@@ -101,15 +112,20 @@ static void write_line(FILE *file, const struct time_axis *axis,
                        uint32_t number)
 {
     double ms[FAILOVER_ROUNDS_MAX];
-    char name[LEGEND_BYTES];
-    uint32_t count = failover_sort(result, phase, ms);
-    uint32_t legend_y = TOP + 8 + 22 * number;
+    char name[FAILOVER_NAME];
+    uint32_t count = failover_sort(result, phase, ms).count;
+    uint32_t legend_y = LEGEND + ROW * number;
+    size_t letters = (size_t)(axis->right - LEFT) / LETTER - strlen(", 5000 rounds");
+    raft_text_format(name, letters < sizeof name ? letters : sizeof name, "%s", result->name);
+    fprintf(file, "<text x='%d' y='%u'>", LEFT + 30, legend_y + 4);
+    failover_write_text(file, name);
+    fprintf(file, ", %u round%s</text>\n", count, count == 1 ? "" : "s");
     if (count == 0) {
         return;
     }
-    fprintf(file, "<path fill='none' stroke-width='2' stroke='%s' stroke-dasharray='%s' ",
-            pens[number].colour, pens[number].dashes);
-    fprintf(file, "d='M%d %uh24M%.1f %d", LEGEND, legend_y,
+    fprintf(file, "<path class='line%u' fill='none' stroke-width='2' stroke='%s' ", number,
+            pens[number].colour);
+    fprintf(file, "stroke-dasharray='%s' d='M%d %uh24M%.1f %d", pens[number].dashes, LEFT, legend_y,
             x_of(axis, isfinite(ms[0]) ? ms[0] : axis->first), BOTTOM);
     for (uint32_t i = 0; i < count && isfinite(ms[i]); i++) {
         fprintf(file, "H%.1fV%.1f", x_of(axis, ms[i]), BOTTOM - (i + 1.0) / count * (BOTTOM - TOP));
@@ -117,94 +133,34 @@ static void write_line(FILE *file, const struct time_axis *axis,
     if (isinf(ms[count - 1])) {
         fprintf(file, "H%.1f", x_of(axis, fmin((double)result->timeout_ms, axis->last)));
     }
-    fprintf(file, "'/>\n<text x='%d' y='%u'>", LEGEND + 30, legend_y + 4);
-    raft_text_format(name, sizeof name, "%s", result->name);
-    write_text(file, name);
-    fputs("</text>\n", file);
+    fputs("'/>\n", file);
 }
 
-static void write_plot(FILE *file, const struct failover_result *results, uint32_t count,
-                       enum failover_phase phase)
+void failover_write_plot(FILE *file, const struct failover_comparison *all,
+                         enum failover_phase phase, int width)
 {
-    struct time_axis axis;
-    bool has_times = choose_axis(results, count, phase, &axis);
+    struct time_axis axis = {.right = width - MARGIN};
+    bool has_times = choose_axis(all->results, all->count, phase, &axis);
     fprintf(file,
-            "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' role='img' "
+            "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %u' role='img' "
             "font-family='sans-serif' font-size='13' fill='#222'>\n"
-            "<title>Time until the %s</title><rect width='100%%' height='100%%' fill='#fff'/>\n"
-            "<text x='%d' y='22' font-size='15' font-weight='bold'>Time until the %s: %s</text>\n",
-            WIDTH, has_times ? HEIGHT : TOP, failover_phase_names[phase], LEFT,
+            "<title>Time until the %s</title>"
+            "<rect class='paper' width='100%%' height='100%%' fill='#fff'/>\n"
+            "<text x='4' y='20' font-size='14' font-weight='bold'>Time until the %s: %s</text>\n",
+            width, has_times ? LEGEND + ROW * all->count : TOP, failover_phase_names[phase],
             failover_phase_names[phase], has_times ? "share of the rounds" : "no round has one");
     if (has_times) {
         write_grid(file, &axis);
     }
-    for (uint32_t i = 0; has_times && i < count; i++) {
-        write_line(file, &axis, &results[i], phase, i);
+    for (uint32_t i = 0; has_times && i < all->count; i++) {
+        write_line(file, &axis, &all->results[i], phase, i);
     }
     fputs("</svg>\n", file);
 }
 
-void failover_write_picture(FILE *file, const struct failover_result *results, uint32_t count)
+void failover_write_picture(FILE *file, const struct failover_comparison *all)
 {
-    bool all_show_leaders = true;
-    for (uint32_t i = 0; i < count; i++) {
-        all_show_leaders &= !isnan(failover_figure(&results[i], FAILOVER_LEADER, FAILOVER_WORST));
-    }
-    write_plot(file, results, count, all_show_leaders ? FAILOVER_LEADER : FAILOVER_WRITE);
-}
-
-static void write_table(FILE *file, const struct failover_result *results, uint32_t count)
-{
-    char text[FAILOVER_TEXT];
-    fputs("<div><table>\n<tr><td>", file);
-    for (uint32_t i = 0; i < count; i++) {
-        fprintf(file, "<th colspan=3 style='border-bottom:3px solid %s'>", pens[i].colour);
-        write_text(file, results[i].name);
-    }
-    fputs("\n<tr><td>", file);
-    for (uint32_t i = 0; i < count * FAILOVER_FIGURES; i++) {
-        fprintf(file, "<td>%s", failover_figure_names[i % FAILOVER_FIGURES]);
-    }
-    for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
-        fprintf(file, "\n<tr><th scope=row>%s", failover_phase_names[phase]);
-        for (uint32_t i = 0; i < count * FAILOVER_FIGURES; i++) {
-            fprintf(file, "<td>%s",
-                    failover_figure_text(&results[i / FAILOVER_FIGURES], phase,
-                                         i % FAILOVER_FIGURES, text));
-        }
-    }
-    fputs("\n</table></div>\n", file);
-}
-
-void failover_write_page(FILE *file, const struct failover_result *results, uint32_t count)
-{
-    char text[FAILOVER_TEXT];
-    fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
-          "<meta name=viewport content='width=device-width'>\n"
-          "<meta http-equiv=Content-Security-Policy "
-          "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
-          "<title>Failover times</title>\n<style>\n"
-          "body { font: 14px/1.4 sans-serif; color: #222; background: #fff; max-width: 1080px;\n"
-          "  margin: auto; padding: 0 16px }\n"
-          "div { overflow-x: auto } table { border-collapse: collapse }\n"
-          "td, th { padding: 4px 6px; white-space: nowrap; border-bottom: 1px solid #ddd }\n"
-          "td { text-align: right } th[scope] { text-align: left }\n"
-          "td:nth-child(3n+2) { border-left: 1px solid #ddd }\n"
-          "small { color: #555 } .lost { color: #b00 }\n"
-          "svg { display: block; max-width: 860px; margin: 16px 0 }\n"
-          "</style>\n<h1>Failover times</h1>\n",
-          file);
-    write_table(file, results, count);
-    for (uint32_t i = 0; i < count; i++) {
-        fputs(results[i].lost > 0 ? "<p class=lost><b>" : "<p><b>", file);
-        write_text(file, results[i].name);
-        fputs("</b>: ", file);
-        write_text(file, failover_verdict(&results[i], text));
-        fputs("<br><small>", file);
-        write_text(file, results[i].setting);
-        fputs("</small></p>\n", file);
-    }
-    write_plot(file, results, count, FAILOVER_LEADER);
-    write_plot(file, results, count, FAILOVER_WRITE);
-    fputs("</html>\n", file);
+    bool all_show_leaders = failover_count_showing(all, FAILOVER_LEADER) == all->count;
+    failover_write_plot(file, all, all_show_leaders ? FAILOVER_LEADER : FAILOVER_WRITE,
+                        PICTURE_WIDTH);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Computes the figures of a result, and prints them. */
+/* Computes the figures of a result, and their texts. */
 #include "failover/result.h"
 
 #include <inttypes.h>
@@ -7,10 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/print.h"
-
 const char *const failover_phase_names[] = {"first timeout", "new leader", "next write"};
-const char *const failover_figure_names[] = {"median", "p90", "worst"};
 
 static int compare_times(const void *one, const void *other)
 {
@@ -19,8 +16,8 @@ static int compare_times(const void *one, const void *other)
     return (a > b) - (a < b);
 }
 
-uint32_t failover_sort(const struct failover_result *result, enum failover_phase phase,
-                       double ms[FAILOVER_ROUNDS_MAX])
+struct failover_sample failover_sort(const struct failover_result *result,
+                                     enum failover_phase phase, double ms[FAILOVER_ROUNDS_MAX])
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < result->count; i++) {
@@ -29,37 +26,58 @@ uint32_t failover_sort(const struct failover_result *result, enum failover_phase
         }
     }
     qsort(ms, count, sizeof *ms, compare_times);
-    return count;
+    return (struct failover_sample){ms, count, (double)result->timeout_ms};
 }
 
-double failover_figure(const struct failover_result *result, enum failover_phase phase,
-                       enum failover_figure figure)
+struct failover_figures failover_figures(const struct failover_result *result,
+                                         enum failover_phase phase)
 {
     double ms[FAILOVER_ROUNDS_MAX];
-    uint32_t count = failover_sort(result, phase, ms);
+    struct failover_sample sample = failover_sort(result, phase, ms);
+    uint32_t count = sample.count;
     if (count == 0) {
-        return NAN;
+        return (struct failover_figures){0, NAN, {NAN, NAN}, NAN, NAN};
     }
-    if (figure == FAILOVER_MEDIAN) {
-        return (ms[(count - 1) / 2] + ms[count / 2]) / 2;
+    return (struct failover_figures){.count = count,
+                                     .median = (ms[(count - 1) / 2] + ms[count / 2]) / 2,
+                                     .interval = failover_median_interval(&sample),
+                                     .p90 = ms[(9 * count + 9) / 10 - 1], /* the nearest rank */
+                                     .worst = ms[count - 1]};
+}
+
+static void append_time(double ms, const char *unit, char text[FAILOVER_TEXT])
+{
+    if (isfinite(ms)) {
+        append(text, FAILOVER_TEXT, "%.*f%s", fabs(ms) < 10 ? 1 : 0, ms, unit);
+    } else {
+        append(text, FAILOVER_TEXT, "%s", isnan(ms) ? "-" : "over");
     }
-    return ms[(figure == FAILOVER_P90 ? (9 * count + 9) / 10 : count) - 1]; /* the nearest rank */
 }
 
 const char *failover_time_text(double ms, char text[FAILOVER_TEXT])
 {
-    if (isfinite(ms)) {
-        snprintf(text, FAILOVER_TEXT, "%.*f ms", ms < 10 ? 1 : 0, ms);
-    } else {
-        snprintf(text, FAILOVER_TEXT, "%s", isnan(ms) ? "-" : "over");
+    text[0] = 0;
+    append_time(ms, " ms", text);
+    return text;
+}
+
+const char *failover_interval_text(struct failover_interval interval, char text[FAILOVER_TEXT])
+{
+    text[0] = 0;
+    append_time(interval.low, " to ", text);
+    if (isfinite(interval.low)) {
+        append_time(interval.high, "", text);
     }
     return text;
 }
 
-const char *failover_figure_text(const struct failover_result *result, enum failover_phase phase,
-                                 enum failover_figure figure, char text[FAILOVER_TEXT])
+const char *failover_setting(const struct failover_result *result, const char *name,
+                             char text[FAILOVER_TEXT])
 {
-    return failover_time_text(failover_figure(result, phase, figure), text);
+    const char *value =
+        raft_json_string(result->settings, name, result->settings != NULL ? "-" : "?");
+    raft_text_escape((struct raft_span){value, strlen(value)}, text, FAILOVER_TEXT);
+    return text;
 }
 
 static void describe_writes(const struct failover_result *result, char text[FAILOVER_TEXT])
@@ -83,10 +101,16 @@ static void describe_writes(const struct failover_result *result, char text[FAIL
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     uint32_t over = 0;
+    uint32_t kept_writing = 0;
     uint64_t split_votes = 0;
     bool knows_votes = result->count > 0;
     for (uint32_t i = 0; i < result->count; i++) {
-        over += result->rounds[i].is_over;
+        if (result->rounds[i].is_over) {
+            over++;
+        }
+        if (result->rounds[i].has_kept_writing) {
+            kept_writing++;
+        }
         knows_votes &= result->rounds[i].split_votes >= 0;
         split_votes += (uint64_t)result->rounds[i].split_votes;
     }
@@ -96,6 +120,10 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
     if (over > 0) {
         append(text, FAILOVER_TEXT, ", %u over %g s", over, (double)result->timeout_ms / 1000);
     }
+    if (kept_writing > 0) {
+        append(text, FAILOVER_TEXT, ", in %u the writes went on without a new leader",
+               kept_writing);
+    }
     if (knows_votes) {
         append(text, FAILOVER_TEXT, ", %" PRIu64 " split vote%s", split_votes,
                split_votes == 1 ? "" : "s");
@@ -103,36 +131,4 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
     append(text, FAILOVER_TEXT, "; ");
     describe_writes(result, text);
     return text;
-}
-
-void failover_print(const struct call *call, const struct failover_result *results, uint32_t count)
-{
-    char text[FAILOVER_TEXT];
-    struct table table;
-    uint32_t columns = count * FAILOVER_FIGURES;
-    table_init(&table, 1 + columns);
-    table.right = ~UINT64_C(1);
-    for (uint32_t i = 0; count > 1 && i <= columns; i++) {
-        table_add(&table, BOLD, "%s",
-                  i % FAILOVER_FIGURES == 1 ? results[i / FAILOVER_FIGURES].name : "");
-    }
-    table_add(&table, BOLD, "%s", "");
-    for (uint32_t i = 0; i < columns; i++) {
-        table_add(&table, BOLD, "%s", failover_figure_names[i % FAILOVER_FIGURES]);
-    }
-    for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
-        table_add(&table, PLAIN, "%s", failover_phase_names[phase]);
-        for (uint32_t i = 0; i < columns; i++) {
-            table_add(&table, PLAIN, "%s",
-                      failover_figure_text(&results[i / FAILOVER_FIGURES], phase,
-                                           i % FAILOVER_FIGURES, text));
-        }
-    }
-    table_print(&table, stdout, call->colour);
-    for (uint32_t i = 0; i < count; i++) {
-        if (count > 1) {
-            printf("%s: ", results[i].name);
-        }
-        puts(failover_verdict(&results[i], text));
-    }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The result of `raftctl bench failover`: its rounds, their statistics, and their JSON.
+ * The result of `raftctl bench failover`: what ran, its rounds and their figures.
  *
  * A round has one time for each phase, in milliseconds since the leader was hit. It is NAN if the
  * nodes do not show that phase, and INFINITY if the round was "over" its time limit before.
@@ -9,14 +9,13 @@
 #define RAFTCTL_FAILOVER_RESULT_H
 
 #include "common/command.h"
+#include "failover/statistics.h"
 
-enum { FAILOVER_ROUNDS_MAX = 5000, FAILOVER_RESULTS_MAX = 8, FAILOVER_TEXT = 256 };
+enum { FAILOVER_ROUNDS_MAX = 5000, FAILOVER_NAME = 64, FAILOVER_TEXT = 256 };
 
 enum failover_phase { FAILOVER_TIMEOUT, FAILOVER_LEADER, FAILOVER_WRITE, FAILOVER_PHASES };
-enum failover_figure { FAILOVER_MEDIAN, FAILOVER_P90, FAILOVER_WORST, FAILOVER_FIGURES };
 
 extern const char *const failover_phase_names[FAILOVER_PHASES];
-extern const char *const failover_figure_names[FAILOVER_FIGURES];
 
 struct failover_round {
     uint64_t seq; /* of the command that hit the leader */
@@ -24,11 +23,15 @@ struct failover_round {
     raft_id leader;      /* the next one; 0 = none was seen */
     int64_t split_votes; /* terms that ended without a leader; -1 = not known */
     bool is_over;
+    bool has_kept_writing; /* no new leader was seen, but writes were acknowledged to the end */
     double ms[FAILOVER_PHASES];
 };
 
 struct failover_result {
-    char name[64];               /* of the cluster, or of the file that was read */
+    char name[FAILOVER_NAME]; /* the cluster, the value of --vary, or the file that was read */
+    char cluster[FAILOVER_NAME];
+    char began[32];              /* as print_timestamp() writes it; "" = not known */
+    struct raft_json *settings;  /* an object of texts; NULL = its file has none */
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
     char by[32];
     uint64_t timeout_ms;
@@ -39,35 +42,30 @@ struct failover_result {
     struct failover_round rounds[FAILOVER_ROUNDS_MAX];
 };
 
-/* Sorts the times of a phase, without the NANs. Returns their number. */
-uint32_t failover_sort(const struct failover_result *result, enum failover_phase phase,
-                       double ms[FAILOVER_ROUNDS_MAX]);
+/* Sorts the times of a phase into ms, without the NANs. */
+struct failover_sample failover_sort(const struct failover_result *result,
+                                     enum failover_phase phase, double ms[FAILOVER_ROUNDS_MAX]);
 
-double failover_figure(const struct failover_result *result, enum failover_phase phase,
-                       enum failover_figure figure);
+struct failover_figures {
+    uint32_t count; /* of the rounds that have this phase; without one the rest is NAN */
+    double median;
+    struct failover_interval interval; /* of the median */
+    double p90;
+    double worst;
+};
 
-/* Write "172 ms", "over" or "-". Both return text. */
+struct failover_figures failover_figures(const struct failover_result *result,
+                                         enum failover_phase phase);
+
+/* Write "172 ms" and "160 to 181", or "over" or "-". Both return text. */
 const char *failover_time_text(double ms, char text[FAILOVER_TEXT]);
-const char *failover_figure_text(const struct failover_result *result, enum failover_phase phase,
-                                 enum failover_figure figure, char text[FAILOVER_TEXT]);
+const char *failover_interval_text(struct failover_interval interval, char text[FAILOVER_TEXT]);
+
+/* Writes a setting: "-" if the nodes do not have it, "?" if it is not known. Returns text. */
+const char *failover_setting(const struct failover_result *result, const char *name,
+                             char text[FAILOVER_TEXT]);
 
 /* Writes "20 kills, 1 split vote; no acknowledged write was lost". Returns text. */
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT]);
-
-/* Prints the table, with three columns for each result, and their verdicts. */
-void failover_print(const struct call *call, const struct failover_result *results, uint32_t count);
-
-/* -- result_json.c -- */
-
-struct raft_json *failover_json(const struct failover_result *result);
-
-/* Reads a file with that JSON. An error is fatal. */
-void failover_read(const struct call *call, const char *path, struct failover_result *result);
-
-/* -- plot.c -- */
-
-/* Write the distributions of the results as an SVG picture, or as a page with their table. */
-void failover_write_picture(FILE *file, const struct failover_result *results, uint32_t count);
-void failover_write_page(FILE *file, const struct failover_result *results, uint32_t count);
 
 #endif

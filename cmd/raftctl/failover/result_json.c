@@ -6,9 +6,10 @@
 #include <string.h>
 
 #include "base/input.h"
-#include "failover/result.h"
+#include "failover/comparison.h"
 
-#define SCHEMA "raftctl.bench_failover/1"
+#define SCHEMA        "raftctl.bench_failover/1"
+#define SCHEMA_OF_ALL "raftctl.bench_failover_comparison/1"
 
 enum { FILE_BYTES_MAX = 2 << 20, TIME_MS_MAX = INT32_MAX };
 
@@ -26,6 +27,7 @@ static void add_round(struct raft_json *json, const struct failover_round *round
     raft_json_add_id(json, "leader", 'n', round->leader);
     raft_json_add_known(json, "split_votes", round->split_votes >= 0, round->split_votes);
     raft_json_add_bool(json, "over", round->is_over);
+    raft_json_add_bool(json, "writes_went_on", round->has_kept_writing);
     struct raft_json *unreached = raft_json_add_array(json, "not_reached");
     for (uint32_t i = 0; i < FAILOVER_PHASES; i++) {
         raft_json_add_number(json, keys[i].time, round->ms[i]);
@@ -35,18 +37,53 @@ static void add_round(struct raft_json *json, const struct failover_round *round
     }
 }
 
-struct raft_json *failover_json(const struct failover_result *result)
+/* Returns a copy with printable names and only texts; NULL if `from` is no object. */
+static struct raft_json *copy_settings(const struct raft_json *from)
 {
-    struct raft_json *json = new_object(SCHEMA, result->name);
+    if (raft_json_kind(from) != RAFT_JSON_OBJECT) {
+        return NULL;
+    }
+    struct raft_json *settings = raft_json_object();
+    for (size_t i = 0; i < FAILOVER_SETTINGS_MAX && raft_json_key(from, i) != NULL; i++) {
+        const char *key = raft_json_key(from, i);
+        char name[FAILOVER_NAME];
+        raft_text_escape((struct raft_span){key, strlen(key)}, name, sizeof name);
+        raft_json_add_string(settings, name, raft_json_string(from, key, "?"));
+    }
+    return settings;
+}
+
+static void add_interval(struct raft_json *json, const char *key, struct failover_interval interval)
+{
+    struct raft_json *ends = raft_json_add_array(json, key);
+    raft_json_add_number(ends, NULL, interval.low);
+    raft_json_add_number(ends, NULL, interval.high);
+}
+
+static void add_figures(struct raft_json *json, struct failover_figures figures)
+{
+    raft_json_add_number(json, "median", figures.median);
+    raft_json_add_number(json, "p90", figures.p90);
+    raft_json_add_number(json, "worst", figures.worst);
+    raft_json_add_count(json, "rounds", figures.count);
+    add_interval(json, "median_interval", figures.interval);
+}
+
+static struct raft_json *render_result(const struct failover_result *result)
+{
+    struct raft_json *json = new_object(SCHEMA, result->cluster);
+    raft_json_add_string(json, "name", result->name);
+    raft_json_add_string(json, "began", result->began[0] != 0 ? result->began : NULL);
+    if (result->settings != NULL) {
+        raft_json_add(json, "settings", copy_settings(result->settings));
+    } else {
+        raft_json_add_null(json, "settings");
+    }
     raft_json_add_string(json, "setting", result->setting);
     raft_json_add_string(json, "by", result->by);
     raft_json_add_count(json, "timeout_ms", result->timeout_ms);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
-        struct raft_json *figures = raft_json_add_object(json, keys[phase].time);
-        for (enum failover_figure i = 0; i < FAILOVER_FIGURES; i++) {
-            raft_json_add_number(figures, failover_figure_names[i],
-                                 failover_figure(result, phase, i));
-        }
+        add_figures(raft_json_add_object(json, keys[phase].time), failover_figures(result, phase));
     }
     struct raft_json *writes = raft_json_add_object(json, "writes");
     raft_json_add_count(writes, "acknowledged", result->acknowledged);
@@ -55,6 +92,50 @@ struct raft_json *failover_json(const struct failover_result *result)
     struct raft_json *rounds = raft_json_add_array(json, "rounds");
     for (uint32_t i = 0; i < result->count; i++) {
         add_round(raft_json_add_object(rounds, NULL), &result->rounds[i]);
+    }
+    return json;
+}
+
+static void add_comparisons(struct raft_json *json, const struct failover_comparison *all)
+{
+    static const char *const findings[] = {[FAILOVER_TOO_FEW] = "too_few_rounds",
+                                           [FAILOVER_NOT_SEEN] = "no_difference_seen",
+                                           [FAILOVER_SOONER] = "sooner",
+                                           [FAILOVER_LATER] = "later"};
+    const char *names[FAILOVER_SETTINGS_MAX];
+    uint32_t count = failover_find_differing(all, names);
+    struct raft_json *differing = raft_json_add_array(json, "differing_settings");
+    for (uint32_t i = 0; i < count; i++) {
+        raft_json_add_string(differing, NULL, names[i]);
+    }
+    struct raft_json *list = raft_json_add_array(json, "comparisons");
+    for (uint32_t i = 1; i < all->count; i++) {
+        struct failover_difference difference = failover_compare(all, i);
+        struct raft_json *one = raft_json_add_object(list, NULL);
+        raft_json_add_string(one, "name", all->results[i].name);
+        raft_json_add_string(one, "base", all->results[i - 1].name);
+        raft_json_add_string(one, "phase", keys[failover_compared_phase(all)].name);
+        raft_json_add_string(one, "finding", findings[difference.finding]);
+        raft_json_add_number(one, "difference_ms", difference.ms);
+        add_interval(one, "interval_ms", difference.interval);
+    }
+}
+
+struct raft_json *failover_json_of_first(const struct failover_comparison *all)
+{
+    struct raft_json *json = render_result(&all->results[0]);
+    add_comparisons(json, all);
+    return json;
+}
+
+struct raft_json *failover_json_of_all(const struct failover_comparison *all)
+{
+    struct raft_json *json = new_object(SCHEMA_OF_ALL, NULL);
+    raft_json_add_string(json, "field", all->field[0] != 0 ? all->field : NULL);
+    add_comparisons(json, all);
+    struct raft_json *results = raft_json_add_array(json, "results");
+    for (uint32_t i = 0; i < all->count; i++) {
+        raft_json_add(results, NULL, render_result(&all->results[i]));
     }
     return json;
 }
@@ -93,9 +174,14 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     bool is_valid = strcmp(raft_json_string(json, "schema", ""), SCHEMA) == 0 &&
                     raft_json_kind(rounds) == RAFT_JSON_ARRAY &&
                     raft_json_count(rounds) <= FAILOVER_ROUNDS_MAX;
+    read_text(json, "name", result->name, sizeof result->name);
+    read_text(json, "cluster", result->cluster, sizeof result->cluster);
+    read_text(json, "began", result->began, sizeof result->began);
+    result->settings = copy_settings(raft_json_get(json, "settings"));
     read_text(json, "setting", result->setting, sizeof result->setting);
     read_text(json, "by", result->by, sizeof result->by);
     result->timeout_ms = (uint64_t)raft_json_integer(json, "timeout_ms", 0);
+    is_valid &= result->timeout_ms <= UINT32_MAX;
     result->acknowledged = (uint64_t)raft_json_integer(writes, "acknowledged", 0);
     result->checked = (uint64_t)raft_json_integer(writes, "checked", 0);
     result->lost = (uint64_t)raft_json_integer(writes, "lost", 0);
@@ -103,6 +189,10 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
         const struct raft_json *from = raft_json_at(rounds, result->count);
         struct failover_round *round = &result->rounds[result->count];
         round->is_over = raft_json_bool(from, "over", false);
+        round->has_kept_writing = raft_json_bool(from, "writes_went_on", false);
+        round->seq = (uint64_t)raft_json_integer(from, "seq", 0);
+        round->hit = raft_text_node(raft_json_string(from, "hit", ""));
+        round->leader = raft_text_node(raft_json_string(from, "leader", ""));
         round->split_votes = raft_json_integer(from, "split_votes", -1);
         for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
             is_valid &= read_time(from, phase, &round->ms[phase]);
@@ -111,7 +201,44 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     return is_valid;
 }
 
-void failover_read(const struct call *call, const char *path, struct failover_result *result)
+static struct failover_result *add_result(const struct call *call, struct failover_comparison *all)
+{
+    if (all->count == FAILOVER_RESULTS_MAX) {
+        fatal(call, EXIT_USAGE, "--compare: at most %d results fit", FAILOVER_RESULTS_MAX);
+    }
+    return &all->results[all->count++];
+}
+
+static void name_after_file(const char *path, struct failover_result *result)
+{
+    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    const char *dot = strrchr(name, '.');
+    size_t bytes = dot != NULL && strcmp(dot, ".json") == 0 ? (size_t)(dot - name) : strlen(name);
+    raft_text_escape((struct raft_span){name, bytes}, result->name, sizeof result->name);
+}
+
+static bool read_results(const struct call *call, const char *path, const struct raft_json *json,
+                         struct failover_comparison *all)
+{
+    if (strcmp(raft_json_string(json, "schema", ""), SCHEMA_OF_ALL) != 0) {
+        struct failover_result *result = add_result(call, all);
+        bool is_valid = read_result(json, result);
+        name_after_file(path, result);
+        return is_valid;
+    }
+    const struct raft_json *results = raft_json_get(json, "results");
+    if (all->count == 0) {
+        read_text(json, "field", all->field, sizeof all->field);
+    }
+    for (size_t i = 0; i < raft_json_count(results); i++) {
+        if (!read_result(raft_json_at(results, i), add_result(call, all))) {
+            return false;
+        }
+    }
+    return raft_json_count(results) > 0;
+}
+
+void failover_read(const struct call *call, const char *path, struct failover_comparison *all)
 {
     char message[PATH_MAX + 256] = "";
     char *text = NULL;
@@ -121,7 +248,7 @@ void failover_read(const struct call *call, const char *path, struct failover_re
         fatal(call, EXIT_USAGE, "--compare: %s", message);
     }
     bool is_read = raft_json_parse(text, bytes, &json, message, sizeof message) == RAFT_OK &&
-                   read_result(json, result);
+                   read_results(call, path, json, all);
     raft_json_free(&json);
     free(text);
     if (!is_read) {
@@ -129,9 +256,4 @@ void failover_read(const struct call *call, const char *path, struct failover_re
               "--compare: %s is not the output of raftctl bench failover --json%s%s", path,
               message[0] != 0 ? ": " : "", message);
     }
-    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-    const char *dot = strrchr(name, '.');
-    size_t name_bytes =
-        dot != NULL && strcmp(dot, ".json") == 0 ? (size_t)(dot - name) : strlen(name);
-    raft_text_escape((struct raft_span){name, name_bytes}, result->name, sizeof result->name);
 }

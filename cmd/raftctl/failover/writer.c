@@ -183,6 +183,14 @@ size_t failover_writer_count(struct failover_writer *writer)
     return count;
 }
 
+uint64_t failover_writer_last(struct failover_writer *writer)
+{
+    pthread_mutex_lock(&writer->lock);
+    uint64_t begun = writer->acked.count > 0 ? writer->spans[writer->acked.count - 1].begun : 0;
+    pthread_mutex_unlock(&writer->lock);
+    return begun;
+}
+
 uint64_t failover_writer_find(struct failover_writer *writer, struct failover_span after)
 {
     uint64_t first = 0;

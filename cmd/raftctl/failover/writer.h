@@ -53,6 +53,9 @@ void failover_writer_stop(struct failover_writer *writer); /* It need not run. *
 /* Returns the number of acknowledged writes. */
 size_t failover_writer_count(struct failover_writer *writer);
 
+/* Returns when the last acknowledged write began; 0 = there is none. */
+uint64_t failover_writer_last(struct failover_writer *writer);
+
 /* Returns when another node than the leader first acknowledged a write that began after
  * after.begun, or ended after after.ended. 0 = not yet. */
 uint64_t failover_writer_find(struct failover_writer *writer, struct failover_span after);

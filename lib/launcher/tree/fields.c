@@ -369,6 +369,10 @@ static void write_line(const struct raft_fields *fields, const struct raft_tree 
 {
     char path[PATH_BYTES];
     raft_tree_path(value, path, sizeof path);
+    if (fields->file == NULL) {
+        snprintf(line, bytes, "%s", text);
+        return;
+    }
     snprintf(line, bytes, "%s:%u: %s%s%s", fields->file, value->line, path,
              path[0] != 0 ? ": " : "", text);
 }

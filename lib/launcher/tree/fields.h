@@ -22,7 +22,7 @@
 #include "json/json.h"
 
 struct raft_fields {
-    const char *file; /* its name in messages */
+    const char *file; /* its name in messages; NULL = they have no file and line */
     char *message;    /* receives the first error */
     size_t message_bytes;
     bool failed;

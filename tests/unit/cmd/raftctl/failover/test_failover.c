@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "failover/comparison.h"
 #include "failover/election.h"
-#include "failover/result.h"
 
 static void change_role(struct failover_election *election, uint64_t seq, raft_id node,
                         enum raft_role role)
@@ -50,34 +50,39 @@ static void an_election_before_the_fault_spoils_the_round(void **state)
 /* Nine rounds of 100 to 900 ms, and one that is over. */
 static void rounds_that_are_over_count_as_the_longest_also_after_json(void **state)
 {
-    static struct failover_result made = {
-        .by = "kill", .timeout_ms = 1000, .acknowledged = 5, .checked = 4, .count = 10};
-    static struct failover_result read;
+    static struct failover_comparison all = {
+        .count = 1,
+        .results = {
+            {.by = "kill", .timeout_ms = 1000, .acknowledged = 5, .checked = 4, .count = 10}}};
+    struct failover_result *made = &all.results[0];
+    struct failover_result *read = &all.results[1];
     char text[FAILOVER_TEXT];
     FILE *file = tmpfile();
     (void)state;
-    made.rounds[0] =
+    made->rounds[0] =
         (struct failover_round){.split_votes = 6, .is_over = true, .ms = {NAN, INFINITY, NAN}};
-    for (uint32_t i = 1; i < made.count; i++) {
-        made.rounds[i] = (struct failover_round){.ms = {NAN, 1000.25 - 100 * i, NAN}};
+    for (uint32_t i = 1; i < made->count; i++) {
+        made->rounds[i] = (struct failover_round){.ms = {NAN, 1000.25 - 100 * i, NAN}};
     }
-    struct raft_json *json = failover_json(&made);
+    struct raft_json *json = failover_json_of_first(&all);
     raft_json_print(json, file, false);
     raft_json_free(&json);
     assert_int_equal(fflush(file), 0);
     snprintf(text, sizeof text, "/proc/self/fd/%d", fileno(file));
-    failover_read(&(struct call){.command = &command_failover}, text, &read);
+    failover_read(&(struct call){.command = &command_failover}, text, &all);
     fclose(file);
-    assert_string_equal(failover_figure_text(&read, FAILOVER_LEADER, FAILOVER_MEDIAN, text),
-                        "550 ms");
-    assert_string_equal(failover_figure_text(&read, FAILOVER_LEADER, FAILOVER_P90, text), "900 ms");
-    assert_string_equal(failover_figure_text(&read, FAILOVER_LEADER, FAILOVER_WORST, text), "over");
-    assert_string_equal(failover_figure_text(&read, FAILOVER_WRITE, FAILOVER_WORST, text), "-");
+    struct failover_figures figures = failover_figures(read, FAILOVER_LEADER);
+    assert_string_equal(failover_time_text(figures.median, text), "550 ms");
+    assert_string_equal(failover_interval_text(figures.interval, text), "200 to 900");
+    assert_string_equal(failover_time_text(figures.p90, text), "900 ms");
+    assert_string_equal(failover_time_text(figures.worst, text), "over");
+    assert_int_equal(figures.count, 10);
+    assert_int_equal(failover_figures(read, FAILOVER_WRITE).count, 0);
     assert_string_equal(
-        failover_verdict(&read, text),
+        failover_verdict(read, text),
         "10 kills, 1 over 1 s, 6 split votes; only 4 of 5 acknowledged writes were read back");
-    snprintf(read.by, sizeof read.by, "disk");
-    assert_memory_equal(failover_verdict(&read, text), "10 disk faults,", 15);
+    snprintf(read->by, sizeof read->by, "disk");
+    assert_memory_equal(failover_verdict(read, text), "10 disk faults,", 15);
 }
 
 int main(void)

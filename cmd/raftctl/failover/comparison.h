@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The results that one `raftctl bench failover` shows, and what differs between them.
+ *
+ * Each result is compared with the one before it, and in one phase only: every further test would
+ * be another chance to take noise for a difference.
+ */
+#ifndef RAFTCTL_FAILOVER_COMPARISON_H
+#define RAFTCTL_FAILOVER_COMPARISON_H
+
+#include "failover/result.h"
+
+enum { FAILOVER_RESULTS_MAX = 8, FAILOVER_SETTINGS_MAX = 64 };
+
+struct failover_comparison {
+    char field[64]; /* of --vary; "" = none */
+    uint32_t count;
+    struct failover_result results[FAILOVER_RESULTS_MAX];
+};
+
+/* Numbers the results that have the same name: "3 #1", "3 #2". */
+void failover_make_names_differ(struct failover_comparison *all);
+
+/* Returns the number of results that have times for a phase. */
+uint32_t failover_count_showing(const struct failover_comparison *all, enum failover_phase phase);
+
+/* Returns the next write, unless more results show the new leader. */
+enum failover_phase failover_compared_phase(const struct failover_comparison *all);
+
+/* Compare result i with the one before it. The text is "31 ms sooner than 3 (12 to 52)". */
+struct failover_difference failover_compare(const struct failover_comparison *all, uint32_t i);
+const char *failover_compare_text(const struct failover_comparison *all, uint32_t i,
+                                  char text[FAILOVER_TEXT]);
+
+/* Lists the names of the settings that differ, and returns their number. Results without a list of
+ * settings are left out. */
+uint32_t failover_find_differing(const struct failover_comparison *all,
+                                 const char *names[FAILOVER_SETTINGS_MAX]);
+
+/* -- table.c -- */
+
+void failover_print(const struct call *call, const struct failover_comparison *all);
+
+/* -- result_json.c -- */
+
+/* Return the first result, or all of them. Both have the comparisons. */
+struct raft_json *failover_json_of_first(const struct failover_comparison *all);
+struct raft_json *failover_json_of_all(const struct failover_comparison *all);
+
+/* Adds the results of a file with either JSON. An error is fatal. */
+void failover_read(const struct call *call, const char *path, struct failover_comparison *all);
+
+#endif

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes the page of `bench failover`: the findings, the plots, the figures and what ran. */
+#include "common_style.h"
+#include "failover/plot.h"
+
+enum { PLOT_WIDTH = 420 }; /* Its letters stay readable on a phone. */
+
+static const char style[] =
+    ".report { max-width: 76rem } .charts { margin-top: 24px; align-items: start }\n"
+    "svg { max-width: 36rem } .paper { fill: none } .grid { stroke: var(--line) }\n"
+    ".line0 { stroke: var(--t3) } .line1 { stroke: var(--t2) } .line2 { stroke: var(--t5) }\n"
+    ".line3 { stroke: var(--t4) } .line4 { stroke: var(--t7) } .line5 { stroke: var(--t6) }\n"
+    ".line6 { stroke: var(--t8) } .line7 { stroke: var(--t1) }\n"
+    "table, details { margin-bottom: 12px } td.number { white-space: nowrap }\n"
+    "tbody + tbody th { padding-top: 18px } summary { cursor: pointer; color: var(--soft) }\n"
+    "@media (max-width: 640px) { table { font-size: 13px; width: 100% }\n"
+    "  th, td { min-width: 0; padding-right: 6px } }\n";
+
+static void write_between(FILE *file, const char *before, const char *text, const char *after)
+{
+    fputs(before, file);
+    failover_write_text(file, text);
+    fputs(after, file);
+}
+
+/* Says when and by which version a result was measured, which may be long before this page. */
+static void write_origin(FILE *file, const struct failover_result *result)
+{
+    char text[FAILOVER_TEXT];
+    write_between(file, "<p class=dim>", result->setting, " &middot; ");
+    if (result->settings == NULL) {
+        fputs("its file has no date, version or list of settings</p>\n", file);
+        return;
+    }
+    raft_text_format(text, sizeof text, "%.10s %.5s UTC", result->began, result->began + 11);
+    failover_write_text(file, text);
+    write_between(file, " &middot; raftctl ", failover_setting(result, "version", text), "</p>\n");
+}
+
+static void write_findings(FILE *file, const struct failover_comparison *all)
+{
+    char text[FAILOVER_TEXT];
+    enum failover_phase phase = failover_compared_phase(all);
+    fprintf(file, "<p class=dim>From the fault of the leader until the %s</p>\n",
+            failover_phase_names[phase]);
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct failover_result *result = &all->results[i];
+        struct failover_figures figures = failover_figures(result, phase);
+        write_between(file, "<p><span class=figure>", result->name, ": ");
+        fprintf(file, "median %s</span> in %u round%s", failover_time_text(figures.median, text),
+                figures.count, figures.count == 1 ? "" : "s");
+        if (i > 0) {
+            write_between(file, "; ", failover_compare_text(all, i, text), "");
+        }
+        if (result->lost > 0) {
+            fputs("; <b class=bad>acknowledged writes were lost</b>", file);
+        }
+        fputs("</p>\n", file);
+    }
+}
+
+static void write_differing(FILE *file, const struct failover_comparison *all)
+{
+    char text[FAILOVER_TEXT];
+    const char *names[FAILOVER_SETTINGS_MAX];
+    uint32_t count = failover_find_differing(all, names);
+    if (count == 0) {
+        return;
+    }
+    fputs("<h2>Settings that differ</h2>\n<div class=scroll><table>\n<tr><td>", file);
+    for (uint32_t i = 0; i < all->count; i++) {
+        write_between(file, "<th>", all->results[i].name, "");
+    }
+    for (uint32_t k = 0; k < count; k++) {
+        write_between(file, "\n<tr><td>", names[k], "");
+        for (uint32_t i = 0; i < all->count; i++) {
+            write_between(file, "<td>", failover_setting(&all->results[i], names[k], text), "");
+        }
+    }
+    fputs("\n</table></div>\n", file);
+}
+
+static void write_times(FILE *file, const struct failover_comparison *all)
+{
+    char text[FAILOVER_TEXT];
+    fputs("<h2>Times since the fault</h2>\n<div class=scroll><table>\n", file);
+    for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
+        write_between(file, "<tbody><tr><th>", failover_phase_names[phase],
+                      "<th class=number>rounds<th class=number>median<th class=number>95&nbsp;%"
+                      "<th class=number>p90<th class=number>worst\n");
+        for (uint32_t i = 0; i < all->count; i++) {
+            struct failover_figures figures = failover_figures(&all->results[i], phase);
+            write_between(file, "<tr><td>", all->results[i].name, "");
+            fprintf(file, "<td class=number>%u", figures.count);
+            fprintf(file, "<td class=number>%s", failover_time_text(figures.median, text));
+            fprintf(file, "<td class=number>%s", failover_interval_text(figures.interval, text));
+            fprintf(file, "<td class=number>%s", failover_time_text(figures.p90, text));
+            fprintf(file, "<td class=number>%s\n", failover_time_text(figures.worst, text));
+        }
+    }
+    fprintf(file,
+            "</table></div>\n<p class=dim>95&nbsp;%% is the confidence interval of the median; it "
+            "needs %d rounds. \"over\" is longer than the time limit, and \"-\" was not measured.",
+            FAILOVER_SAMPLE_MIN);
+    if (all->count > 1) {
+        fputs(" Differences are judged by the Mann-Whitney test, and given as the Hodges-Lehmann "
+              "estimate with its 95&nbsp;% interval.",
+              file);
+    }
+    fputs("</p>\n", file);
+}
+
+static void write_run(FILE *file, const struct failover_result *result)
+{
+    char text[FAILOVER_TEXT];
+    write_between(file, result->lost > 0 ? "<p class=bad><b>" : "<p><b>", result->name, "</b>: ");
+    write_between(file, "", failover_verdict(result, text), "</p>\n");
+    write_origin(file, result);
+    if (result->settings == NULL) {
+        return;
+    }
+    fputs("<details><summary>All settings</summary><div class=scroll><table>\n", file);
+    for (size_t i = 0; raft_json_key(result->settings, i) != NULL; i++) {
+        const char *name = raft_json_key(result->settings, i);
+        write_between(file, "<tr><td>", name, "");
+        write_between(file, "<td>", failover_setting(result, name, text), "\n");
+    }
+    fputs("</table></div></details>\n", file);
+}
+
+void failover_write_page(FILE *file, const struct failover_comparison *all)
+{
+    char title[FAILOVER_TEXT] = "Failover times";
+    if (all->field[0] != 0) {
+        append(title, sizeof title, " for each value of \"%s\"", all->field);
+    }
+    fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
+          "<meta name=viewport content='width=device-width, initial-scale=1'>\n"
+          "<meta http-equiv=Content-Security-Policy "
+          "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n",
+          file);
+    write_between(file, "<title>", title, "</title>\n");
+    fprintf(file, "<style>\n%s%s</style>\n", (const char *)common_style, style);
+    write_between(file, "<main class=report><h1>", title, "</h1>\n");
+    write_findings(file, all);
+    fputs("<div class=charts>\n", file);
+    failover_write_plot(file, all, FAILOVER_LEADER, PLOT_WIDTH);
+    failover_write_plot(file, all, FAILOVER_WRITE, PLOT_WIDTH);
+    fputs("</div>\n<h2>What ran</h2>\n", file);
+    for (uint32_t i = 0; i < all->count; i++) {
+        write_run(file, &all->results[i]);
+    }
+    write_differing(file, all);
+    write_times(file, all);
+    fputs("</main></html>\n", file);
+}

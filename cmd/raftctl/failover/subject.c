@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds out whether a cluster is fit for `bench failover`, what it shows, and its settings. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "common/disk_faults.h"
+#include "common/print.h"
+#include "failover/experiment.h"
+#include "spec/recipe.h"
+#include "spec/timing.h"
+#include "spec/variant.h"
+
+static int check_cluster(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    if (!raft_view_can(view, RAFT_CAN_CONTROL)) {
+        return complain(
+            call, EXIT_REFUSED,
+            "cluster %s runs elsewhere, so raftctl does not hit its leader (raftctl -c NAME "
+            "chooses a cluster of this machine)",
+            call->paths.name);
+    }
+    if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
+        return complain(call, EXIT_REFUSED,
+                        "the recipe has no probe that shows the leader (man raftctl-servers)");
+    }
+    if (view->voters < FAILOVER_VOTERS_MIN) {
+        return complain(call, EXIT_REFUSED,
+                        "a failover needs %d voters, and cluster %s has %u (raftctl -c NAME up 3)",
+                        FAILOVER_VOTERS_MIN, call->paths.name, view->voters);
+    }
+    if (view->voters_up <= view->quorum) {
+        return complain(
+            call, EXIT_REFUSED,
+            "%u of %u voters are up, so no majority would be left (raftctl start all, raftctl "
+            "resume all)",
+            view->voters_up, view->voters);
+    }
+    return EXIT_DONE;
+}
+
+/* Writes "5 nodes, election timeout 150-155 ms, heartbeat 75 ms, no pre-vote". */
+static void describe_setting(const struct raft_view *view, const struct raft_spec *spec,
+                             char text[FAILOVER_TEXT])
+{
+    char words[RAFT_LINK_TEXT];
+    snprintf(text, FAILOVER_TEXT, "%u nodes", view->nodes_count);
+    if (view->up < view->nodes_count) {
+        append(text, FAILOVER_TEXT, " (%u up)", view->up);
+    }
+    if (spec->program[0] != 0) { /* The arguments of a server may contain a secret. */
+        size_t bytes = strcspn(spec->program, spec->recipe[0] != 0 ? " " : "");
+        raft_text_escape((struct raft_span){spec->program, bytes}, words, sizeof words);
+        append(text, FAILOVER_TEXT, " of %s", words);
+    } else {
+        append(text, FAILOVER_TEXT,
+               ", election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64
+               " ms, %spre-vote",
+               spec->election_timeout / 1000, raft_timing_longest(spec) / 1000,
+               spec->heartbeat_interval / 1000, spec->pre_vote ? "" : "no ");
+    }
+}
+
+/* Adds the faults of the moment, whether they come from the cluster file or from a command. */
+static void note_faults(const struct raft_view *view, struct failover_result *result)
+{
+    char text[RAFT_FAULTS_MAX * FAILOVER_TEXT] = "";
+    char words[RAFT_LINK_TEXT];
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &view->faults.list[i];
+        if (fault->id != 0) {
+            raft_link_text(&fault->link, words, sizeof words);
+            append(text, sizeof text, "; %s %s %s", fault->kind, fault->target, words);
+        }
+    }
+    append(result->setting, sizeof result->setting, "%s", text);
+    raft_json_add_string(result->settings, "faults", text[0] != 0 ? text + strlen("; ") : "none");
+}
+
+static void note_settings(const struct call *call, const struct raft_spec *spec,
+                          struct failover_result *result)
+{
+    const struct raft_view *view = call->view;
+    char text[FAILOVER_TEXT];
+    snprintf(result->cluster, sizeof result->cluster, "%s", call->paths.name);
+    print_timestamp(raft_clock_read(CLOCK_REALTIME), result->began, sizeof result->began);
+    describe_setting(view, spec, result->setting);
+    result->settings = raft_variant_settings(spec);
+    snprintf(text, sizeof text, "%u", view->nodes_count);
+    if (view->voters_up < view->nodes_count) {
+        append(text, sizeof text, " (%u of %u voters up)", view->voters_up, view->voters);
+    }
+    raft_json_add_string(result->settings, "nodes", text);
+    note_faults(view, result);
+    snprintf(text, sizeof text, "%g s", (double)result->timeout_ms / 1000);
+    raft_json_add_string(result->settings, "--timeout", text);
+    raft_json_add_string(result->settings, "version", RAFTCTL_VERSION);
+}
+
+static const struct raft_recipe_step *find_probe(const struct raft_recipe *recipe,
+                                                 enum raft_recipe_rule rule)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[rule][0] != 0) {
+            return &recipe->probes[i];
+        }
+    }
+    return NULL;
+}
+
+/* The output and the traffic of a server are read at once. Other files and requests are polled. */
+static void read_recipe(const struct raft_recipe *recipe, struct failover_subject *subject)
+{
+    const struct raft_recipe_step *leader = find_probe(recipe, RAFT_RECIPE_LEADER);
+    const struct raft_recipe_step *role = find_probe(recipe, RAFT_RECIPE_ROLE);
+    if (role == NULL) {
+        role = leader;
+    }
+    bool asks_role = role != NULL && role->source != RAFT_RECIPE_FILE;
+    bool asks_leader = leader != NULL && leader->source != RAFT_RECIPE_FILE;
+    subject->has_late_roles = asks_role || (role != NULL && strcmp(role->target, "log") != 0);
+    subject->may_hide_followers = !asks_role && !asks_leader;
+    subject->can_write = recipe->put.source != RAFT_RECIPE_NONE;
+    subject->can_read = recipe->get.source != RAFT_RECIPE_NONE;
+    subject->has_stale_reads = !recipe->is_linearizable;
+}
+
+int failover_subject_open(struct failover_subject *subject, const struct failover_plan *plan)
+{
+    static struct raft_spec spec;
+    static struct raft_recipe recipe;
+    struct call *call = subject->call;
+    char why[512];
+    int code = call_open(call, false);
+    if (code == EXIT_DONE) {
+        code = check_cluster(call);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    must(call_spec(call, &spec));
+    if (plan->by->holds_disk) {
+        disk_faults_require(call);
+    }
+    subject->can_write = true;
+    subject->can_read = strcmp(spec.app, "kv") == 0;
+    if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) {
+        must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+        read_recipe(&recipe, subject);
+    }
+    subject->result->timeout_ms = plan->timeout_ms;
+    note_settings(call, &spec, subject->result);
+    return EXIT_DONE;
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MIT */
+/* Prints one result, or a comparison, for the terminal. */
+#include "common/print.h"
+#include "failover/comparison.h"
+
+static void print_one(const struct call *call, const struct failover_result *result)
+{
+    char text[FAILOVER_TEXT];
+    struct table table;
+    table_begin(&table, (const char *[]){"", "median", "p90", "worst", "rounds", NULL});
+    table.right = ~UINT64_C(1);
+    for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
+        struct failover_figures figures = failover_figures(result, phase);
+        table_add(&table, PLAIN, "%s", failover_phase_names[phase]);
+        table_add(&table, PLAIN, "%s", failover_time_text(figures.median, text));
+        table_add(&table, PLAIN, "%s", failover_time_text(figures.p90, text));
+        table_add(&table, PLAIN, "%s", failover_time_text(figures.worst, text));
+        table_add(&table, PLAIN, "%u", figures.count);
+    }
+    table_print(&table, stdout, call->colour);
+    puts(failover_verdict(result, text));
+}
+
+static void print_times(const struct call *call, const struct failover_comparison *all)
+{
+    static const char *const headings[] = {"rounds", "median", "95 %", "p90", "worst"};
+    enum { FIGURES = sizeof headings / sizeof headings[0] };
+    char text[FAILOVER_TEXT];
+    struct table table;
+    table_init(&table, 1 + FIGURES);
+    table.right = ~UINT64_C(1);
+    for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
+        if (failover_count_showing(all, phase) == 0) {
+            continue;
+        }
+        table_add(&table, BOLD, "%s", failover_phase_names[phase]);
+        for (uint32_t i = 0; i < FIGURES; i++) {
+            table_add(&table, BOLD, "%s", headings[i]);
+        }
+        for (uint32_t i = 0; i < all->count; i++) {
+            struct failover_figures figures = failover_figures(&all->results[i], phase);
+            table_add(&table, PLAIN, "  %s", all->results[i].name);
+            table_add(&table, PLAIN, "%u", figures.count);
+            table_add(&table, PLAIN, "%s", failover_time_text(figures.median, text));
+            table_add(&table, PLAIN, "%s", failover_interval_text(figures.interval, text));
+            table_add(&table, PLAIN, "%s", failover_time_text(figures.p90, text));
+            table_add(&table, PLAIN, "%s", failover_time_text(figures.worst, text));
+        }
+    }
+    table_print(&table, stdout, call->colour);
+}
+
+static void print_differing(const struct call *call, const struct failover_comparison *all,
+                            const char *const *names, uint32_t count)
+{
+    char text[FAILOVER_TEXT];
+    struct table table;
+    table_init(&table, 1 + all->count);
+    table_add(&table, BOLD, "settings that differ");
+    for (uint32_t i = 0; i < all->count; i++) {
+        table_add(&table, BOLD, "%s", all->results[i].name);
+    }
+    for (uint32_t k = 0; k < count; k++) {
+        table_add(&table, PLAIN, "  %s", names[k]);
+        for (uint32_t i = 0; i < all->count; i++) {
+            table_add(&table, PLAIN, "%s", failover_setting(&all->results[i], names[k], text));
+        }
+    }
+    table_print(&table, stdout, call->colour);
+}
+
+static void print_settings(const struct call *call, const struct failover_comparison *all)
+{
+    const char *names[FAILOVER_SETTINGS_MAX];
+    uint32_t count = failover_find_differing(all, names);
+    bool knows_all = true;
+    if (count > 0) {
+        print_differing(call, all, names, count);
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->results[i].settings == NULL) {
+            printf("%s does not list all its settings, so more may differ\n", all->results[i].name);
+            knows_all = false;
+        }
+    }
+    if (count == 0 && knows_all) {
+        puts("no setting differs");
+    }
+}
+
+void failover_print(const struct call *call, const struct failover_comparison *all)
+{
+    char text[FAILOVER_TEXT];
+    if (all->count == 1) {
+        print_one(call, &all->results[0]);
+        return;
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct failover_result *result = &all->results[i];
+        printf("%s: %s\n  %s\n", result->name, failover_verdict(result, text), result->setting);
+    }
+    putchar('\n');
+    print_settings(call, all);
+    putchar('\n');
+    print_times(call, all);
+    putchar('\n');
+    for (uint32_t i = 1; i < all->count; i++) {
+        printf("%s with %s: %s\n", failover_phase_names[failover_compared_phase(all)],
+               all->results[i].name, failover_compare_text(all, i, text));
+    }
+}

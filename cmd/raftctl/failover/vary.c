@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+/* Makes a variant of the cluster for each value of --vary, and measures them. */
+#include "failover/vary.h"
+
+#include <string.h>
+
+#include "cluster/cluster_file.h"
+#include "common/disk_faults.h"
+#include "failover/scratch.h"
+#include "spec/variant.h"
+
+/* Reads -f FILE, else the current cluster, else what `up` would start. */
+static void read_original(const struct call *call, struct raft_spec *spec)
+{
+    char message[512] = "";
+    bool has_file = options_given(&call->options, "file");
+    if (!has_file && call_exists(call)) {
+        must(call_spec(call, spec));
+        return;
+    }
+    if (!has_file && options_typed(&call->options, "cluster")) {
+        fatal(call, EXIT_NO_SUCH, "no cluster %s to take the settings from (raftctl ls lists them)",
+              call->paths.name);
+    }
+    const char *path = cluster_file_path(call);
+    struct raft_spec_options options = {.name = call->paths.name};
+    if (path != NULL) {
+        options.file = cluster_file_read(call, path, true);
+        options.restart_crash = options.file->spec.restart_crash;
+    } else {
+        options.nodes = FAILOVER_VOTERS_MIN;
+    }
+    must_succeed(call, raft_spec_fill(&options, spec, message, sizeof message), message);
+}
+
+/* Returns the length of the first value. A comma in brackets or quotes is part of it. */
+static size_t measure_value(const char *list)
+{
+    int depth = 0;
+    char quote = 0;
+    const char *at = list;
+    for (; *at != 0 && (*at != ',' || depth > 0 || quote != 0); at++) {
+        if (*at == quote) {
+            quote = 0;
+        } else if (quote != 0) {
+            continue;
+        } else if (*at == '"' || *at == '\'') {
+            quote = *at;
+        } else if (*at == '[' || *at == '{') {
+            depth++;
+        } else if (*at == ']' || *at == '}') {
+            depth--;
+        }
+    }
+    return (size_t)(at - list);
+}
+
+static void set_value(const struct call *call, const char *field, const char *value,
+                      struct raft_spec *variant)
+{
+    static struct raft_spec made;
+    char why[2048] = "";
+    enum raft_error error = RAFT_OK;
+    if (strcmp(field, "like") != 0) {
+        error = raft_variant_set(variant, field, value, why, sizeof why);
+    } else if (strcmp(value, "raftctl") == 0) {
+        raft_variant_set_server(variant, NULL);
+    } else {
+        const char *path = cluster_file_recipe(call, value);
+        raft_variant_set_server(variant, &cluster_file_read(call, path, false)->spec);
+    }
+    if (error == RAFT_OK) {
+        error = raft_variant_make(variant, call->paths.name, &made, why, sizeof why);
+    }
+    if (error == RAFT_OK) {
+        error = disk_faults_check(&made, why, sizeof why);
+    }
+    if (error != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "--vary %s=%s: %s", field, value, why);
+    }
+    if (made.nodes_count < FAILOVER_VOTERS_MIN) {
+        fatal(call, EXIT_REFUSED, "--vary %s=%s: a failover needs %d voters, not %u", field, value,
+              FAILOVER_VOTERS_MIN, made.nodes_count);
+    }
+}
+
+void failover_vary_read(const struct call *call, const struct failover_plan *plan,
+                        struct failover_variants *variants, struct failover_comparison *all)
+{
+    static struct raft_spec original;
+    char value[RAFT_SPEC_PROGRAM_BYTES];
+    const char *text = options_text(&call->options, "vary", "");
+    const char *at = strchr(text, '=');
+    if (at == NULL || at == text) {
+        fatal(call, EXIT_USAGE,
+              "--vary: expected a field of a cluster file and its values, such as nodes=3,5,7");
+    }
+    raft_text_format(all->field, sizeof all->field, "%.*s", (int)(at - text), text);
+    read_original(call, &original);
+    raft_variant_begin(&original);
+    if (plan->by->holds_disk) {
+        original.disk_faults = true;
+    }
+    while (*at != 0) {
+        at += 1 + strspn(at + 1, " ");
+        size_t bytes = measure_value(at);
+        if (bytes == 0 || bytes >= sizeof value) {
+            fatal(call, EXIT_USAGE, "--vary %s: value %u must have 1 to %zu bytes", all->field,
+                  variants->count + 1, sizeof value - 1);
+        }
+        if (variants->count == FAILOVER_RESULTS_MAX) {
+            fatal(call, EXIT_USAGE, "--vary: at most %d values fit", FAILOVER_RESULTS_MAX);
+        }
+        snprintf(value, sizeof value, "%.*s", (int)bytes, at);
+        struct raft_spec *variant = &variants->specs[variants->count++];
+        *variant = original;
+        set_value(call, all->field, value, variant);
+        raft_text_escape((struct raft_span){value, bytes}, all->results[all->count++].name,
+                         FAILOVER_NAME);
+        at += bytes;
+    }
+}
+
+int failover_vary_run(const struct call *call, const struct failover_plan *plan,
+                      const struct failover_variants *variants, struct failover_comparison *all)
+{
+    static struct scratch scratches[FAILOVER_RESULTS_MAX];
+    struct failover_subject subjects[FAILOVER_RESULTS_MAX];
+    struct script_child child = {.shown = NULL};
+    int code = EXIT_DONE;
+    script_child_open(call, &child);
+    for (uint32_t i = 0; i < variants->count && code == EXIT_DONE; i++) {
+        subjects[i] = (struct failover_subject){.call = &scratches[i].call,
+                                                .result = &all->results[i],
+                                                .scratch_guard = &scratches[i].guard};
+        say(call, "starting a scratch cluster with %s=%s", all->field, all->results[i].name);
+        code = scratch_start(call, &variants->specs[i], &child, &scratches[i]);
+        if (child.signal != 0) {
+            code = EXIT_SIGNAL + child.signal;
+        }
+        if (code == EXIT_DONE) {
+            code = failover_subject_open(&subjects[i], plan);
+        }
+    }
+    if (code == EXIT_DONE) {
+        code = failover_run(plan, subjects, variants->count, &child);
+    }
+    for (uint32_t i = 0; i < variants->count; i++) {
+        int removal = scratch_remove(&scratches[i], &child);
+        if (code == EXIT_DONE) {
+            code = removal;
+        }
+    }
+    script_child_close(&child);
+    return code;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT */
+/* The comparisons of `bench failover`: how often they are wrong, and what they say. */
+#include <math.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/random.h"
+#include "failover/comparison.h"
+
+enum { COMPARISONS = 1000, WRONG_MAX = 70, NO_LIMIT = 1000000 };
+
+static struct failover_comparison all;
+
+struct source {
+    uint32_t rounds;
+    uint64_t limit_ms;
+    uint64_t tick_us; /* A coarse timer gives equal times. */
+    double shift_ms;
+};
+
+static struct failover_result *begin_result(uint32_t i, uint64_t limit_ms)
+{
+    all.count = i + 1;
+    all.results[i].name[0] = (char)('a' + i);
+    all.results[i].count = 0;
+    all.results[i].timeout_ms = limit_ms;
+    return &all.results[i];
+}
+
+static void add_round(struct failover_result *result, double ms)
+{
+    result->rounds[result->count++] =
+        (struct failover_round){.ms = {NAN, NAN, ms <= (double)result->timeout_ms ? ms : INFINITY}};
+}
+
+/* An election takes 500 to 750 ms, and one in five is repeated. */
+static void draw(struct raft_random *random, uint32_t i, struct source source)
+{
+    struct failover_result *result = begin_result(i, source.limit_ms);
+    while (result->count < source.rounds) {
+        uint64_t us = 0;
+        do {
+            us += 500000 + raft_random_below(random, 250000 / source.tick_us) * source.tick_us;
+        } while (raft_random_below(random, 5) == 0);
+        add_round(result, (double)us / 1000 + source.shift_ms);
+    }
+}
+
+static void equal_distributions_seldom_differ(void **state)
+{
+    static const struct source pairs[][2] = {
+        {{20, NO_LIMIT, 1, 0}, {20, NO_LIMIT, 1, 0}},
+        {{6, NO_LIMIT, 1, 0}, {6, NO_LIMIT, 1, 0}},
+        {{8, NO_LIMIT, 1, 0}, {60, NO_LIMIT, 1, 0}},
+        {{20, NO_LIMIT, 100000, 0}, {20, NO_LIMIT, 100000, 0}},
+        {{20, 600, 1, 0}, {20, 600, 1, 0}},
+        {{20, 600, 1, 0}, {20, NO_LIMIT, 1, 0}},
+    };
+    struct raft_random random;
+    (void)state;
+    raft_random_seed(&random, 1);
+    for (size_t k = 0; k < sizeof pairs / sizeof pairs[0]; k++) {
+        uint32_t claims = 0;
+        for (uint32_t i = 0; i < COMPARISONS; i++) {
+            draw(&random, 0, pairs[k][0]);
+            draw(&random, 1, pairs[k][1]);
+            if (failover_compare(&all, 1).finding != FAILOVER_NOT_SEEN) {
+                claims++;
+            }
+        }
+        print_message("pair %zu: %u of %d claim a difference\n", k, claims, COMPARISONS);
+        assert_in_range(claims, 1, WRONG_MAX);
+    }
+}
+
+static bool misses(struct failover_interval interval, double ms)
+{
+    return !(interval.low <= ms && ms <= interval.high);
+}
+
+static void intervals_contain_the_true_values(void **state)
+{
+    struct raft_random random;
+    uint32_t missed_medians = 0;
+    uint32_t missed_shifts = 0;
+    (void)state;
+    raft_random_seed(&random, 2);
+    for (uint32_t i = 0; i < COMPARISONS; i++) {
+        draw(&random, 0, (struct source){20, 1400, 1, 0});
+        draw(&random, 1, (struct source){20, 1400, 1, 80});
+        if (misses(failover_figures(&all.results[0], FAILOVER_WRITE).interval,
+                   500 + 250 * 0.5 / 0.8)) {
+            missed_medians++;
+        }
+        if (misses(failover_compare(&all, 1).interval, 80)) {
+            missed_shifts++;
+        }
+    }
+    assert_in_range(missed_medians, 1, WRONG_MAX);
+    assert_in_range(missed_shifts, 1, WRONG_MAX);
+}
+
+/* Each result has rounds that are 10 ms apart, from its first one on. */
+static void the_words_claim_only_what_the_rounds_show(void **state)
+{
+    static const struct {
+        uint32_t rounds;
+        uint64_t limit_ms;
+        double first_ms[2];
+        const char *text;
+    } rows[] = {
+        {5, 1000, {100, 900}, "not compared with a: each needs 6 rounds"},
+        {6, 1000, {100, 300}, "200 ms later than a (170 to 230)"},
+        {6, 1000, {300, 100}, "200 ms sooner than a (170 to 230)"},
+        {6, 1000, {100, 105}, "no difference from a was seen (-25 to 35)"},
+        {6, 1000, {2000, 100}, "at least 860 ms sooner than a"},
+        {6, 1000, {2000, 3000}, "no difference from a was seen (many were over)"},
+        {20, 1000, {910, 2000}, "later than a (too many were over to say how much)"},
+        {FAILOVER_ROUNDS_MAX, NO_LIMIT, {0, 1005}, "1005 ms later than a (435 to 1575)"},
+    };
+    char text[FAILOVER_TEXT];
+    (void)state;
+    for (size_t k = 0; k < sizeof rows / sizeof rows[0]; k++) {
+        for (uint32_t i = 0; i < 2; i++) {
+            struct failover_result *result = begin_result(i, rows[k].limit_ms);
+            while (result->count < rows[k].rounds) {
+                add_round(result, rows[k].first_ms[i] + 10 * result->count);
+            }
+        }
+        assert_string_equal(failover_compare_text(&all, 1, text), rows[k].text);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(equal_distributions_seldom_differ),
+        cmocka_unit_test(intervals_contain_the_true_values),
+        cmocka_unit_test(the_words_claim_only_what_the_rounds_show),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
