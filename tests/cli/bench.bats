@@ -120,7 +120,7 @@ ended_with() {
   run -1 bash -c 'ulimit -n 80 && "$RAFTCTL_BIN" bench --clients 100'
   assert_output --partial "100 requests at once need 364 open files, and the limit is 80: lower --clients"
   run -0 raftctl kill all
-  run -7 raftctl bench --timeout 100ms
+  run -6 raftctl bench --timeout 100ms
   assert_output --partial "0 of 3 nodes are up, a quorum is 2"
   run -0 raftctl down --wipe --yes
   run -0 raftctl up 1 --app bank -d

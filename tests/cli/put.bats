@@ -62,6 +62,16 @@ lines"
   assert_output --partial "a quorum is 2"
 }
 
+@test "put that no node can have taken: 6" {
+  cluster_up 3 --timing wan # The roles outlast a stall.
+  raftctl kill "$(leader)" "$(raftctl status followers -o id | head -n 1)"
+  run -6 raftctl put key value --timeout 0.5
+  raftctl kill up
+  run -6 raftctl put key value --timeout 0.1
+  assert_output --partial "not done"
+  run -6 raftctl put key - --timeout 0.1 < <(head -c 100000 /dev/zero)
+}
+
 @test "put --at a follower is refused there" {
   cluster_up 3 --timing wan # The roles outlast a stall.
   node=$(raftctl status followers -o id | head -n 1)

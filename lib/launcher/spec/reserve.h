@@ -6,7 +6,8 @@
  * chooses them, then the supervisor. The node uses a duplicate of the UDP socket. A socket for TCP
  * or HTTP only reserves the port and never listens, so connections are refused at once while the
  * node is down. Its option SO_REUSEADDR is on only while the node starts: the node sets it too, and
- * Linux lets two sockets bind a port if both have it and neither listens (socket(7)).
+ * Linux lets two sockets bind a port if both have it and neither listens (socket(7)). The UDP
+ * socket refuses datagrams while the node is down.
  */
 #ifndef RAFT_SPEC_RESERVE_H
 #define RAFT_SPEC_RESERVE_H

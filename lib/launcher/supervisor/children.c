@@ -198,9 +198,11 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
                                    .sockets_count = child->reserved[RAFT_RESERVE_UDP] >= 0 ? 1 : 0};
     struct raft_process process;
     raft_ports_share(child, true); /* The node may bind its ports while it starts. */
+    raft_ports_accept(child);
     if (raft_spawn_child(&how, &process, child->failure, sizeof child->failure) != RAFT_OK) {
         raft_text_mark_cut(child->failure, sizeof child->failure);
         raft_ports_share(child, false);
+        raft_ports_reserve(supervisor, child);
         return false;
     }
     child->process = process;

@@ -3,6 +3,7 @@
  * has taken them. ports.h explains why. */
 #include "supervisor/ports.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 
 #include "base/file.h"
 #include "base/random.h"
+#include "comms/udp_socket.h"
 #include "spec/reserve.h"
 
 _Static_assert((int)RAFT_SPAWN_SOCKETS_MAX >= (int)RAFT_SPEC_SOCKETS_MAX,
@@ -40,11 +42,28 @@ static const struct raft_endpoint *reserve(const struct raft_supervisor *supervi
     return is_taken ? endpoint : NULL;
 }
 
+static void refuse_datagrams(const struct raft_child *child, bool refuses)
+{
+    int fd = child->reserved[RAFT_RESERVE_UDP];
+    if (fd >= 0 && !raft_comms_socket_refuse(fd, refuses)) {
+        fprintf(stderr, "supervisor: cannot %s the UDP port of n%u: %s\n",
+                refuses ? "close" : "open", child->id, strerror(errno));
+    }
+}
+
+void raft_ports_accept(const struct raft_child *child)
+{
+    refuse_datagrams(child, false);
+}
+
 void raft_ports_reserve(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     bool is_needed = child->process.pidfd < 0 && !supervisor->leaving;
     for (enum raft_reserve what = 0; is_needed && (int)what < RAFT_RESERVES; what++) {
         (void)reserve(supervisor, child, what);
+    }
+    if (child->process.pidfd < 0) {
+        refuse_datagrams(child, true);
     }
 }
 
@@ -156,6 +175,7 @@ void raft_ports_take(struct raft_supervisor *supervisor, struct raft_child *chil
         }
     }
     sockets->count = 0;
+    refuse_datagrams(child, true);
 }
 
 void raft_ports_inherit(struct raft_supervisor *supervisor)

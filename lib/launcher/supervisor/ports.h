@@ -20,9 +20,13 @@ enum raft_error raft_ports_move(struct raft_spec *spec, uint16_t base_port,
 uint16_t raft_ports_find_base(const struct raft_spec *spec);
 
 /* Binds the ports of a node without a process, unless they are reserved already. Errors are found
- * when the node starts. */
+ * when the node starts. The ports refuse all traffic, so a sender knows that nothing has arrived.
+ */
 void raft_ports_reserve(struct raft_supervisor *supervisor, struct raft_child *child);
 void raft_ports_release(struct raft_child *child);
+
+/* Lets the UDP port accept datagrams again, for a process that is about to start. */
+void raft_ports_accept(const struct raft_child *child);
 
 /* Lets the process of a node bind its ports while it starts (reserve.h). */
 void raft_ports_share(const struct raft_child *child, bool is_shared);

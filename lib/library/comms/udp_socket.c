@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <linux/errqueue.h>
+
 #include "base/file.h"
 #include "comms/endpoint.h"
 #include "comms/family.h"
@@ -119,6 +121,46 @@ enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *
     set_buffers(fd);
     drain(fd);
     return RAFT_OK;
+}
+
+/* A connected socket gets only the datagrams of its peer, which here is the socket itself. */
+bool raft_comms_socket_refuse(int fd, bool refuses)
+{
+    union raft_socket_address peer = {.any.sa_family = AF_UNSPEC}; /* This one disconnects. */
+    socklen_t bytes = sizeof peer;
+    if (refuses && getsockname(fd, &peer.any, &bytes) != 0) {
+        return false;
+    }
+    return connect(fd, &peer.any, bytes) == 0;
+}
+
+void raft_comms_socket_queue_errors(int fd, bool queues)
+{
+    int value = queues ? 1 : 0;
+    /* A socket for both families needs both options. One for IPv4 refuses the second. */
+    (void)setsockopt(fd, IPPROTO_IP, IP_RECVERR, &value, sizeof value);
+    (void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &value, sizeof value);
+}
+
+bool raft_comms_socket_take_error(int fd, struct raft_socket_error *error)
+{
+    struct sock_extended_err details;
+    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof details + sizeof error->target)];
+    struct msghdr message = {.msg_name = &error->target,
+                             .msg_namelen = sizeof error->target,
+                             .msg_control = control,
+                             .msg_controllen = sizeof control};
+    memset(error, 0, sizeof *error);
+    if (recvmsg(fd, &message, MSG_ERRQUEUE | MSG_DONTWAIT) < 0) {
+        return false;
+    }
+    /* No option of the socket asks for another control message. */
+    if (message.msg_controllen >= CMSG_LEN(sizeof details)) {
+        memcpy(&details, control + CMSG_LEN(0), sizeof details);
+        error->number = (int)details.ee_errno;
+    }
+    raft_family_unmap(&error->target);
+    return true;
 }
 
 ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,

@@ -27,6 +27,23 @@ bool raft_comms_socket_is_bound(int fd, int type, const union raft_socket_addres
 enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *address,
                                        char *message, size_t message_bytes) RAFT_MUST_USE;
 
+/* Makes the port refuse datagrams as a closed one does, or accept them again. It stays reserved if
+ * it was bound by its number. Returns false on an error. */
+bool raft_comms_socket_refuse(int fd, bool refuses);
+
+/* Turns the socket's queue of errors on or off (IP_RECVERR in ip(7)). While it is on, the socket
+ * counts as readable until the queue is empty. Each error also fails the next send or receive once,
+ * whatever its peer. */
+void raft_comms_socket_queue_errors(int fd, bool queues);
+
+struct raft_socket_error {
+    int number;                       /* as errno; ECONNREFUSED = the port is closed */
+    union raft_socket_address target; /* of the datagram that caused it */
+};
+
+/* Takes the oldest error from that queue. Returns false if it is empty. */
+bool raft_comms_socket_take_error(int fd, struct raft_socket_error *error);
+
 /* Sends as sendto() does, without waiting. source: an address of this host, of the target's family;
  * NULL = the kernel chooses. */
 ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
