@@ -75,6 +75,25 @@ static bool is_dead_end(const void *context, raft_id id)
     return is_halted(call, id) || (follows && is_halted(call, record.leader));
 }
 
+/* Returns the running node that leads the highest term. Any thread may call this. */
+static struct raft_client_leader find_leader(const void *context)
+{
+    const struct call *call = context;
+    struct raft_client_leader leader = {.id = 0};
+    struct raft_shm_service service;
+    struct raft_shm_node record;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (raft_shm_service_read(call->shm, slot, &service) &&
+            service.process == RAFT_SHM_PROCESS_UP &&
+            raft_shm_node_read(call->shm, slot, &record) &&
+            (record.unknown & RAFT_KNOWN_ROLE) == 0 && record.role == RAFT_ROLE_LEADER &&
+            record.term >= leader.term) {
+            leader = (struct raft_client_leader){.id = service.id, .term = record.term};
+        }
+    }
+    return leader;
+}
+
 /* Returns the heartbeat in real time. 0 if time may stop: copies of a request would pile up. */
 static uint32_t find_heartbeat_ms(const struct raft_view *view)
 {
@@ -113,10 +132,13 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
         id = &new_id;
     } else { /* A client without an id may run in a thread, which must not read the view. */
         options.is_down = is_dead_end;
-        options.context = call;
     }
+    options.context = call;
     options.keys = &keys;
     options.heartbeat_ms = find_heartbeat_ms(call->view);
+    if (options.heartbeat_ms != 0) {
+        options.find_leader = find_leader;
+    }
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;

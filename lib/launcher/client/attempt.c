@@ -12,6 +12,7 @@ enum {
     PAUSE_MAX_MS = 25,  /* limits the delay of a command after an election */
     WAIT_MAX_MS = 2000, /* for one reply */
     REFRESH_MS = 250,   /* between requests for the list of nodes */
+    LOOK_MS = 3,        /* between calls of find_leader */
     ABORT_MS = 100      /* raft_client_abort() is noticed within this time */
 };
 
@@ -137,15 +138,47 @@ static bool poll_members(struct raft_client *client, struct pollfd *watched, int
     return poll(watched, client->wire.members.count, left_ms) > 0;
 }
 
+/* Whether a new leader ends the present wait. It does not if no other node may get the command. */
+static bool looks_for_leader(const struct raft_client *client, const struct client_call *call)
+{
+    bool is_pause = call->target == NO_SLOT;
+    return client->find_leader != NULL && !call->is_single && (is_pause || !client->is_once);
+}
+
+/* Sets call->elected if a node other than the target has become leader since the last look. */
+static void look_for_leader(struct raft_client *client, struct client_call *call)
+{
+    const struct raft_client_leader leader = client->find_leader(client->context);
+    uint32_t slot = raft_client_members_find(&client->wire.members, leader.id);
+    bool is_new = leader.id != client->found.id || leader.term != client->found.term;
+    if (is_new && slot < client->wire.members.count) {
+        client->found = leader;
+        if (slot != call->target) {
+            call->elected = slot;
+        }
+    }
+}
+
 /* Waits up to call->wait_ms for a reply of any member, and doubles that time if none comes. New
- * members may be added meanwhile. */
+ * members may be added meanwhile. An election ends the wait early. */
 static enum attempt await_reply(struct raft_client *client, struct client_call *call)
 {
     struct pollfd watched[RAFT_NODES_MAX];
+    bool looks = looks_for_leader(client, call);
+    /* A reply that takes its usual time causes no look. */
+    int poll_ms = looks ? (int)MIN(LOOK_MS + client->took_ms, PAUSE_MAX_MS) : ABORT_MS;
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
     end_ms = MIN(end_ms, client->deadline_ms);
     while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0) {
-        if (!poll_members(client, watched, raft_clock_left_ms(end_ms))) {
+        int left_ms = raft_clock_left_ms(end_ms);
+        if (!poll_members(client, watched, MIN(left_ms, poll_ms))) {
+            if (looks) {
+                look_for_leader(client, call);
+                poll_ms = LOOK_MS;
+            }
+            if (call->elected != NO_SLOT) {
+                return ATTEMPT_SILENT;
+            }
             continue; /* EINTR or a timeout: the loop checks the clock */
         }
         for (uint32_t i = 0; i < client->wire.members.count; i++) {
@@ -167,7 +200,7 @@ static enum attempt await_target(struct raft_client *client, struct client_call 
     enum attempt attempt;
     do {
         attempt = await_reply(client, call);
-    } while (attempt == ATTEMPT_SILENT && call->command.bytes > 0 &&
+    } while (attempt == ATTEMPT_SILENT && call->elected == NO_SLOT && call->command.bytes > 0 &&
              raft_clock_left_ms(client->deadline_ms) > 0 &&
              raft_client_wire_is_sending(&client->wire, call->target));
     return attempt;

@@ -24,7 +24,9 @@ struct raft_client {
     uint64_t took_ms;             /* the duration of the last call */
     bool is_once;                 /* commands are never repeated (client.h) */
     _Atomic uint64_t deadline_ms; /* of the present call */
-    bool (*is_down)(const void *context, raft_id id); /* as in the options */
+    bool (*is_down)(const void *context, raft_id id);              /* as in the options */
+    struct raft_client_leader (*find_leader)(const void *context); /* as in the options */
+    struct raft_client_leader found; /* the last leader that it returned */
     const void *context;
     struct raft_client_wire wire;
 };
@@ -45,6 +47,7 @@ struct client_call {
     uint32_t sent_to;  /* the target of the last attempt */
     uint64_t sent_id;  /* the datagram of that attempt */
     uint32_t turn;     /* slot of the last node that was tried without a hint */
+    uint32_t elected;  /* slot of a new leader, which is tried next; NO_SLOT = none */
     uint32_t tried;    /* nodes tried since the last pause */
     uint32_t pause_ms; /* length of the next pause */
     uint32_t wait_ms;  /* for the next reply */

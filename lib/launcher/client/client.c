@@ -184,6 +184,12 @@ static bool seems_dead(const struct client_call *call)
 static bool try_once(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
+    if (call->elected != NO_SLOT && !must_not_repeat(client, call)) {
+        call->target = call->elected;
+        call->silent &= ~(UINT64_C(1) << call->elected);
+        call->tried = 0;
+    }
+    call->elected = NO_SLOT;
     bool skips_wait = seems_dead(call);
     enum attempt attempt = raft_attempt_make(client, call, skips_wait);
     if (attempt == ATTEMPT_ANSWERED && handle_reply(client, call, answer)) {
@@ -204,7 +210,7 @@ static bool try_once(struct raft_client *client, struct client_call *call,
     /* A pause follows when all nodes were tried, or when this attempt did not wait. */
     call->tried = skips_wait ? client->wire.members.count : call->tried + 1;
     choose_target(client, call, attempt);
-    bool must_pause = call->tried >= client->wire.members.count;
+    bool must_pause = call->tried >= client->wire.members.count && call->elected == NO_SLOT;
     return must_pause && raft_attempt_pause(client, call) && handle_reply(client, call, answer);
 }
 
@@ -237,6 +243,7 @@ static bool begin_call(struct raft_client *client, struct client_call *call,
     *answer = (struct raft_client_answer){.status = RAFT_REPLY_NO_LEADER};
     client->deadline_ms = raft_clock_ms() + timeout_ms;
     call->sent_to = NO_SLOT;
+    call->elected = NO_SLOT;
     call->pause_ms = PAUSE_FIRST_MS;
     call->retry_left_ms = timeout_ms / 4 < RETRY_LEFT_MS ? (int)(timeout_ms / 4) : RETRY_LEFT_MS;
     call->is_single = target->only != 0;
@@ -304,6 +311,10 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
         options->heartbeat_ms != 0 ? MAX(options->heartbeat_ms, PAUSE_FIRST_MS) : WAIT_FIRST_MS;
     self->is_down = options->is_down;
     self->context = options->context;
+    self->find_leader = options->find_leader;
+    if (self->find_leader != NULL) {
+        self->found = self->find_leader(self->context);
+    }
     memcpy(self->identity, options->client, sizeof self->identity);
     self->known_ms = self->refreshed_ms = raft_clock_ms();
     enum raft_error error = raft_client_wire_open(&self->wire, options, message, message_bytes);

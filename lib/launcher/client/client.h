@@ -9,7 +9,7 @@
  * accepted.
  *
  * A node gets about one heartbeat to answer before another one is asked, so a new leader is found
- * that soon after its election.
+ * that soon after its election. With options.find_leader it takes a few milliseconds.
  *
  * A command contains the newest log index that the client knew when it was made; replies update
  * this index. The cluster may remove the session of an idle client, and then cannot tell whether a
@@ -48,8 +48,8 @@ struct raft_client_options {
     const struct raft_keys *keys;  /* of the cluster; NULL = it has none */
     uint32_t heartbeat_ms; /* a node that is silent for so long may be dead; 0 = not known */
     bool is_once; /* nodes cannot detect duplicates: do not resend a write that may have run */
-    /* With is_once, a write skips the nodes for which this is true. The port of a dead node may
-     * stay open, and its silence would leave the outcome unknown. NULL = skip none. */
+    /* With is_once, a write skips the nodes for which this is true. The port of a paused node
+     * stays open, and its silence would leave the outcome unknown. NULL = skip none. */
     bool (*is_down)(const void *context, raft_id id);
     /* Tells who leads, without asking a node. It is called every few milliseconds while a call
      * waits, and a new leader is tried at once. NULL = only replies name the leader. */

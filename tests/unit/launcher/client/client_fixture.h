@@ -57,6 +57,7 @@ struct fixture {
     uint32_t heartbeat_ms;
     bool is_once;
     bool (*is_down)(const void *context, raft_id id);
+    struct raft_client_leader (*find_leader)(const void *context);
     enum raft_transport transport; /* with TCP, a node closes each connection at once */
 };
 
@@ -294,6 +295,7 @@ static inline void start(struct fixture *fixture)
         .heartbeat_ms = fixture->heartbeat_ms,
         .is_once = fixture->is_once,
         .is_down = fixture->is_down,
+        .find_leader = fixture->find_leader,
         .transport = fixture->transport,
         .serializer = raft_serializer_msgpack(),
     };

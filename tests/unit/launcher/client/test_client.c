@@ -361,6 +361,52 @@ static void test_a_late_refusal_shows_that_the_command_has_not_run(void **state)
     assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_NO_LEADER);
 }
 
+enum { ELECTED_MS = 510 };
+
+/* Node 3 replaces node 1 at ELECTED_MS. */
+static struct raft_client_leader elect_node_3(const void *context)
+{
+    (void)context;
+    if (standing_ms < ELECTED_MS) {
+        return (struct raft_client_leader){.id = 1, .term = 1};
+    }
+    set_script(playing, 3, (struct step){.status = RAFT_REPLY_OK, .leader = 3});
+    return (struct raft_client_leader){.id = 3, .term = 2};
+}
+
+static void expect_quick_answer_of_node_3(struct fixture *fixture)
+{
+    fixture->find_leader = elect_node_3;
+    call_once(fixture, 1, 0, 900);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_OK);
+    assert_in_range(standing_ms, ELECTED_MS, ELECTED_MS + 5);
+    assert_in_range(count_asked(fixture), 2, ELECTED_MS / 10);
+}
+
+static void test_a_new_leader_ends_a_pause(void **state)
+{
+    close_node(*state, 1);
+    expect_quick_answer_of_node_3(*state);
+}
+
+static void test_a_new_leader_ends_the_wait_for_a_silent_node(void **state)
+{
+    set_script(*state, 1, (struct step){.status = SILENT});
+    set_script(*state, 2, (struct step){.status = SILENT});
+    expect_quick_answer_of_node_3(*state);
+}
+
+static void test_a_new_leader_gets_no_second_copy_if_nodes_cannot_detect_it(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->is_once = true;
+    fixture->find_leader = elect_node_3;
+    set_script(fixture, 1, (struct step){.status = SILENT});
+    call_once(fixture, 1, 0, 900);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_UNKNOWN);
+    assert_int_equal(count_asked(fixture), 1);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -393,6 +439,9 @@ int main(void)
         CASE(test_the_largest_command_and_the_next_seq),
         CASE(test_a_cut_off_leader_and_its_follower_cost_about_a_heartbeat),
         CASE(test_a_late_refusal_shows_that_the_command_has_not_run),
+        CASE(test_a_new_leader_ends_a_pause),
+        CASE(test_a_new_leader_ends_the_wait_for_a_silent_node),
+        CASE(test_a_new_leader_gets_no_second_copy_if_nodes_cannot_detect_it),
         CASE(test_bad_endpoints_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
