@@ -287,6 +287,7 @@ static struct raft_node_options make_node_options(const struct node_options *opt
                  .election_timeout = spec->election_timeout,
                  .heartbeat_interval = spec->heartbeat_interval,
                  .pre_vote = spec->pre_vote,
+                 .fast_failover = spec->fast_failover,
                  .check_quorum = spec->check_quorum,
                  .lease_reads = options->lease_reads || spec->lease_reads,
                  .clock_drift_permille = CLOCK_DRIFT_PERMILLE},

@@ -37,7 +37,7 @@ teardown() { cluster_down; }
   cd "$RAFTCTL_HOME"
   fields() { printf '%s\n' 'nodes: 3' "$1" > c.yaml && raftctl config c.yaml --json | tr -d ' "{}' | tr , '\n'; }
   fields '' > default
-  for setting in 'app: bank' 'transport: tcp' 'pre_vote: false' 'check_quorum: false' \
+  for setting in 'app: bank' 'transport: tcp' 'pre_vote: false' 'check_quorum: false' 'fast_failover: true' \
     'lease_reads: true' 'http_open: true' 'snapshot_every: 77' 'entries_per_append: 5' 'restart: crash'; do
     assert_equal "$(fields "$setting" | grep -vxFf default)" "${setting/ /}"
   done

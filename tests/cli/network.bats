@@ -90,6 +90,29 @@ put() {
   assert [ "$dropped" -gt 0 ]
 }
 
+@test "network: with fast_failover a killed leader causes an early election, and a cut-off one a timeout" {
+  add_host 2
+  add_host 3
+  printf '%s\n' 'name: shop' 'http_token: SECRET' 'fast_failover: true' 'election_timeout_ms: 2000' 'nodes:' > shop.yaml
+  printf '  - {port: 9100, host: 10.9.0.%s}\n' 1 2 3 >> shop.yaml
+  "$RAFTCTL_BIN" export systemd -f shop.yaml -o shop -q
+  for host in 1 2 3; do start "$host"; done
+  await_healthy() { for host; do until [[ $(health "$host") == *200 ]]; do poll_pause; done; done; }
+  find_leader() { for host in 1 2 3; do [[ $(field "$host" role) != Leader ]] || echo "$host"; done; }
+  await_healthy 1 2 3
+  old=$(find_leader)
+  on 0 ip link set "v$old" nomaster
+  await_healthy $((old % 3 + 1))
+  run -1 grep 'early election' n1.log n2.log n3.log
+  on 0 ip link set "v$old" master br0
+  await_healthy 1 2 3
+  old=$(find_leader)
+  kill -9 "${PIDS[old - 1]}"
+  await_exit "${PIDS[old - 1]}"
+  await_healthy $((old % 3 + 1))
+  grep "early election: the port of leader n$old is closed" n1.log n2.log n3.log
+}
+
 health() { ask "$1" /health -w '%{http_code}' | tr -d '\n'; }
 
 @test "network: /health is 503 on a follower that is behind, or that nobody hears" {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # seeds [N [FIRST]]
-#     N seeds (1000) of the simulator for each of five kinds of clusters
+#     N seeds (1000) of the simulator for each of six kinds of clusters
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -63,6 +63,7 @@ for nodes in 3 4 5 7; do
   run_seeds_of "$nodes-nodes" "$count" "$first" --nodes "$nodes"
 done
 run_seeds_of churn "$count" "$first" --churn
+run_seeds_of fast-failover "$count" "$first" --fast-failover
 awk -v held="$(field held "$work/seeds")" -v seconds="$(field virtual_seconds "$work/seeds")" \
   'BEGIN { printf "seeds: %d held, %.1f simulated hours\n", held, seconds / 3600 }'
-[[ $(field held "$work/seeds") -eq $((5 * count)) ]] || fail "seeds: some did not hold"
+[[ $(field held "$work/seeds") -eq $((6 * count)) ]] || fail "seeds: some did not hold"

@@ -88,6 +88,7 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
     raft_json_add_bool(json, "pre_vote", spec->pre_vote);
     raft_json_add_bool(json, "check_quorum", spec->check_quorum);
     raft_json_add_bool(json, "lease_reads", spec->lease_reads);
+    raft_json_add_bool(json, "fast_failover", spec->fast_failover);
     raft_json_add_bool(json, "http_open", spec->http_open);
     raft_json_add_bool(json, "disk_faults", spec->disk_faults);
     raft_json_add_integer(json, "snapshot_every", raft_spec_snapshot_every(spec));
@@ -159,6 +160,9 @@ static void print_settings(const struct raft_spec *spec)
         "%s%s%s%s%s", spec->pre_vote ? "" : ", no pre-vote",
         spec->check_quorum ? "" : ", no check-quorum", spec->lease_reads ? ", reads by lease" : "",
         spec->http_open ? ", HTTP for every user" : "", spec->disk_faults ? ", disk faults" : "");
+    if (spec->fast_failover) {
+        printf(", fast failover");
+    }
     if (spec->snapshot_every != 0) {
         printf(", a snapshot every %u entries", spec->snapshot_every);
     }

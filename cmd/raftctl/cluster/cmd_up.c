@@ -90,6 +90,10 @@ static const struct option_row up_options[] = {
      .name = "lease-reads",
      .also = "l", /* This abbreviation is older than --lab. */
      .help = "fast reads that rely on the clocks"},
+    {.kind = OPTION_FLAG,
+     .since = 5,
+     .name = "fast-failover",
+     .help = "replace a crashed leader without waiting for the election timeout"},
     FLAG_OPTION(0, "paper",
                 "Raft as Figure 2 of its paper has it: no pre-vote, no check of the quorum"),
     FLAG_OPTION(0, "http-open", "let every user of this machine use HTTP"),

@@ -79,6 +79,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         .restart_crash = strcmp(restart, "crash") == 0,
         .base_port = (uint16_t)options_number(given, "base-port", 0),
         .lease_reads = options_given(given, "lease-reads"),
+        .fast_failover = options_given(given, "fast-failover"),
         .paper = options_given(given, "paper"),
         .http_open = options_given(given, "http-open"),
         .snapshot_every = (uint32_t)options_number(given, "snapshot-every", 0),
@@ -197,6 +198,8 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
                  (unsigned long long)every);
     } else if (options_given(options, "lease-reads") && !spec->lease_reads) {
         snprintf(text, bytes, "no --lease-reads");
+    } else if (options_given(options, "fast-failover") && !spec->fast_failover) {
+        snprintf(text, bytes, "no --fast-failover");
     } else if (options_given(options, "paper") && (spec->pre_vote || spec->check_quorum)) {
         snprintf(text, bytes, "no --paper");
     } else if (up_program_differs(up, spec, text, bytes) ||

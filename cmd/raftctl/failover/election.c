@@ -5,10 +5,11 @@
 void failover_election_event(struct failover_election *election, const struct raft_shm_event *event)
 {
     bool changes_role = event->type == RAFT_SHM_EVENT_ROLE && event->role.from != event->role.to;
-    bool is_timeout =
-        election->reports_timeouts
-            ? event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TIMEOUT
-            : changes_role && event->role.to == RAFT_ROLE_CANDIDATE;
+    bool is_timeout = election->reports_timeouts
+                          ? event->type == RAFT_SHM_EVENT_TRACE &&
+                                (event->trace.code == RAFT_TRACE_TIMEOUT ||
+                                 event->trace.code == RAFT_TRACE_EARLY_ELECTION)
+                          : changes_role && event->role.to == RAFT_ROLE_CANDIDATE;
     if (event->seq < election->hit_seq) {
         election->is_spoiled |= changes_role || is_timeout;
     } else if (event->seq == election->hit_seq) {

@@ -57,6 +57,10 @@ static const struct option_row sim_options[] = {
     COUNT_OPTION(0, "snapshot-every", "N", 1, RAFT_SPEC_SNAPSHOT_MAX,
                  "ask the PROGRAM for a snapshot after N log entries (else each seed draws N)"),
     FLAG_OPTION(0, "churn", "members change in every seed"),
+    {.kind = OPTION_FLAG,
+     .since = 5,
+     .name = "fast-failover",
+     .help = "the nodes have fast_failover, and get true and false hints"},
     LIST_OPTION(0, "without", "LIST", "checkers",
                 "checkers that do not run: what does a broken rule lead to?"),
     TEXT_OPTION(0, "choices", "FILE", "files",
@@ -131,7 +135,7 @@ enum { SHRINK_RUNS = 5000, PATH_BYTES = 512 };
 enum { CHOICES_BYTES_MAX = 256 * 1024 * 1024 };
 
 /* The options that describe the world of a seed, and those that record its run. */
-#define WORLD_OPTIONS  "nodes faults churn without "
+#define WORLD_OPTIONS  "nodes faults churn fast-failover without "
 #define RECORD_OPTIONS "choices minimise "
 
 /* The running trial, for the message after a failed assertion. */
@@ -244,6 +248,7 @@ static int read_trial(struct call *call, struct raft_sim_trial *trial)
     trial->time = options_number(options, "time", TIME_DEFAULT_MS) * 1000;
     trial->seed = options_number(options, "seed", raft_random_system() >> 32);
     trial->churn = options_given(options, "churn");
+    trial->fast_failover = options_given(options, "fast-failover");
     if (trial->time < RAFT_SIM_TRIAL_US_MIN) {
         return complain(call, EXIT_USAGE,
                         "--time: at least 10 s are needed, else nodes that were healed are not "

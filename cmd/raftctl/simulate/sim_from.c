@@ -208,10 +208,10 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
             (void)fprintf(out, "# n%u is %s.\n", view->nodes[i].id, view->nodes[i].service.name);
         }
     }
-    (void)fprintf(out, "nodes %u T=%" PRIu64 "us beat=%" PRIu64 "us prevote=%s checkquorum=%s\n",
+    (void)fprintf(out, "nodes %u T=%" PRIu64 "us beat=%" PRIu64 "us prevote=%s checkquorum=%s%s\n",
                   view->nodes_count, view->cluster.election_timeout,
                   view->cluster.heartbeat_interval, spec.pre_vote ? "on" : "off",
-                  spec.check_quorum ? "on" : "off");
+                  spec.check_quorum ? "on" : "off", spec.fast_failover ? " fastfailover=on" : "");
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         write_node(&view->nodes[i], logs, i, out);
     }

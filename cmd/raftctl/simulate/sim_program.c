@@ -83,7 +83,8 @@ static const char *find_conflict(const struct call *call)
 
 static int check_options(const struct call *call)
 {
-    static const char *const not_for_search[] = {"replay", "from", "churn", "choices", "minimise"};
+    static const char *const not_for_search[] = {"replay",        "from",    "churn",
+                                                 "fast-failover", "choices", "minimise"};
     for (size_t i = 0; i < sizeof not_for_search / sizeof not_for_search[0]; i++) {
         if (options_given(&call->options, not_for_search[i])) {
             return complain(call, EXIT_USAGE, "--%s does not go with a PROGRAM, --lab or --for",

@@ -30,7 +30,7 @@ bool top_event_is_routine(const struct raft_shm_event *event)
         RAFT_TRACE_SPACE_GONE,       RAFT_TRACE_SPACE_BACK,
         RAFT_TRACE_SNAPSHOT_TAKEN,   RAFT_TRACE_SNAPSHOT_INSTALLED,
         RAFT_TRACE_REPAIRING,        RAFT_TRACE_REPAIRED,
-        RAFT_TRACE_DISK_HANGS,
+        RAFT_TRACE_DISK_HANGS,       RAFT_TRACE_EARLY_ELECTION,
     };
     for (size_t i = 0; i < sizeof notable / sizeof notable[0]; i++) {
         if (event->trace.code == notable[i]) {

@@ -63,6 +63,8 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
             recording->is_simulated ? "The simulator" : "The command raftctl campaign");
     } else if (fact->cause == RAFT_FACT_TRANSFER) {
         WHY("n%u has asked it to take over. ", fact->peer);
+    } else if (fact->cause == RAFT_FACT_PORT_CLOSED) {
+        WHY("The port of leader n%u was found closed, so the timeout is not awaited. ", fact->peer);
     } else if (fact->cause == RAFT_FACT_PRE_VOTES) {
         WHY("A majority has said yes in the pre-vote. ");
     }

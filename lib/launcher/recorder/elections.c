@@ -423,6 +423,11 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
     case RAFT_TRACE_TIMEOUT:
         take_timeout(elections, event, time);
         break;
+    case RAFT_TRACE_EARLY_ELECTION:
+        node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_PORT_CLOSED,
+                                              .leader = (raft_id)event->trace.peer};
+        elections->has_timeout = true;
+        break;
     case RAFT_TRACE_TRANSFER_ASKED:
         node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER,
                                               .leader = (raft_id)event->trace.peer};

@@ -337,7 +337,7 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
     }
 }
 
-/* Says whose election timeout ended first, if this is known. */
+/* Says whose election timeout ended first, or why it was not awaited, if this is known. */
 static void explain_timer(const struct raft_elections *elections, raft_id id, raft_term term,
                           struct raft_leaderless *gap)
 {
@@ -346,6 +346,12 @@ static void explain_timer(const struct raft_elections *elections, raft_id id, ra
         const struct raft_candidacy *candidacy = &elections->list[i];
         if (candidacy->id == id && candidacy->term == term && candidacy->begin >= gap->begin) {
             raft_reasons_timer(candidacy, text, sizeof text);
+            if (candidacy->trigger.kind == RAFT_TRIGGER_PORT_CLOSED) {
+                add_reason(gap,
+                           "n%u found the port of n%u closed, and did not wait for its timeout.",
+                           id, candidacy->trigger.leader);
+                return;
+            }
         }
     }
     if (text[0] != '\0') {

@@ -17,6 +17,8 @@ void raft_reasons_start(const struct raft_candidacy *candidacy, char *text, size
     text[0] = '\0';
     if (trigger->kind == RAFT_TRIGGER_TRANSFER) {
         (void)snprintf(text, bytes, "n%u asked it to take over", trigger->leader);
+    } else if (trigger->kind == RAFT_TRIGGER_PORT_CLOSED) {
+        (void)snprintf(text, bytes, "it had found the port of n%u closed", trigger->leader);
     } else if (trigger->kind == RAFT_TRIGGER_COMMAND) {
         (void)snprintf(text, bytes, "a command told it to");
     } else if (trigger->kind == RAFT_TRIGGER_TIMEOUT && trigger->silence_ms > 0) {

@@ -294,6 +294,10 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         info->timeout.cause = find_timeout_cause(recording, info);
         info->commanded = 0;
         break;
+    case RAFT_TRACE_EARLY_ELECTION:
+        info->input = recording->count;
+        info->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_PORT_CLOSED};
+        break;
     case RAFT_TRACE_TRANSFER_ASKED:
         info->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_TRANSFER};
         break;

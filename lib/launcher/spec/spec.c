@@ -215,6 +215,12 @@ static const char *find_settings_problem(const struct raft_spec *spec)
          spec->election_timeout_max > 2 * spec->election_timeout)) {
         return "election_timeout_max_ms: expected 1 to 2 times election_timeout_ms";
     }
+    if (spec->fast_failover && raft_spec_is_foreign(spec)) {
+        return "fast_failover: only raftctl's own nodes have it; leave it out";
+    }
+    if (spec->fast_failover && !spec->pre_vote) {
+        return "fast_failover: needs pre_vote, which --paper and pre_vote: false turn off";
+    }
     if (spec->lease_reads && !spec->check_quorum) {
         return "lease_reads: needs check_quorum: a leader without a majority must step down";
     }

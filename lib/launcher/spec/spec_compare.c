@@ -115,6 +115,9 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
     if (spec->election_timeout_max != 0) {
         hash = raft_hash_u64(hash, spec->election_timeout_max);
     }
+    if (spec->fast_failover) {
+        hash = raft_hash_u64(hash, RAFT_SPEC_GIVEN_FAST_FAILOVER);
+    }
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 

@@ -114,6 +114,8 @@ static const struct raft_fields_row rows[] = {
      SPEC(check_quorum)},
     {"lease_reads", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_LEASE_READS,
      SPEC(lease_reads)},
+    {"fast_failover", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_FAST_FAILOVER,
+     SPEC(fast_failover)},
     {"snapshot_every", RAFT_FIELD_NUMBER, IN_BOTH, .given = RAFT_SPEC_GIVEN_SNAPSHOT_EVERY,
      SPEC(snapshot_every), RANGE(1, RAFT_SPEC_SNAPSHOT_MAX), .fallback = RAFT_SPEC_SNAPSHOT_DEFAULT,
      .wanted = "a number of entries 1..1000000000", .names_max = true},

@@ -153,6 +153,9 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
 static void check_settings(struct raft_fields *fields, const struct raft_tree *root)
 {
     const struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
+    if (spec->fast_failover && !spec->pre_vote) {
+        raft_fields_complain(fields, raft_tree_find(root, "fast_failover"), "needs pre_vote: true");
+    }
     if (spec->lease_reads && !spec->check_quorum) {
         raft_fields_complain(fields, raft_tree_find(root, "lease_reads"),
                              "reads by lease want check_quorum: true");

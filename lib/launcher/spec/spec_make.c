@@ -131,6 +131,7 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     spec->cluster = raft_random_system();
     spec->restart_crash = options->restart_crash;
     spec->lease_reads = options->lease_reads || spec->lease_reads;
+    spec->fast_failover = options->fast_failover || spec->fast_failover;
     spec->pre_vote = spec->pre_vote && !options->paper; /* The Raft paper has neither. */
     spec->check_quorum = spec->check_quorum && !options->paper;
     spec->http_open = options->http_open || spec->http_open;

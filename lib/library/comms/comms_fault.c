@@ -284,7 +284,12 @@ static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct fault_comms *self = context;
-    if (!drop_if_cut(self, packet->from, self->options.self)) {
+    if (packet->kind == RAFT_PACKET_HINT) { /* It is no datagram, so no drop is counted. */
+        if (!raft_faults_is_cut(self->options.faults, *self->options.now, packet->from,
+                                packet->to)) {
+            self->receiver(self->receiver_context, packet, from);
+        }
+    } else if (!drop_if_cut(self, packet->from, self->options.self)) {
         self->receiver(self->receiver_context, packet, from);
     }
 }

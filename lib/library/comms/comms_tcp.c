@@ -9,8 +9,8 @@
  * of seal.h.
  *
  * All descriptors are in one epoll descriptor, which the host's loop watches. The timer in it wakes
- * the loop in two cases: a read has left datagrams in memory, or it is time to accept connections
- * again after the system refused to.
+ * the loop in three cases: a read has left datagrams in memory, a send has left a hint, or it is
+ * time to accept connections again after the system refused to.
  *
  * A read serves the connections in rounds, so that a connection with thousands of datagrams does
  * not delay the others.
@@ -56,6 +56,8 @@ struct tcp_comms {
     uint8_t incoming[RAFT_STREAM_FRAME_MAX]; /* from a link */
 };
 
+static void set_timer(struct tcp_comms *self);
+
 static struct tcp_comms *cast_comms(struct raft_comms *comms)
 {
     return (struct tcp_comms *)comms;
@@ -74,6 +76,9 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
     bool has_link = bytes > 0 && node != NULL && node->id != self->net.peers.self;
     if (has_link) {
         raft_tcp_links_send(&self->links, node, packet, datagram);
+        if (self->net.gives_hints && self->links.has_hints) {
+            set_timer(self);
+        }
         if (raft_tcp_links_is_connected(&self->links, node->id)) {
             return;
         }
@@ -369,20 +374,21 @@ static bool handle_event(struct tcp_comms *self, const struct epoll_event *event
     return has_more;
 }
 
-/* The timer expires at once if datagrams are left in memory, else when the listener resumes. */
+/* The timer expires at once if datagrams or hints are left, else when the listener resumes. */
 static void set_timer(struct tcp_comms *self)
 {
     struct itimerspec due = {.it_value = {0}};
     bool is_paused = self->listener.resumes_ms != 0;
-    if (self->listener.buffered_count > 0) {
+    bool has_input = self->listener.buffered_count > 0 || self->links.has_hints;
+    if (has_input) {
         due.it_value.tv_nsec = 1;
     } else if (is_paused) {
         due.it_value.tv_nsec = RAFT_TCP_ACCEPT_PAUSE_MS * 1000000L;
     }
-    if (self->is_timer_set || self->listener.buffered_count > 0 || is_paused) {
+    if (self->is_timer_set || has_input || is_paused) {
         (void)timerfd_settime(self->timer, 0, &due, NULL); /* These values are valid. */
     }
-    self->is_timer_set = self->listener.buffered_count > 0 || is_paused;
+    self->is_timer_set = has_input || is_paused;
 }
 
 static void read_buffered(struct tcp_comms *self, uint32_t *budget)
@@ -394,6 +400,15 @@ static void read_buffered(struct tcp_comms *self, uint32_t *budget)
         if (inbound->has_buffered && !deliver_buffered(self, inbound, budget)) {
             raft_tcp_listener_drop(&self->listener, inbound);
         }
+    }
+}
+
+static void give_hints(struct tcp_comms *self)
+{
+    enum raft_hint hint = RAFT_HINT_DISCONNECTED;
+    raft_id node;
+    while ((node = raft_tcp_links_take_hint(&self->links, &hint)) != 0) {
+        raft_network_hint(&self->net, node, hint);
     }
 }
 
@@ -416,6 +431,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
         }
         read_buffered(self, &budget);
     }
+    give_hints(self);
     set_timer(self);
     return budget == 0 && self->net.receiver != NULL;
 }

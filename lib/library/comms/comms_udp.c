@@ -21,7 +21,9 @@
 #include "comms/udp_socket.h"
 
 enum {
-    BATCH = 16, /* datagrams in one recvmmsg */
+    BATCH = 16,       /* datagrams in one recvmmsg */
+    ERRORS_MAX = 256, /* taken from the socket in one read */
+    SEND_TRIES = 3,   /* with hints: the error of an earlier datagram fails a send once */
     /* The size of a fragment's part on loopback, and on a real network. On a real network IP would
      * split a larger datagram, and one lost piece would lose all of it. */
     LOOPBACK_PART_BYTES = RAFT_DATAGRAM_BYTES_MAX - RAFT_HEADER_BYTES - RAFT_FRAGMENT_HEAD_BYTES,
@@ -72,6 +74,7 @@ static enum raft_error start_comms(struct raft_comms *comms, raft_comms_receiver
 {
     enum raft_error error = raft_network_start(comms, receiver, context);
     if (error == RAFT_OK) {
+        raft_comms_socket_queue_errors(cast_comms(comms)->fd, cast_comms(comms)->net.gives_hints);
         greet_nodes(cast_comms(comms));
     }
     return error;
@@ -105,10 +108,11 @@ static void send_outgoing(struct udp_comms *self, size_t bytes,
     const union raft_socket_address *source =
         target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : NULL;
     ssize_t sent;
+    int tries_left = self->net.gives_hints ? SEND_TRIES : 1;
     do {
         sent = raft_comms_socket_send(self->fd, (struct raft_span){self->outgoing, bytes},
                                       &target->address, source);
-    } while (sent < 0 && errno == EINTR);
+    } while (sent < 0 && (errno == EINTR || --tries_left > 0));
     if (sent != (ssize_t)bytes) {
         counters->dropped[RAFT_DROP_SEND]++;
         raft_peers_note_refusal(counters, errno);
@@ -380,9 +384,9 @@ static uint32_t receive_batch(struct udp_comms *self, uint32_t wanted)
     return received < 0 ? 0 : (uint32_t)received;
 }
 
-bool raft_comms_udp_read(struct raft_comms *comms, uint32_t budget)
+/* Returns whether more may wait. */
+static bool read_datagrams(struct udp_comms *self, uint32_t budget)
 {
-    struct udp_comms *self = cast_comms(comms);
     while (budget > 0 && self->net.receiver != NULL) {
         uint32_t wanted = budget < BATCH ? budget : BATCH;
         uint32_t received = receive_batch(self, wanted);
@@ -397,6 +401,30 @@ bool raft_comms_udp_read(struct raft_comms *comms, uint32_t budget)
         budget -= received;
     }
     return self->net.receiver != NULL;
+}
+
+/* Empties the socket's queue of errors, and gives a hint for each refusal by the port of a node. */
+static void read_errors(struct udp_comms *self)
+{
+    const struct raft_peers *peers = &self->net.peers;
+    struct raft_socket_error error;
+    for (int i = 0; i < ERRORS_MAX && raft_comms_socket_take_error(self->fd, &error); i++) {
+        for (uint32_t k = 0; error.number == ECONNREFUSED && k < peers->count; k++) {
+            if (raft_endpoint_equals(&peers->nodes[k].address, &error.target)) {
+                raft_network_hint(&self->net, peers->nodes[k].id, RAFT_HINT_REFUSED);
+            }
+        }
+    }
+}
+
+bool raft_comms_udp_read(struct raft_comms *comms, uint32_t budget)
+{
+    struct udp_comms *self = cast_comms(comms);
+    bool has_more = read_datagrams(self, budget);
+    if (self->net.gives_hints) { /* A hint follows the last datagrams of its node. */
+        read_errors(self);
+    }
+    return has_more;
 }
 
 int raft_comms_udp_fd(const struct raft_comms *comms)

@@ -21,6 +21,7 @@ enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
         return RAFT_MEMORY;
     }
     network->base.ops = adapter->ops;
+    network->gives_hints = options->gives_hints;
     enum raft_error error = raft_peers_init(&network->peers, options, message, message_bytes);
     if (error != RAFT_OK) {
         free(network);
@@ -62,6 +63,16 @@ enum raft_error raft_network_introduce(struct raft_comms *comms,
                                        const struct raft_endpoint *endpoint)
 {
     return raft_peers_introduce(&cast_comms(comms)->peers, endpoint);
+}
+
+void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hint hint)
+{
+    const struct raft_packet packet = {
+        .kind = RAFT_PACKET_HINT, .from = node, .to = network->peers.self, .hint = hint};
+    const struct raft_address no_address = {.bytes = 0};
+    if (network->gives_hints && network->receiver != NULL) {
+        network->receiver(network->receiver_context, &packet, &no_address);
+    }
 }
 
 struct raft_peers *raft_network_peers(struct raft_comms *comms)

@@ -15,6 +15,7 @@ struct raft_network {
     struct raft_comms base;
     raft_comms_receiver receiver; /* NULL = not started */
     void *receiver_context;
+    bool gives_hints; /* as in the options */
     struct raft_peers peers;
 };
 
@@ -43,6 +44,9 @@ enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver
 void raft_network_stop(struct raft_comms *comms);
 enum raft_error raft_network_introduce(struct raft_comms *comms,
                                        const struct raft_endpoint *endpoint) RAFT_MUST_USE;
+
+/* Passes a hint about a node to the receiver, if it wants hints. Call it only from read(). */
+void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hint hint);
 
 /* Returns the peers of an adapter for a real network; NULL for any other comms. */
 struct raft_peers *raft_network_peers(struct raft_comms *comms);

@@ -191,13 +191,14 @@ static void reset_if_empty(struct raft_stream_buffer *buffer)
 /* -- sending ------------------------------------------------------------------------------------*/
 
 /* Returns how many bytes the kernel took, or -1 if the connection has failed. */
-static ssize_t write_parts(const struct raft_stream *stream, struct iovec *parts, size_t count)
+static ssize_t write_parts(struct raft_stream *stream, struct iovec *parts, size_t count)
 {
     const struct msghdr message = {.msg_iov = parts, .msg_iovlen = count};
     ssize_t sent;
     do {
         sent = sendmsg(stream->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
     } while (sent < 0 && errno == EINTR);
+    stream->is_refused = sent < 0 && errno == ECONNREFUSED;
     return sent < 0 && (errno == EAGAIN || errno == EWOULDBLOCK) ? 0 : sent;
 }
 
@@ -300,6 +301,7 @@ enum raft_stream_state raft_stream_fill(struct raft_stream *stream)
         return RAFT_STREAM_EMPTY;
     }
     if (received <= 0) {
+        stream->is_refused = received < 0 && errno == ECONNREFUSED;
         return RAFT_STREAM_ENDED;
     }
     in->end += (size_t)received;

@@ -43,6 +43,7 @@ struct raft_stream {
     struct raft_stream_buffer out; /* whole frames */
     size_t written;                /* bytes of the first frame in `out` that the kernel has */
     uint32_t events;               /* that epoll watches for */
+    bool is_refused;               /* it has failed because the other port is closed */
     struct raft_stream_counts *counts;
 };
 

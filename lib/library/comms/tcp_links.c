@@ -163,14 +163,33 @@ static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_
 }
 
 /* After an attempt to send: closes a connection that has failed, and watches a good one. */
-static void update_lane(const struct raft_tcp_links *links, const struct raft_tcp_link *link,
+static void update_lane(struct raft_tcp_links *links, struct raft_tcp_link *link,
                         struct raft_tcp_lane_state *lane, bool is_intact)
 {
     ptrdiff_t tag = (link - links->list) * RAFT_TCP_LANES + (lane - link->lanes);
     update_connected(lane);
+    if (!is_intact && (lane->is_connected || lane->stream.is_refused)) {
+        link->hint = lane->stream.is_refused ? RAFT_HINT_REFUSED : RAFT_HINT_DISCONNECTED;
+        link->has_hint = true;
+        links->has_hints = true;
+    }
     if (!is_intact || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)tag)) {
         close_lane(lane);
     }
+}
+
+raft_id raft_tcp_links_take_hint(struct raft_tcp_links *links, enum raft_hint *hint)
+{
+    for (uint32_t i = 0; links->has_hints && i < RAFT_NODES_MAX; i++) {
+        struct raft_tcp_link *link = &links->list[i];
+        if (link->has_hint) {
+            link->has_hint = false;
+            *hint = link->hint;
+            return link->id;
+        }
+    }
+    links->has_hints = false;
+    return 0;
 }
 
 bool raft_tcp_links_is_bulk(const struct raft_packet *packet)

@@ -39,12 +39,15 @@ struct raft_tcp_link {
     union raft_socket_address address;
     struct raft_tcp_lane_state lanes[RAFT_TCP_LANES];
     struct raft_bulk_append waiting; /* entries; valid while the bulk lane has a queue */
+    bool has_hint;                   /* a connection has failed since raft_tcp_links_take_hint() */
+    enum raft_hint hint;             /* how */
 };
 
 struct raft_tcp_links {
     int epoll; /* watches the connections; their tags are below RAFT_TCP_LINK_TAGS */
     const struct raft_peers *peers;
     struct raft_stream_counts *counts;
+    bool has_hints; /* a link may have one */
     struct raft_tcp_link list[RAFT_NODES_MAX];
 };
 enum { RAFT_TCP_LINK_TAGS = RAFT_NODES_MAX * RAFT_TCP_LANES };
@@ -77,6 +80,9 @@ void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t tag, uint32_t eve
 size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t tag,
                            uint8_t buffer[RAFT_STREAM_FRAME_MAX],
                            union raft_socket_address *source);
+
+/* Returns a node whose connection has ended or was refused, once for each; 0 = there is no more. */
+raft_id raft_tcp_links_take_hint(struct raft_tcp_links *links, enum raft_hint *hint);
 
 /* Ends the pauses of a link and closes its late connections. Call it when the node was heard. */
 void raft_tcp_links_reset_backoff(struct raft_tcp_links *links, raft_id id);

@@ -48,7 +48,8 @@ static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(POINTER, snapshot_piece),
                                       FIELD(POINTER, freeze),
                                       FIELD(POINTER, load_piece),
-                                      FIELD(TEXT, copies)};
+                                      FIELD(TEXT, copies),
+                                      FIELD(NUMBER, fast_failover)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 

@@ -91,6 +91,7 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
     options->others_count = member_list->others_count;
     options->joins = config->joins != 0;
     options->forward = true;
+    options->fast_failover = config->fast_failover != 0;
     options->key_file = config->key_file;
     options->http.token = config->http_token;
     if (config->election_ms != 0) {

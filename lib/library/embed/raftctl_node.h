@@ -109,6 +109,10 @@ struct raftctl_config {
      * "detect" (default): detects copied files. "assume": treats the data as a copy at each start.
      * "trust": never does. */
     const char *copies;
+
+    /* 1: when the leader's process has ended and its host says so, elect another one at once. */
+    uint32_t fast_failover;
+    uint32_t reserved; /* must be 0 */
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

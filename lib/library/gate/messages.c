@@ -146,6 +146,12 @@ static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct raft_gate *gate = context;
+    if (packet->kind == RAFT_PACKET_HINT) { /* It is not held: it would be outdated later. */
+        if (!gate->is_closed) {
+            gate->receiver(gate->receiver_context, packet, from);
+        }
+        return;
+    }
     if (is_read_only(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
         gate->is_reading = true; /* send_packet() lets the reply pass too. */
         gate->receiver(gate->receiver_context, packet, from);

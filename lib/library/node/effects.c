@@ -263,6 +263,7 @@ static void execute_leader(struct raft_native *node, const struct raft_effect *e
         app->ops->leadership(app, effect->leader.leader, effect->leader.term);
     }
     raft_node_forward_soon(node);
+    raft_node_watch_leader(node, effect->leader.leader);
     if (effect->leader.leader != 0) {
         raft_node_read_again(node);
         raft_node_removal_check(node, 0);

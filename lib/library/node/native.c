@@ -15,7 +15,7 @@ static void advance(struct raft_node *base, raft_time now)
     node->now = MAX(node->now, now);
 }
 
-/* Returns when the next timer is due: of snapshot chunks, forwarding, founding, or the core. */
+/* Returns when the next timer is due: of chunks, forwarding, founding, probes, or the core. */
 static raft_time find_timer(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
@@ -24,6 +24,7 @@ static raft_time find_timer(const struct raft_node *base)
     raft_time founding = raft_node_founding_due(node);
     due = MIN(due, forward);
     due = MIN(due, founding);
+    due = MIN(due, raft_node_watch_due(node));
     return due < node->deadline ? due : node->deadline;
 }
 
@@ -56,6 +57,7 @@ static void run(struct raft_node *base)
     raft_node_chunks_run(node);
     raft_node_forward_run(node);
     raft_node_founding_run(node);
+    raft_node_watch_run(node);
     work(base);
 }
 
@@ -243,6 +245,9 @@ static const char *name_timer(const struct raft_node *base, raft_time due)
         if (timers.at[i] <= due) {
             return i == RAFT_TIMER_VOTE ? "resend timer" : names[i];
         }
+    }
+    if (raft_node_watch_due(node) <= due) {
+        return "probe timer";
     }
     if (raft_node_founding_due(node) <= due) {
         return "contact timer";

@@ -115,6 +115,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
             raft_node_rtt_received(node, &packet->message);
             NOTIFY(node, message, false, &packet->message);
             raft_node_step(node, &event);
+            raft_node_watch_message(node, &message);
         }
         break;
     case RAFT_PACKET_REQUEST:
@@ -139,6 +140,8 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
         raft_node_forward_reply(node, packet);
         break;
     case RAFT_PACKET_HINT:
+        raft_node_watch_hint(node, packet);
+        break;
     case RAFT_PACKET_LINE:
         break;
     }

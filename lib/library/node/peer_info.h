@@ -85,6 +85,8 @@ void raft_node_state_begin(struct raft_native *node);
 /* Whether a loss up to this entry is over in a cluster without folder ids. That needs
  * options.founds_late, because such a cluster may never get ids. */
 bool raft_node_state_has_regained(const struct raft_native *node, raft_index lost);
+/* Sends a state packet to a node. */
+void raft_node_state_send(struct raft_native *node, raft_id peer);
 /* Sends a state packet to a node and requests one back. */
 void raft_node_state_query(struct raft_native *node, raft_id peer);
 /* Notes the process that a message is from, and what the message proves. False: ignore it. */

@@ -320,6 +320,9 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
 static void reply_status(struct raft_native *node, const struct raft_caller *caller,
                          enum raft_reply_status status, raft_id leader)
 {
+    if (status == RAFT_REPLY_NOT_LEADER) {
+        raft_node_watch_doubt(node);
+    }
     struct raft_reply reply = {.status = status, .leader = leader};
     reply.index = caller->done == NULL ? node->commit : 0;
     raft_node_reply(node, caller, &reply);

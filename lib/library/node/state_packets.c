@@ -316,6 +316,9 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     bool is_new_process = peer_info->state_sender != packet->incarnation;
     if (is_new_process) {
         raft_node_compare_forget(peer_info);
+        if (packet->from == node->forwards.leader) { /* A batch may wait for its features. */
+            raft_node_forward_soon(node);
+        }
     }
     peer_info->incarnation = packet->incarnation;
     peer_info->state_sender = packet->incarnation;
@@ -355,6 +358,11 @@ struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id pee
     /* Reuses a free slot, else the least recently heard one, which is that of a removed node. */
     *oldest = (struct raft_peer_info){.peer = peer, .heard = node->now};
     return oldest;
+}
+
+void raft_node_state_send(struct raft_native *node, raft_id peer)
+{
+    send_state(node, raft_node_peer_info(node, peer), false);
 }
 
 void raft_node_state_query(struct raft_native *node, raft_id peer)

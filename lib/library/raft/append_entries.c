@@ -61,6 +61,7 @@ bool raft_receive_accept_leader(struct raft *r, const struct raft_message *messa
     if (r->leader == 0) {
         raft_role_set_leader(r, message->from);
     }
+    r->hints.usual_deadline = 0;
     r->heard = r->now;
     raft_lease_grant(r);
     raft_members_reset_timer(r);

@@ -66,7 +66,12 @@ void raft_election_timeout(struct raft *r)
         raft_members_reset_timer(r);
         return;
     }
-    raft_effect_trace(r, RAFT_TRACE_TIMEOUT, 0, r->had_leader ? (r->now - r->heard) / 1000 : 0, 0);
+    if (raft_hint_is_early(r) && r->now >= r->election_deadline) {
+        raft_effect_trace(r, RAFT_TRACE_EARLY_ELECTION, r->hints.leader, 0, 0);
+    } else {
+        raft_time silence = r->had_leader ? r->now - r->heard : 0;
+        raft_effect_trace(r, RAFT_TRACE_TIMEOUT, 0, silence / 1000, 0);
+    }
     if (r->role == RAFT_ROLE_FOLLOWER) {
         raft_role_set_substate(r, RAFT_SUBSTATE_LEADER_LOST);
     }
@@ -176,7 +181,7 @@ void raft_election_request_votes(struct raft *r)
                  .last_index = r->log_terms.last,
                  .last_term = raft_terms_last(&r->log_terms)},
     };
-    r->candidate.resend_at = r->now + r->options.heartbeat_interval;
+    r->candidate.resend_at = r->now + raft_hint_resend_time(r);
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         bool is_asked = (member->flags & ANY_VOTER) != 0 || r->candidate.needs_all;

@@ -72,6 +72,7 @@ struct raft *raft_init(void *memory, size_t bytes, const struct raft_limits *lim
     check_limits(limits);
     ASSERT(bytes >= l.total && (uintptr_t)memory % _Alignof(max_align_t) == 0);
     ASSERT(options->id != 0 && options->election_timeout > 1 && options->heartbeat_interval > 0);
+    ASSERT(!options->fast_failover || options->pre_vote);
     ASSERT(!options->lease_reads ||
            (options->check_quorum && options->clock_drift_permille < 1000));
     memset(memory, 0, l.effects); /* Each effect is written as a whole when it is added. */

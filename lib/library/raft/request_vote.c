@@ -32,6 +32,9 @@ void raft_receive_vote(struct raft *r, const struct raft_message *message)
         raft_members_reset_timer(r);
     }
     reply_vote(r, message, true);
+    if (pre) {
+        raft_hint_yield(r, message);
+    }
 }
 
 /* The candidate counts this node as a voter, and its log is shorter than ours. If no leader

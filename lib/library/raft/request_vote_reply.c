@@ -17,7 +17,9 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
         return;
     }
     if (!message->vote_reply.granted) {
-        raft_ids_add(&r->candidate.answered, message->from);
+        if (!raft_hint_is_early(r)) { /* Else it is asked again: it may get its own hint soon. */
+            raft_ids_add(&r->candidate.answered, message->from);
+        }
         raft_effect_trace(r, RAFT_TRACE_VOTE_DENIED, message->from, message->term, pre);
         return;
     }

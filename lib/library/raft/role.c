@@ -94,6 +94,7 @@ void raft_role_edit(struct raft *r, raft_term term, raft_id vote)
     r->vote = vote;
     r->persists.hard_dirty = true;
     r->persists.edited = true;
+    r->hints.usual_deadline = 0;
 }
 
 void raft_role_set_leader(struct raft *r, raft_id leader)

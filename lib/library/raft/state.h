@@ -110,6 +110,16 @@ struct raft_leader {
     struct raft_lease_mark marks[RAFT_LEASE_MARKS]; /* a ring */
 };
 
+/* A series of hints that the port of the leader is closed (hint.c). */
+struct raft_hints {
+    raft_id leader;
+    raft_term term; /* 0 = there was none */
+    raft_time first_at;
+    raft_time last_at;
+    raft_time
+        usual_deadline; /* of the election timer without a hint; 0 = a leader was heard since */
+};
+
 struct raft {
     struct raft_limits limits;
     struct raft_options options;
@@ -147,6 +157,7 @@ struct raft {
     raft_time election_deadline;
     raft_time reported_deadline;
     uint32_t paused_timers; /* mask of 1 << enum raft_timer */
+    struct raft_hints hints;
 
     union {
         struct raft_candidate candidate;
@@ -253,6 +264,12 @@ bool raft_election_has_votes(const struct raft *r);
 void raft_election_request_votes(struct raft *r);
 void raft_election_init_leader(struct raft *r, const struct raft_ids *granted);
 void raft_election_append_noop(struct raft *r);
+
+/* hint.c */
+void raft_hint_take(struct raft *r, raft_id peer);
+bool raft_hint_is_early(const struct raft *r);
+raft_time raft_hint_resend_time(const struct raft *r);
+void raft_hint_yield(struct raft *r, const struct raft_message *request);
 
 /* force.c */
 void raft_force_candidate(struct raft *r);

@@ -96,6 +96,7 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         break;
     case RAFT_EVENT_UNREACHABLE:
         raft_replicate_unreachable(r, event->unreachable.peer);
+        raft_hint_take(r, event->unreachable.peer);
         break;
     case RAFT_EVENT_SPACE_GONE:
         note_disk_full(r);

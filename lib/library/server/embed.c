@@ -158,6 +158,9 @@ static const char *check_fields(const struct raft_server_config *config,
         *field = names->heartbeat;
         return ": expected more than 0 and less than half the election timeout";
     }
+    if (config->fast_failover && !config->pre_vote) {
+        return "fast_failover: needs pre_vote";
+    }
     if ((unsigned)config->transport >= RAFT_TRANSPORT_COUNT) {
         return "transport: expected RAFT_TRANSPORT_UDP or RAFT_TRANSPORT_TCP";
     }
@@ -275,6 +278,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
                  .election_timeout = config->election_timeout,
                  .heartbeat_interval = config->heartbeat_interval,
                  .pre_vote = config->pre_vote,
+                 .fast_failover = config->fast_failover,
                  .check_quorum = config->check_quorum},
         .limits = raft_limits_default(),
         .incarnation = raft_random_system() | 1, /* never 0 */

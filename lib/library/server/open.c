@@ -50,6 +50,8 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
                                                  .endpoints_count = parts->nodes.numeric_count,
                                                  .serializer = parts->options.serializer,
                                                  .socket = parts->socket,
+                                                 .gives_hints =
+                                                     parts->options.node.core.fast_failover,
                                                  .key = parts->key,
                                                  .keys = parts->key_file != NULL ? &keys : NULL};
     struct raft_comms **udp = &parts->options.udp;

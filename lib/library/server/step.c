@@ -46,7 +46,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                        uint64_t b)
 {
     struct raft_step *step = context;
-    step->has_campaigned |= code == RAFT_TRACE_TIMEOUT;
+    step->has_campaigned |= code == RAFT_TRACE_TIMEOUT || code == RAFT_TRACE_EARLY_ELECTION;
     if (code == RAFT_TRACE_VOTE_REFUSED || code == RAFT_TRACE_TRUNCATED) {
         char text[RAFT_GATE_TEXT];
         raft_node_trace_text(code, peer, a, b, text, sizeof text);

@@ -126,6 +126,14 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
     case RAFT_SIM_EVENT_DISK:
         (void)snprintf(text, bytes, "n%u: its disk has finished", event->number);
         break;
+    case RAFT_SIM_EVENT_REFUSAL:
+        (void)snprintf(text, bytes, "n%u: the port of n%u has refused a packet", event->number,
+                       (raft_id)event->epoch);
+        break;
+    case RAFT_SIM_EVENT_DISCONNECT:
+        (void)snprintf(text, bytes, "n%u: its connection to n%u ends", event->number,
+                       (raft_id)event->epoch);
+        break;
     case RAFT_SIM_EVENT_CLIENT:
         (void)snprintf(text, bytes, "client %u acts", event->number);
         break;

@@ -95,6 +95,7 @@ static void end_network_faults(struct raft_sim *sim)
     sim->quality = (struct raft_link){.quality = {0}};
     sim->options.stale_permille = 0;
     sim->options.mtu_permille = 0;
+    sim->options.false_hint_permille = 0;
     for (raft_id from = 0; from <= sim->options.nodes; from++) {
         for (raft_id to = 0; to <= sim->options.nodes; to++) {
             raft_sim_link_clog(sim, from, to, 0); /* ends a clog; id 0 stands for the clients */

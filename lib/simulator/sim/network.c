@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "comms/datagram.h"
+#include "sim/hints.h"
 #include "sim/internal.h"
 
 enum {
@@ -104,6 +105,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
     struct raft_packet packet;
     bool good = raft_sim_datagram_unpack(datagram, &packet, entries);
     raft_sim_hash_add(sim, datagram->header.id);
+    raft_sim_hints_note_packet(sim, &datagram->header);
     if (!good && sim->options.forged) {
         raft_sim_hash_add(sim, 0); /* A forged packet that cannot be decoded is dropped. */
     } else if (!good) {

@@ -65,6 +65,9 @@ struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
     play->trial = *trial;
     play->choices = make_choices(trial);
     raft_sim_swarm_draw(swarm, play->choices, trial->nodes, trial->faults, trial->churn);
+    if (trial->fast_failover) {
+        raft_sim_swarm_add_hints(swarm);
+    }
     swarm->options.seed = trial->seed;
     swarm->options.line = trial->line;
     swarm->options.line_context = trial->line_context;

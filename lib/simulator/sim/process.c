@@ -11,6 +11,7 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "sim/hints.h"
 #include "sim/internal.h"
 #include "sim/pause.h"
 
@@ -115,6 +116,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     process->is_frozen = false;
     raft_sim_apply_freeze(process);
     raft_sim_network_empty_inbox(process, false);
+    raft_sim_hints_note_crash(sim, id);
 }
 
 void raft_sim_crash_in(struct raft_sim *sim, raft_id id, uint32_t nth)
@@ -394,6 +396,7 @@ static void build_node(struct raft_sim_process *process)
                 .pre_vote = from->pre_vote,
                 .check_quorum = from->check_quorum,
                 .lease_reads = from->lease_reads,
+                .fast_failover = from->fast_failover,
                 .clock_drift_permille = from->clock_drift_permille,
             },
         .limits = process->sim->limits,

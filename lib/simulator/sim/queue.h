@@ -8,11 +8,13 @@
 #include "sim/datagram.h"
 
 enum raft_sim_event_kind {
-    RAFT_SIM_EVENT_DATAGRAM, /* arrives */
-    RAFT_SIM_EVENT_DISK,     /* the first operation of a disk may be finished */
-    RAFT_SIM_EVENT_CLIENT,   /* wakes */
-    RAFT_SIM_EVENT_FAULT,    /* a fault of kind number is injected */
-    RAFT_SIM_EVENT_FAULT_END /* a fault ends for node number; epoch: its kind */
+    RAFT_SIM_EVENT_DATAGRAM,  /* arrives */
+    RAFT_SIM_EVENT_DISK,      /* the first operation of a disk may be finished */
+    RAFT_SIM_EVENT_CLIENT,    /* wakes */
+    RAFT_SIM_EVENT_FAULT,     /* a fault of kind number is injected */
+    RAFT_SIM_EVENT_FAULT_END, /* a fault ends for node number; epoch: its kind */
+    RAFT_SIM_EVENT_REFUSAL,   /* node number gets this hint (hints.h); epoch: the peer */
+    RAFT_SIM_EVENT_DISCONNECT /* the same */
 };
 
 /* The time of a datagram that a story holds back. */

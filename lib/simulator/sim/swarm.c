@@ -62,15 +62,27 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     draw_founding(swarm);
 }
 
+void raft_sim_swarm_add_hints(struct raft_sim_swarm *swarm)
+{
+    static const uint32_t false_permille[] = {0, 2, 20, 200};
+    swarm->options.fast_failover = true;
+    swarm->options.pre_vote = true;
+    swarm->options.has_connections = choose(swarm, 2) == 1;
+    if (swarm->faults != 0) {
+        swarm->options.false_hint_permille = false_permille[choose(swarm, 4)];
+    }
+}
+
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes)
 {
     const struct raft_sim_options *options = &swarm->options;
     (void)snprintf(
-        text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s, founding %s:",
+        text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s%s, founding %s:",
         (unsigned)(options->election_timeout / MS), (unsigned)options->delay_min,
         (unsigned)options->delay_max, (unsigned)options->disk_max, swarm->workload.clients,
         options->pre_vote ? "" : ", no prevote", options->check_quorum ? "" : ", no checkquorum",
         options->lease_reads ? ", leases" : "",
+        options->false_hint_permille > 0 ? ", false hints" : "",
         swarm->workload.bursts_permille > 0 ? ", bursts" : "",
         raft_sim_founding_name(options->founding));
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {

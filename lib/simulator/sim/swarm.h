@@ -21,6 +21,9 @@ struct raft_sim_swarm {
 void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *choices,
                          uint32_t nodes, uint64_t faults, bool churn);
 
+/* Turns fast_failover on in a drawn world. Most worlds with faults also get false hints. */
+void raft_sim_swarm_add_hints(struct raft_sim_swarm *swarm);
+
 /* Writes the world in one line: "T 200 ms, .., 3 clients, founding none: loss crash clock". */
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes);
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "check/audit.h"
 #include "sim/internal.h"
 #include "sim/play.h"
@@ -45,6 +46,9 @@ void raft_sim_trial_note(const struct raft_sim_trial *trial, char *text, size_t 
     (void)snprintf(text, bytes, "nodes=%u time=%" PRIu64 "ms churn=%d faults=%s%s%s", trial->nodes,
                    trial->time / US_PER_MS, trial->churn, faults,
                    trial->without != 0 ? " without=" : "", trial->without != 0 ? without : "");
+    if (trial->fast_failover) {
+        raft_text_append(text, bytes, " fastfailover=on");
+    }
 }
 
 bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *message,
@@ -54,6 +58,7 @@ bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *
     trial->time = 0;
     trial->faults = 0;
     trial->churn = false;
+    trial->fast_failover = false;
     trial->without = 0;
     while (*note != '\0') {
         char word[450];
@@ -119,6 +124,9 @@ void raft_sim_trial_command(const struct raft_sim_trial *trial, char *text, size
                    trial->seed, (unsigned)trial->nodes, trial->time / US_PER_MS, faults,
                    trial->churn ? " --churn" : "", trial->without != 0 ? " --without " : "",
                    trial->without != 0 ? without : "");
+    if (trial->fast_failover) {
+        raft_text_append(text, bytes, " --fast-failover");
+    }
 }
 
 const char *raft_sim_verdict_name(enum raft_sim_verdict verdict)
@@ -159,6 +167,10 @@ static bool read_field(struct raft_sim_trial *trial, const char *name, const cha
     unsigned long long number = strtoull(value, &end, 10);
     if (strcmp(name, "nodes") == 0 && *end == '\0' && number <= NODES_MAX) {
         trial->nodes = (uint32_t)number;
+        return true;
+    }
+    if (strcmp(name, "fastfailover") == 0 && strcmp(value, "on") == 0) {
+        trial->fast_failover = true;
         return true;
     }
     if (strcmp(name, "churn") == 0 && *end == '\0' && number <= 1) {

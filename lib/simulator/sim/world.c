@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "check/check.h"
+#include "sim/hints.h"
 #include "sim/internal.h"
 
 enum { STUCK_STEPS_MAX = 200000, STORM_PACKETS_MAX = 5000 };
@@ -366,6 +367,12 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
         if (event->epoch == raft_sim_process(sim, event->number)->lives) { /* no restart since */
             raft_sim_disk_due(&raft_sim_process(sim, event->number)->disk);
         }
+        break;
+    case RAFT_SIM_EVENT_REFUSAL:
+        raft_sim_hints_give(sim, event->number, (raft_id)event->epoch, RAFT_HINT_REFUSED);
+        break;
+    case RAFT_SIM_EVENT_DISCONNECT:
+        raft_sim_hints_give(sim, event->number, (raft_id)event->epoch, RAFT_HINT_DISCONNECTED);
         break;
     case RAFT_SIM_EVENT_CLIENT:
         raft_sim_client_wake(sim, event->number, event->epoch);

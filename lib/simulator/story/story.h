@@ -91,6 +91,7 @@ bool raft_story_each_node(struct raft_story *story); /* start, stop, pause, free
 bool raft_story_restart(struct raft_story *story);
 bool raft_story_kill(struct raft_story *story);
 bool raft_story_campaign(struct raft_story *story);
+bool raft_story_hint(struct raft_story *story);
 bool raft_story_transfer(struct raft_story *story);
 
 /* story_data.c */

@@ -39,13 +39,13 @@ static const struct story_command commands[] = {
      "nodes N [T=100ms] [beat=10ms] [prevote=off] [checkquorum=off] [net=1ms] "
      "[disk=1ms] [batch=K] [inflight=K] [tail=BYTES] [sessions=K] [snapshot=K] "
      "[trailing=K] [voters=K] [fresh] [forgetful] [seed=S loss=P twice=P late=P] [tries=K] "
-     "[without=LIST]",
+     "[without=LIST] [fastfailover=on]",
      2, 2,
      "T= beat= prevote= checkquorum= net= disk= batch= inflight= tail= sessions= snapshot= "
-     "trailing= tries= voters= fresh forgetful seed= loss= twice= late= without=",
+     "trailing= tries= voters= fresh forgetful seed= loss= twice= late= without= fastfailover=",
      raft_story_nodes_command},
-    {"seed", "seed S nodes=N time=60000ms [faults=LIST] [churn=1] [without=LIST]", 2, 2,
-     "nodes= time= faults= churn= without=", raft_story_seed},
+    {"seed", "seed S nodes=N time=60000ms [faults=LIST] [churn=1] [without=LIST] [fastfailover=on]",
+     2, 2, "nodes= time= faults= churn= without= fastfailover=", raft_story_seed},
     {"replay", "replay FILE", 2, 2, "", raft_story_replay},
     {"stepwise", "stepwise", 1, 1, "", run_stepwise},
     {"state",
@@ -94,6 +94,7 @@ static const struct story_command commands[] = {
     {"cas", "cas KEY EXPECTED VALUE [at=n1]", 4, 4, "at= via=", raft_story_kv_command},
     {"snapshot", "snapshot n1 [keep=K]", 2, 2, "keep=", raft_story_snapshot},
     {"campaign", "campaign n1 ..", 2, 0, "", raft_story_campaign},
+    {"hint", "hint n2 n1", 3, 3, "", raft_story_hint},
     {"transfer", "transfer [n1 [n2]] [node=n1] [to=n2]", 1, 0, "node= to=", raft_story_transfer},
     {"member", "member add [n4] [learner=1] | member remove|promote|demote n3", 2, 0,
      "learner=1 checked=1", raft_story_member},
@@ -135,7 +136,7 @@ static const struct {
 /* These commands work only with raftctl's own nodes, and not with a user's program. */
 static const char own_commands[] =
     "seed replay state trouble calm timeout decay poke timer request "
-    "snapshot campaign transfer member change disk inject";
+    "snapshot campaign hint transfer member change disk inject";
 
 bool raft_story_execute(struct raft_story *story)
 {

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "node/change.h"
 #include "sim/guest.h"
+#include "sim/hints.h"
 #include "story/story.h"
 
 typedef void node_action(struct raft_sim *sim, raft_id id);
@@ -134,6 +135,22 @@ bool raft_story_campaign(struct raft_story *story)
         }
         raft_sim_campaign(raft_story_world(story), id);
     }
+    return true;
+}
+
+/* "hint n2 n1": tells n2 that the port of n1 is closed, whether it is or not. */
+bool raft_story_hint(struct raft_story *story)
+{
+    raft_id id;
+    raft_id peer;
+    if (!raft_story_node(story, story->words[1], &id) ||
+        !raft_story_node(story, story->words[2], &peer)) {
+        return false;
+    }
+    if (!story->options.fast_failover) {
+        return raft_story_fail(story, "hint needs fastfailover=on in the line nodes");
+    }
+    raft_sim_hints_give(raft_story_world(story), id, peer, RAFT_HINT_REFUSED);
     return true;
 }
 

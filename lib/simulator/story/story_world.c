@@ -13,6 +13,7 @@
 
 enum { CLIENT_TIMEOUT_US = 200 * 1000 };
 
+static bool read_fast_failover(struct raft_story *story);
 static bool read_times(struct raft_story *story);
 static bool read_number_options(struct raft_story *story);
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value);
@@ -46,7 +47,19 @@ bool raft_story_nodes_command(struct raft_story *story)
     }
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&
-           read_number_options(story);
+           read_fast_failover(story) && read_number_options(story);
+}
+
+static bool read_fast_failover(struct raft_story *story)
+{
+    struct raft_sim_options *options = &story->options;
+    if (!read_switch_option(story, "fastfailover", &options->fast_failover)) {
+        return false;
+    }
+    if (options->fast_failover && (!options->pre_vote || story->guest != NULL)) {
+        return raft_story_fail(story, "fastfailover=on needs raftctl's own nodes, with pre-vote");
+    }
+    return true;
 }
 
 /* T is the election timeout, beat the heartbeat interval; net and disk are fixed delays. */

@@ -200,6 +200,7 @@ static const struct {
      ":2: seed: expected a number 0..18446744073709551615, got 18446744073709551616"},
     {"pre_vote: yes", ":2: pre_vote: expected true or false, got \"yes\""},
     {"lease_reads: 1", ":2: lease_reads: expected true or false, got 1"},
+    {"pre_vote: false\nfast_failover: true", ":3: fast_failover: needs pre_vote: true"},
     {"check_quorum: false\nlease_reads: true",
      ":3: lease_reads: reads by lease want check_quorum: true"},
     {"snapshot_every: 0", ":2: snapshot_every: expected a number of entries 1..1000000000, got 0"},
@@ -224,7 +225,7 @@ static const struct {
     {"nods: 3", ":2: nods: unknown field; did you mean nodes?"},
     {"anything: 3",
      ":2: anything: unknown field; there are name, app, timing, election_timeout_ms, "
-     "heartbeat_ms, transport, seed, restart, pre_vote, check_quorum, lease_reads, "
+     "heartbeat_ms, transport, seed, restart, pre_vote, check_quorum, lease_reads, fast_failover, "
      "snapshot_every, entries_per_append, http_token, http_open, disk_faults, program, "
      "program_fields, program_folder, program_real_time, run, each, join, files, base_port, "
      "client, package, udp, wire, probe, roles, radix, reads, put, get, cas, setup, headers, tls, "
@@ -252,7 +253,8 @@ static void every_error_names_position_and_cause(void **state)
     expect_complaint(
         place, "c.yaml", "- 1\n",
         ":1: expected a map of name, app, timing, election_timeout_ms, heartbeat_ms, "
-        "transport, seed, restart, pre_vote, check_quorum, lease_reads, snapshot_every, "
+        "transport, seed, restart, pre_vote, check_quorum, lease_reads, fast_failover, "
+        "snapshot_every, "
         "entries_per_append, http_token, http_open, disk_faults, program, program_fields, "
         "program_folder, "
         "program_real_time, run, each, join, files, base_port, client, package, udp, wire, probe, "

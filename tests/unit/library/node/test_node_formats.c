@@ -172,6 +172,8 @@ static void each_trace_shows_its_numbers(void **state)
         {RAFT_TRACE_DISK_HANGS, "1"},
         {RAFT_TRACE_REPLACED, "n7"},
         {RAFT_TRACE_SNAPSHOT_DAMAGED, "1"},
+        {RAFT_TRACE_PORT_CLOSED, "n7"},
+        {RAFT_TRACE_EARLY_ELECTION, "n7"},
     };
     char text[160];
     (void)state;

@@ -231,6 +231,7 @@ static void run_seed(uint64_t seed)
     fx.options.pre_vote = (seed & 1) != 0;
     fx.options.check_quorum = (seed & 2) != 0;
     fx.options.lease_reads = (seed & 18) == 18;
+    fx.options.fast_failover = fx.options.pre_vote && seed % 3 == 0;
     fx.limits.reads_max = 3;
     fx.limits.trail_runs_max = (seed & 4) != 0 ? 4 : 32;
     fx.limits.batch_max = (seed & 8) != 0 ? 2 : FX_ENTRIES_MAX;

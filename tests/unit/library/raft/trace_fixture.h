@@ -57,6 +57,8 @@ static const unsigned trace_numbers[] = {
     [RAFT_TRACE_SNAPSHOT_ABANDONED] = TRACE_A | TRACE_B,
     [RAFT_TRACE_DISK_HANGS] = TRACE_A,
     [RAFT_TRACE_REPLACED] = TRACE_PEER,
+    [RAFT_TRACE_PORT_CLOSED] = TRACE_PEER,
+    [RAFT_TRACE_EARLY_ELECTION] = TRACE_PEER,
 };
 
 static inline void trace_check(const struct raft_effect *effect)

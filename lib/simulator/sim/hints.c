@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+/* Schedules and delivers true and false hints. */
+#include "sim/hints.h"
+
+#include "sim/internal.h"
+
+static void schedule_hint(struct raft_sim *sim, enum raft_sim_event_kind kind, raft_id id,
+                          raft_id peer)
+{
+    raft_time delay = raft_sim_draw(sim, raft_sim_stream(RAFT_SIM_STREAM_NETWORK, peer),
+                                    sim->options.delay_min, sim->options.delay_max);
+    raft_sim_schedule(sim, sim->now + delay, kind, id, peer);
+}
+
+void raft_sim_hints_note_packet(struct raft_sim *sim, const struct raft_packet *packet)
+{
+    bool is_between_nodes =
+        packet->to != 0 && packet->from != 0 && packet->from <= sim->options.nodes;
+    if (!sim->options.fast_failover || !is_between_nodes) {
+        return;
+    }
+    uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_NETWORK, packet->to);
+    if (raft_sim_process(sim, packet->to)->node == NULL ||
+        raft_sim_chance(sim, stream, sim->options.false_hint_permille)) {
+        schedule_hint(sim, RAFT_SIM_EVENT_REFUSAL, packet->from, packet->to);
+    }
+}
+
+void raft_sim_hints_note_crash(struct raft_sim *sim, raft_id id)
+{
+    if (!sim->options.fast_failover || !sim->options.has_connections) {
+        return;
+    }
+    for (raft_id other = 1; other <= sim->options.nodes; other++) {
+        if (raft_sim_process(sim, other)->node != NULL) {
+            schedule_hint(sim, RAFT_SIM_EVENT_DISCONNECT, other, id);
+        }
+    }
+}
+
+void raft_sim_hints_give(struct raft_sim *sim, raft_id id, raft_id peer, enum raft_hint hint)
+{
+    const struct raft_packet packet = {
+        .kind = RAFT_PACKET_HINT, .from = peer, .to = id, .hint = hint};
+    const struct raft_address no_address = {.bytes = 0};
+    if (raft_sim_awake(sim, id) != NULL) {
+        raft_comms_memory_deliver(raft_sim_process(sim, id)->wire, &packet, &no_address);
+    }
+}
