@@ -179,6 +179,9 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     if (code == EXIT_FALSE) {
         (void)up_explain_nodes(call); /* only adds the reasons */
     }
+    if (code != EXIT_DONE && call->view->up == 0) {
+        up_hint_at_recipes(call);
+    }
     for (uint32_t i = 0; code == EXIT_TIMEOUT && i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_STARTING) {
