@@ -26,7 +26,7 @@ run_lines() {
 @test "the examples of raftctl(1) work" { run_lines "$(examples raftctl.1 EXAMPLES)"; }
 
 @test "the bats test of raftctl-guide(7) is that of help bats" {
-  assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(raftctl help bats | sed -n '/^setup/,$p')"
+  assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(raftctl help bats | sed -n '/^load/,$p')"
 }
 
 @test "the script of raftctl(1) passes" {
