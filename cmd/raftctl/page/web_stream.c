@@ -105,7 +105,6 @@ static void begin_recording(struct web_stream *stream, const struct call *call)
         .data = call->paths.data, .shm = stream->file.shm, .skips_routine = true};
     raft_recording_table_begin(&stream->table, &source, call->view);
     stream->summary = raft_summary_read(&call->paths);
-    report_read_members(call, &stream->table.stored);
     raft_view_checks_finish(&stream->checks);
     raft_view_checks_init(&stream->checks);
     stream->table.checks = &stream->checks;

@@ -138,23 +138,6 @@ static void require_writable(const struct call *call, const char *path)
     }
 }
 
-void report_read_members(const struct call *call, struct raft_config *config)
-{
-    static const uint32_t flags[RAFT_SPEC_MEMBER_KINDS] = {
-        [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
-        [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
-        [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
-    struct raft_spec spec;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    bool is_read = raft_view_can(call->view, RAFT_CAN_MANAGE) &&
-                   raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK;
-    for (uint32_t i = 0; is_read && i < spec.nodes_count; i++) {
-        (void)raft_config_set(config, spec.nodes[i].id, flags[spec.nodes[i].member]); /* All fit. */
-    }
-}
-
 static int run_report(struct call *call)
 {
     struct report report;
@@ -174,7 +157,6 @@ static int run_report(struct call *call)
     raft_recording_table_begin(&recording, &source, call->view);
     if (call->shm != NULL) {
         report.summary = raft_summary_read(&call->paths);
-        report_read_members(call, &recording.stored);
     }
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);

@@ -98,9 +98,6 @@ void report_sample(struct report *report, const struct raft_view *view, uint64_t
 int report_save(const struct call *call, struct report *report, const struct raft_view *view,
                 const char *title, struct raft_json *checks, const char *path);
 
-/* Adds the members in cluster.json to `config`, if the nodes are raftctl's own (cmd_report.c). */
-void report_read_members(const struct call *call, struct raft_config *config);
-
 /* Writes a page that only plays recordings, which are freed. */
 int report_save_recordings(const struct call *call, struct raft_json *recordings, const char *title,
                            const char *path);

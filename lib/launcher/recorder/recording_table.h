@@ -20,7 +20,6 @@ struct raft_recording_table {
     size_t events_room;
     struct raft_shm_event *events; /* not yet in the recording */
     struct raft_flows_reader messages;
-    struct raft_config stored; /* unused */
     const struct raft_view_checks *checks; /* whose failures become steps; NULL = none */
     bool has_step[RAFT_LIVE_COUNT];        /* the failure of this check is recorded */
 };
