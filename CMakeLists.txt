@@ -105,7 +105,12 @@ set_target_properties(raftctl_library PROPERTIES OUTPUT_NAME raftctl EXPORT_NAME
     LINKER_LANGUAGE C VERSION ${interface} SOVERSION ${interface})
 
 # The shared library behind raftctl_node.h. Nothing else is visible in it, and its soname stays.
-add_library(raftctl_node SHARED)
+# Another project gets a static one by default, so that its installed programs need no further file.
+if(PROJECT_IS_TOP_LEVEL)
+    add_library(raftctl_node SHARED)
+else()
+    add_library(raftctl_node)
+endif()
 foreach(module ${modules})
     target_sources(raftctl_node PRIVATE $<TARGET_OBJECTS:${module}>)
     set_target_properties(${module} PROPERTIES POSITION_INDEPENDENT_CODE ON)
@@ -140,6 +145,9 @@ target_include_directories(raftctl_test INTERFACE $<BUILD_INTERFACE:${PROJECT_SO
 set_target_properties(raftctl_test PROPERTIES OUTPUT_NAME raftctl-test EXPORT_NAME test LINKER_LANGUAGE C)
 if(NOT PROJECT_IS_TOP_LEVEL)
     set_target_properties(raft_history raft_check raft_sim raftctl_test raftctl_node PROPERTIES EXCLUDE_FROM_ALL ON)
+    if(BUILD_SHARED_LIBS)
+        install(TARGETS raftctl_library raftctl_node LIBRARY OPTIONAL NAMELINK_SKIP)
+    endif()
     return()
 endif()
 

@@ -77,6 +77,13 @@ build_project() {
     "FetchContent_MakeAvailable(raftctl)"
   # The same build folder, so that the library is not compiled again.
   expected="balance 84" build_project "add_subdirectory(build/_deps/raftctl-src build/_deps/raftctl-build)"
+  # An installed program needs nothing of the build folder.
+  printf '%s\n' '#include <raftctl_node.h>' 'int main(void) { raftctl_close(0); }' > short.c
+  printf '%s\n' 'add_executable(short short.c)' 'target_link_libraries(short PRIVATE raftctl::node)' \
+    'install(TARGETS short)' >> CMakeLists.txt
+  run -0 cmake --build build
+  run -0 cmake --install build --prefix installed
+  run -0 installed/bin/short
 }
 
 @test "embed: the program of raftctl(3) is a node with an app of its own" {
