@@ -18,7 +18,7 @@ replaces_killed_leader() {
 
 @test "fast failover: over UDP a killed leader causes an early election, and the report says why" {
   replaces_killed_leader udp
-  raftctl report -o "$BATS_TEST_TMPDIR/report.html"
+  raftctl report "$BATS_TEST_TMPDIR/report.html"
   grep -q "it had found the port of $old closed" "$BATS_TEST_TMPDIR/report.html"
 }
 
@@ -27,19 +27,21 @@ replaces_killed_leader() {
 }
 
 @test "fast failover: it needs pre-vote, raftctl's own nodes and a new cluster" {
-  run -2 raftctl up 1 -d --fast-failover --paper
-  assert_output --partial "needs pre_vote"
-  run -2 raftctl up 1 -d --fast-failover -- cat
-  assert_output --partial "only raftctl's own nodes"
   cluster_up 1
+  run -2 raftctl -c other up 1 -d --fast-failover --paper
+  assert_output --partial "needs pre_vote"
+  run -2 raftctl -c other up 1 -d --fast-failover -- cat
+  assert_output --partial "only raftctl's own nodes"
   run -2 raftctl up -d --fast-failover
   assert_output --partial "has no --fast-failover"
 }
 
-@test "fast failover: sim plays false hints, and a choice log keeps the option" {
+@test "fast failover: seeds hold, and a choice log keeps the option" {
   cd "$BATS_TEST_TMPDIR"
   raftctl sim --seeds 1..10 --time 10 --fast-failover
-  raftctl sim --seed 1 --time 10 --fast-failover --choices log
-  run -0 raftctl sim --replay log --trace
-  assert_output --partial "early election"
+  run -0 raftctl sim --seed 1 --time 10 --fast-failover --choices log
+  hash=${output##*hash }
+  grep -q '^note .* fastfailover=on' log
+  run -0 raftctl sim --replay log
+  assert_output --partial "hash $hash"
 }
