@@ -161,7 +161,7 @@ static void join_targets(struct call *call)
     if ((call->command->flags & COMMAND_TARGETS) == 0 || call->argc < 2) {
         return;
     }
-    if (!arguments_join(call->argc, call->argv, text, sizeof text)) {
+    if (!raft_target_join(call->argc, call->argv, text, sizeof text)) {
         fatal(call, EXIT_USAGE, "too many targets: %d", call->argc);
     }
     call->options.argv[0] = text;

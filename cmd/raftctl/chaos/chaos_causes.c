@@ -37,15 +37,15 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
     bool is_refusal = (signs & CHAOS_SIGN_REFUSED_WRITE) != 0;
     bool is_spread = (signs & CHAOS_SIGN_SEVERAL_NODES) != 0 && !is_refusal;
     bool may_be_stale = is_spread && (signs & CHAOS_SIGN_READ) != 0;
-    bool may_repeat = (chaos->faults & CHAOS_BIT(DUPLICATE)) != 0 && chaos->made[CHAOS_LINK] > 0 &&
-                      (signs & CHAOS_SIGN_ABSENT) == 0;
+    bool may_repeat = (chaos->faults & RAFT_FAULT_BIT(DUPLICATE)) != 0 &&
+                      chaos->made[RAFT_FAULT_LINK] > 0 && (signs & CHAOS_SIGN_ABSENT) == 0;
     const struct likely_cause causes[] = {
         {chaos->app == CHAOS_BANK, "another client has made a debit"},
         {is_refusal && !is_server,
          "a request is refused but applied later: if that can happen, answer with error 0"},
         {(signs & CHAOS_SIGN_WRONG_CAS) != 0,
          "a node compares a cas with its own store before the commit, or compares wrongly"},
-        {!is_refusal && chaos->made[CHAOS_POWER] > 0, unsynced},
+        {!is_refusal && chaos->made[RAFT_FAULT_POWER] > 0, unsynced},
         {may_be_stale && is_server,
          "a follower or an old leader answers a read; if that is allowed, write reads: stale"},
         {may_be_stale && !is_server,
@@ -53,7 +53,7 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
         {may_repeat, "a request is applied twice: a node passes it on, and the node or the link "
                      "repeats it (--faults all,-duplicate leaves that out)"},
         {is_spread && chaos_count_faults(chaos) > 0, early},
-        {!is_refusal && chaos->made[CHAOS_KILL] > 0, restart},
+        {!is_refusal && chaos->made[RAFT_FAULT_CRASH] > 0, restart},
         {is_server, recipe},
         {!is_refusal, store},
         {!is_refusal, other},
@@ -64,9 +64,9 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
 void chaos_causes_of_loss(const struct chaos *chaos, char text[CHAOS_CAUSES_BYTES])
 {
     const struct likely_cause causes[] = {
-        {chaos->made[CHAOS_POWER] > 0, unsynced},
+        {chaos->made[RAFT_FAULT_POWER] > 0, unsynced},
         {chaos->before.nodes.count > 1 && chaos_count_faults(chaos) > 0, early},
-        {chaos->made[CHAOS_KILL] > 0, restart},
+        {chaos->made[RAFT_FAULT_CRASH] > 0, restart},
         {chaos->recipe != NULL, recipe},
         {true, store},
         {true, other},

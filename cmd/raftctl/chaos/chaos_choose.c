@@ -27,17 +27,17 @@ void chaos_choose(struct chaos *chaos)
     }
     /* These two are off by default. TCP prevents them, so a correct server need not survive them:
      * etcd runs a duplicated put twice. */
-    uint64_t excluded = given == NULL ? CHAOS_BIT(DUPLICATE) | CHAOS_BIT(CORRUPT) : 0;
+    uint64_t excluded = given == NULL ? RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(CORRUPT) : 0;
     /* On plain TCP streams the only fault of a link is a delay, which counts as REORDER. */
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
     if (chaos->plan.is_stream) {
-        excluded |= CHAOS_LINKS & ~CHAOS_BIT(REORDER);
+        excluded |= CHAOS_LINKS & ~RAFT_FAULT_BIT(REORDER);
     }
     if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
         fatal(call, EXIT_USAGE, "--faults: TCP has no loss, duplicate and corrupt");
     }
     chaos->faults &= ~excluded;
-    const uint64_t network_faults = CHAOS_BIT(PARTITION) | CHAOS_LINKS;
+    const uint64_t network_faults = RAFT_FAULT_BIT(PARTITION) | CHAOS_LINKS;
     if ((chaos->faults & network_faults) != 0 && !fault_test_links(call, message, sizeof message)) {
         if (given != NULL) {
             fatal(call, EXIT_REFUSED, "%s (--faults crash,pause needs no links)", message);
@@ -115,7 +115,7 @@ uint64_t chaos_choose_faults(struct chaos *chaos)
         chaos->lacks_files =
             !has_written_file(chaos->call, chaos->recipe, chaos->before.nodes.ids[i]);
     }
-    return chaos->faults & ~(chaos->lacks_files ? CHAOS_BIT(CRASH) : 0);
+    return chaos->faults & ~(chaos->lacks_files ? RAFT_FAULT_BIT(CRASH) : 0);
 }
 
 bool chaos_has_data(const struct raft_recipe *recipe)

@@ -13,8 +13,8 @@
 static void refuse_broken_disks(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
-    bool restarts =
-        (chaos->faults & CHAOS_BIT(CRASH)) != 0 || (chaos->plan.disks & FAULT_POWER) != 0;
+    bool restarts = (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0 ||
+                    (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_disk_fault fault;
         if (raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault) &&
@@ -27,12 +27,12 @@ static void refuse_broken_disks(const struct chaos *chaos)
     }
 }
 
-void chaos_disks_choose(struct chaos *chaos, const struct fault_list *list)
+void chaos_disks_choose(struct chaos *chaos, const struct raft_fault_list *list)
 {
-    if (list->named != 0) {
+    if ((list->named.kinds & CHAOS_DISKS) != 0) {
         disk_faults_require(chaos->call);
     }
-    chaos->plan.disks = disk_faults_are_on(chaos->call) ? list->named | list->by_default : 0;
+    chaos->plan.disks = disk_faults_are_on(chaos->call) ? list->chosen.kinds & CHAOS_DISKS : 0;
     refuse_broken_disks(chaos);
 }
 

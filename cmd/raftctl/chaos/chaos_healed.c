@@ -264,23 +264,24 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
 static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
 {
     char names[TEXT_BYTES - 32] = "";
-    char text[TEXT_BYTES];
-    enum chaos_kind kind = CHAOS_KILL;
-    if ((chaos->faults & CHAOS_BIT(PARTITION)) != 0) {
-        kind = CHAOS_PARTITION;
-    } else if ((chaos->faults & CHAOS_BIT(PAUSE)) != 0) {
-        kind = CHAOS_PAUSE;
+    enum raft_fault_kind kind = RAFT_FAULT_CRASH;
+    if ((chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0) {
+        kind = RAFT_FAULT_PARTITION;
+    } else if ((chaos->faults & RAFT_FAULT_BIT(PAUSE)) != 0) {
+        kind = RAFT_FAULT_PAUSE;
     }
     chaos_write_nodes(&chaos->before, nodes, names, sizeof names);
-    if (kind == CHAOS_PARTITION) {
+    struct raft_fault_line line = {kind, .adds = true};
+    if (kind == RAFT_FAULT_PARTITION) {
         call_refresh(chaos->call);
         (void)snprintf(undo, TEXT_BYTES, "heal f%" PRIu64, chaos->call->view->faults.next_id);
-        (void)snprintf(text, sizeof text, "partition --add isolate %s", names);
+        line.words[line.count++] = "isolate";
     } else {
-        (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == CHAOS_KILL ? "start" : "resume", names);
-        (void)snprintf(text, sizeof text, "%s %s", kind == CHAOS_KILL ? "kill" : "pause", names);
+        (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == RAFT_FAULT_CRASH ? "start" : "resume",
+                       names);
     }
-    return chaos_make(chaos, kind, text);
+    line.words[line.count++] = names;
+    return chaos_make(chaos, &line);
 }
 
 /* Extends `nodes` (no node or one) to the largest set that can be absent without loss of the
@@ -363,7 +364,8 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
 
 int chaos_try_leaders(struct chaos *chaos)
 {
-    const uint64_t usable_faults = CHAOS_BIT(PARTITION) | CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH);
+    const uint64_t usable_faults =
+        RAFT_FAULT_BIT(PARTITION) | RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH);
     uint64_t stall_ms = EXTRA_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t end_ms = chaos_now_ms(chaos) + EXTRA_MS + ATTEMPTS_TIMEOUTS * chaos_timeout_ms(chaos);
     uint8_t tries[RAFT_NODES_MAX] = {0};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws the faults of `chaos`. The parameter `faults` is the mask of those that the user allows
- * (CHAOS_BIT); a drawn fault outside of it is drawn again. `words` gets the arguments of the
+ * (RAFT_FAULT_BIT); a drawn fault outside of it is drawn again. `words` gets the arguments of the
  * command `partition` or `link` that makes a fault.
  *
  * Some values are drawn although they may not be used. A change in the number or the order of the
@@ -103,8 +103,9 @@ static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, siz
     uint32_t delay_ms = 1 + draw_below(plan, (uint32_t)plan->timeout_ms / 2 + 1);
     uint32_t loss = 1 + draw_below(plan, 60);
     /* For each LINK_ bit, the fault that allows it. */
-    static const uint64_t allowed_by[] = {CHAOS_BIT(LOSS), CHAOS_BIT(REORDER), CHAOS_BIT(DUPLICATE),
-                                          CHAOS_BIT(REORDER), CHAOS_BIT(CORRUPT)};
+    static const uint64_t allowed_by[] = {RAFT_FAULT_BIT(LOSS), RAFT_FAULT_BIT(REORDER),
+                                          RAFT_FAULT_BIT(DUPLICATE), RAFT_FAULT_BIT(REORDER),
+                                          RAFT_FAULT_BIT(CORRUPT)};
     for (uint32_t i = 0; i < sizeof allowed_by / sizeof allowed_by[0]; i++) {
         qualities &= (faults & allowed_by[i]) != 0 ? ~0U : ~(1U << i);
     }
@@ -134,12 +135,12 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
     uint64_t unit_ms = for_ms / UNITS > UNIT_MS_MIN ? for_ms / UNITS : UNIT_MS_MIN;
     plan->isolate_ms = ISOLATE_TIMEOUTS * plan->timeout_ms;
     plan->timeout_ms = MIN(plan->timeout_ms, unit_ms);
-    *fault = (struct chaos_fault){.kind = CHAOS_LINK, .for_ms = for_ms / 2 + 1};
+    *fault = (struct chaos_fault){.kind = RAFT_FAULT_LINK, .for_ms = for_ms / 2 + 1};
     append(fault->words, sizeof fault->words, "all%s%s",
-           (faults & CHAOS_BIT(DUPLICATE)) != 0 ? " dup=20%" : "",
-           (faults & CHAOS_BIT(REORDER)) != 0 ? " reorder=20%" : "");
+           (faults & RAFT_FAULT_BIT(DUPLICATE)) != 0 ? " dup=20%" : "",
+           (faults & RAFT_FAULT_BIT(REORDER)) != 0 ? " reorder=20%" : "");
     return plan->count > 1 && !plan->is_stream &&
-           (faults & (CHAOS_BIT(DUPLICATE) | CHAOS_BIT(REORDER))) != 0;
+           (faults & (RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(REORDER))) != 0;
 }
 
 /* Returns false if the drawn fault is not allowed. */
@@ -147,19 +148,19 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
                                   .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
-    /* CHAOS_PARTITION and CHAOS_LINK need two nodes. */
-    uint32_t kinds_count = plan->count > 1 ? CHAOS_LINK + 1 : CHAOS_PARTITION;
-    fault->kind = (enum chaos_kind)draw_below(plan, kinds_count);
-    if (fault->kind == CHAOS_LINK) {
+    static const enum raft_fault_kind kinds[] = {RAFT_FAULT_CRASH, RAFT_FAULT_PAUSE,
+                                                 RAFT_FAULT_PARTITION, RAFT_FAULT_LINK};
+    fault->kind = kinds[draw_below(plan, plan->count > 1 ? 4 : 2)]; /* Links need two nodes. */
+    if (fault->kind == RAFT_FAULT_LINK) {
         return draw_link(plan, faults, fault->words, sizeof fault->words);
     }
-    if (fault->kind == CHAOS_PARTITION) {
+    if (fault->kind == RAFT_FAULT_PARTITION) {
         draw_partition(plan, fault->words, sizeof fault->words);
-        return (faults & CHAOS_BIT(PARTITION)) != 0;
+        return (faults & RAFT_FAULT_BIT(PARTITION)) != 0;
     }
     fault->nodes = draw_nodes(plan);
     fault->is_leader = draw_below(plan, 3) == 0;
-    return (faults & (fault->kind == CHAOS_KILL ? CHAOS_BIT(CRASH) : CHAOS_BIT(PAUSE))) != 0;
+    return (faults >> fault->kind & 1) != 0;
 }
 
 /* Half of them are power cuts, and a third of those hit all nodes. False: it is not allowed. */
@@ -171,29 +172,27 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
     fault->nodes = dice < 2 ? UINT64_MAX : draw_nodes(plan);
     fault->is_leader = dice >= 2 && draw_below(plan, 3) == 0;
     if (dice < 6) {
-        fault->kind = CHAOS_POWER;
-        return (plan->disks & FAULT_POWER) != 0;
+        fault->kind = RAFT_FAULT_POWER;
+        return (plan->disks & RAFT_FAULT_BIT(POWER)) != 0;
     }
     fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
     if (dice < 9) {
-        fault->kind = CHAOS_HOLD;
-        append(fault->words, sizeof fault->words, "hold");
-        return (plan->disks & FAULT_HOLD) != 0;
+        fault->kind = RAFT_FAULT_HOLD;
+        return (plan->disks & RAFT_FAULT_BIT(HOLD)) != 0;
     }
-    fault->kind = CHAOS_DELAY;
-    append(fault->words, sizeof fault->words, "delay=%ums",
-           1 + draw_below(plan, (uint32_t)plan->timeout_ms / 12 + 1));
-    return (plan->disks & FAULT_DELAY) != 0;
+    fault->kind = RAFT_FAULT_DELAY;
+    fault->delay_ms = 1 + draw_below(plan, (uint32_t)plan->timeout_ms / 12 + 1);
+    return (plan->disks & RAFT_FAULT_BIT(DELAY)) != 0;
 }
 
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
-    faults &= plan->count > 1 ? CHAOS_ALL : CHAOS_BIT(CRASH) | CHAOS_BIT(PAUSE);
+    faults &= plan->count > 1 ? CHAOS_ALL : RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
     plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
-    if (plan->isolate_ms != 0 && (faults & CHAOS_BIT(PARTITION)) != 0 &&
+    if (plan->isolate_ms != 0 && (faults & RAFT_FAULT_BIT(PARTITION)) != 0 &&
         plan->drawn++ % ISOLATE_EVERY == 0) {
-        *fault =
-            (struct chaos_fault){plan->at_ms, plan->isolate_ms, CHAOS_PARTITION, .is_leader = true};
+        *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
+                                      .is_leader = true};
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
         return;
     }

@@ -12,38 +12,28 @@
 #include <stdint.h>
 
 #include "base/random.h"
-#include "common/fault_list.h"
+#include "faults/kinds.h"
 #include "raft/types.h"
-#include "sim/workload.h"
 
-enum chaos_kind {
-    CHAOS_KILL,
-    CHAOS_PAUSE,
-    CHAOS_PARTITION,
-    CHAOS_LINK,
-    CHAOS_POWER,
-    CHAOS_HOLD,
-    CHAOS_DELAY,
-    CHAOS_KINDS
-};
-
-/* The faults that a plan can draw, with the names and bits of the simulator. Those of disks have a
- * mask of their own. */
-#define CHAOS_NAMES     "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay"
-#define CHAOS_BIT(name) (UINT64_C(1) << RAFT_SIM_FAULT_##name)
+/* The faults that a plan can draw. CHAOS_ALL are those that every cluster has. */
+#define CHAOS_NAMES "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay"
+#define CHAOS_DISKS (RAFT_FAULT_BIT(POWER) | RAFT_FAULT_BIT(HOLD) | RAFT_FAULT_BIT(DELAY))
 #define CHAOS_LINKS                                                                                \
-    (CHAOS_BIT(LOSS) | CHAOS_BIT(DUPLICATE) | CHAOS_BIT(REORDER) | CHAOS_BIT(CORRUPT))
-#define CHAOS_ALL (CHAOS_BIT(CRASH) | CHAOS_BIT(PAUSE) | CHAOS_BIT(PARTITION) | CHAOS_LINKS)
+    (RAFT_FAULT_BIT(LOSS) | RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(REORDER) |                  \
+     RAFT_FAULT_BIT(CORRUPT))
+#define CHAOS_ALL                                                                                  \
+    (RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(PARTITION) | CHAOS_LINKS)
 
 enum { CHAOS_WORDS_BYTES = 160 };
 
 struct chaos_fault {
     uint64_t at_ms;  /* since the beginning */
     uint64_t for_ms; /* how long it lasts */
-    enum chaos_kind kind;
+    enum raft_fault_kind kind;
     uint64_t nodes;                /* unless it has links: bit i is the node ids[i] */
     bool is_leader;                /* hit or isolate the leader instead, if there is one */
-    char words[CHAOS_WORDS_BYTES]; /* the arguments of partition or link; the last of disk */
+    char words[CHAOS_WORDS_BYTES]; /* the arguments of partition or link */
+    uint32_t delay_ms;             /* of a slow disk */
 };
 
 struct chaos_plan {
@@ -54,7 +44,7 @@ struct chaos_plan {
     uint64_t at_ms;      /* of the last draw */
     uint64_t isolate_ms; /* how long the leader of a program is cut off; 0 = no program */
     uint32_t drawn;      /* counts the draws that could have isolated the leader */
-    uint32_t disks;      /* the allowed faults of fault_list.h */
+    uint64_t disks;      /* the allowed ones of CHAOS_DISKS */
     bool is_stream;      /* the links can only delay; that counts as the fault reorder */
 };
 

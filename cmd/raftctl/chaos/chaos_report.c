@@ -64,6 +64,20 @@ static void report_counts(const struct chaos *chaos, struct raft_json *json, con
     }
 }
 
+/* Counts the faults of up to four kinds. */
+static void report_faults(const struct chaos *chaos, struct raft_json *json, const char *title,
+                          uint64_t kinds)
+{
+    const char *names[RAFT_FAULT_KINDS] = {NULL};
+    uint64_t counts[RAFT_FAULT_KINDS] = {0};
+    for (int i = 0; kinds != 0; i++, kinds &= kinds - 1) {
+        enum raft_fault_kind kind = (enum raft_fault_kind)__builtin_ctzll(kinds);
+        names[i] = raft_fault_row(kind)->names[0];
+        counts[i] = chaos->made[kind];
+    }
+    report_counts(chaos, json, title, names, counts);
+}
+
 /* Names the oldest key that had a value and could not be read again. */
 static void report_unreadable_key(const struct chaos *chaos, struct raft_json *json)
 {
@@ -238,7 +252,7 @@ static void print_checks(const struct chaos *chaos)
 
 void chaos_report(struct chaos *chaos, int code)
 {
-    static const char *const kinds[] = {"crash", "pause", "partition", "link"};
+    const uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
     const struct call *call = chaos->call;
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
     uint64_t faults = chaos_count_faults(chaos);
@@ -257,11 +271,9 @@ void chaos_report(struct chaos *chaos, int code)
     if (!call->json) {
         print_checks(chaos);
     }
-    report_counts(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds, chaos->made);
+    report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
     if (chaos->plan.disks != 0) {
-        static const char *const disks[4] = {"power", "hold", "delay"};
-        report_counts(chaos, raft_json_get(json, "tried"), "disk faults tried", disks,
-                      &chaos->made[CHAOS_POWER]);
+        report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", CHAOS_DISKS);
         chaos_disks_report(chaos, json);
     }
     if (chaos->clients != NULL) {

@@ -39,16 +39,16 @@ struct chaos {
     struct chaos_fault next;
     uint64_t begin_ms;
     uint64_t seed;
-    uint64_t faults;            /* mask of those that may be drawn */
-    uint64_t made[CHAOS_KINDS]; /* faults so far */
-    uint64_t drawn;             /* those of them that were drawn at random */
-    uint64_t broken_ms;         /* when a check failed */
-    uint64_t counted_ms;        /* when nodes[].sent was noted */
-    uint64_t judged_ms;         /* when the answers were last judged */
-    raft_term leader_term;      /* the term of the last leader that was seen */
-    raft_id leader;             /* its id */
-    uint32_t leader_changes;    /* of these two, while faults were made */
-    uint32_t missing;           /* the last result of chaos_answers_missing() */
+    uint64_t faults;                 /* mask of those that may be drawn */
+    uint64_t made[RAFT_FAULT_KINDS]; /* faults so far */
+    uint64_t drawn;                  /* those of them that were drawn at random */
+    uint64_t broken_ms;              /* when a check failed */
+    uint64_t counted_ms;             /* when nodes[].sent was noted */
+    uint64_t judged_ms;              /* when the answers were last judged */
+    raft_term leader_term;           /* the term of the last leader that was seen */
+    raft_id leader;                  /* its id */
+    uint32_t leader_changes;         /* of these two, while faults were made */
+    uint32_t missing;                /* the last result of chaos_answers_missing() */
     uint64_t readers; /* the leaders under which all keys were read; bit i is before.nodes.ids[i] */
     bool asks_leader; /* see chaos_clients */
     uint32_t failed_before; /* checks that had failed before the run */

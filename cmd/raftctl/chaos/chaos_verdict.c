@@ -74,7 +74,7 @@ bool chaos_is_safety_unknown(const struct chaos *chaos)
 uint64_t chaos_count_faults(const struct chaos *chaos)
 {
     uint64_t count = 0;
-    for (int kind = 0; kind < CHAOS_KINDS; kind++) {
+    for (int kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         count += chaos->made[kind];
     }
     return count;
@@ -168,10 +168,11 @@ static void print_passed(const struct chaos *chaos)
     }
     bool has_clients = chaos->clients != NULL;
     bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
-    bool may_kill = !chaos->lacks_files && (chaos->faults & CHAOS_BIT(CRASH)) != 0;
+    bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
     bool has_read_all =
         chaos->app == CHAOS_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0);
-    bool has_kept_data = has_clients && (may_kill || chaos->made[CHAOS_POWER] > 0) && has_read_all;
+    bool has_kept_data =
+        has_clients && (may_kill || chaos->made[RAFT_FAULT_POWER] > 0) && has_read_all;
     bool is_only_alive = chaos_is_safety_unknown(chaos);
     bool has_few_answers = chaos->has_few_answers;
     const char *verdict = "PASSED: no check failed";

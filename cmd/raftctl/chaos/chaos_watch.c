@@ -52,9 +52,12 @@ int chaos_act(struct chaos *chaos, const char *text)
     return code;
 }
 
-int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text)
+int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
 {
-    if (kind == CHAOS_KILL || kind == CHAOS_POWER) {
+    enum raft_fault_kind kind = line->kind;
+    char text[1024];
+    raft_fault_line_write(line, text, sizeof text);
+    if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_PROCESSES && kind != RAFT_FAULT_PAUSE) {
         chaos_tell_clients(chaos, chaos_answers_seal);
     }
     int code = chaos_act(chaos, text);

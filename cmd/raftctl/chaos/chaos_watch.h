@@ -6,6 +6,7 @@
 #define RAFTCTL_CHAOS_WATCH_H
 
 #include "chaos/chaos_report.h"
+#include "faults/line.h"
 
 enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 
@@ -18,7 +19,7 @@ uint64_t chaos_patience_ms(const struct chaos *chaos);
 /* Runs a command and prints it. */
 int chaos_act(struct chaos *chaos, const char *text);
 /* The same for a command that makes a fault. Counts the fault if the command succeeds. */
-int chaos_make(struct chaos *chaos, enum chaos_kind kind, const char *text);
+int chaos_make(struct chaos *chaos, const struct raft_fault_line *line);
 /* Calls `change` under the lock of the clients, if there are clients. */
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers));
 

@@ -97,8 +97,8 @@ static void count_leader_change(struct chaos *chaos)
 static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
     /* Consul and ZooKeeper never sync some files of their first start. */
-    int code =
-        (chaos->plan.disks & FAULT_POWER) != 0 ? chaos_act(chaos, "disk all sync") : EXIT_DONE;
+    int code = (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? chaos_act(chaos, "disk all sync")
+                                                                : EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
         uint32_t count = chaos->plan.count;
         code = chaos_revive_nodes(chaos, false);
@@ -123,13 +123,13 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
 static int test_stored_data(struct chaos *chaos)
 {
     int code = chaos->has_digests ? EXIT_DONE : chaos_try_leaders(chaos);
-    bool crashes = (chaos_choose_faults(chaos) & CHAOS_BIT(CRASH)) != 0;
-    bool cuts_power = (chaos->plan.disks & FAULT_POWER) != 0 && !chaos->lacks_files;
+    bool crashes = (chaos_choose_faults(chaos) & RAFT_FAULT_BIT(CRASH)) != 0;
+    bool cuts_power = (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 && !chaos->lacks_files;
     if (code != EXIT_DONE || chaos->child.signal != 0 || (!crashes && !cuts_power)) {
         return code;
     }
-    chaos->next =
-        (struct chaos_fault){.kind = cuts_power ? CHAOS_POWER : CHAOS_KILL, .nodes = UINT64_MAX};
+    chaos->next = (struct chaos_fault){.kind = cuts_power ? RAFT_FAULT_POWER : RAFT_FAULT_CRASH,
+                                       .nodes = UINT64_MAX};
     code = chaos_make_next(chaos);
     if (code != EXIT_DONE) {
         return code;
@@ -292,11 +292,10 @@ static void record_state_before(struct chaos *chaos)
     }
 }
 
-static void read_options(struct chaos *chaos, struct fault_list *list)
+static void read_options(struct chaos *chaos, struct raft_fault_list *list)
 {
     const struct call *call = chaos->call;
     const char *faults = options_text(&call->options, "faults", "all");
-    char ignored[160]; /* The parser's message is about the faults of the simulator. */
     chaos->seed = options_number(&call->options, "seed", raft_random_system() >> 32);
     /* Without --faults, crashes wait until chaos_choose_faults() sees that a node has a file. */
     chaos->lacks_files = !options_given(&call->options, "faults");
@@ -305,9 +304,13 @@ static void read_options(struct chaos *chaos, struct fault_list *list)
         fatal(call, EXIT_USAGE, "\"%s\" is too much; for a time, write --for %s", call->argv[0],
               options_duration(call->argv[0], 1000, &ms) ? call->argv[0] : "T");
     }
-    fault_list_read(faults, FAULT_DISKS, list);
-    if (!raft_sim_faults_parse(list->others, &chaos->faults, ignored, sizeof ignored) ||
-        ((chaos->faults & ~CHAOS_ALL) != 0 && strstr(faults, "all") == NULL)) {
+    bool is_list = raft_fault_list_read(faults, list, NULL, 0);
+    const char *excess =
+        raft_fault_list_excess(list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS});
+    chaos->faults = list->chosen.kinds & CHAOS_ALL;
+    if (is_list && excess != NULL && list->has_all) {
+        call_warn(call, "--faults: %s is left out: chaos draws only " CHAOS_NAMES, excess);
+    } else if (!is_list || excess != NULL) {
         fatal(call, EXIT_USAGE,
               "--faults: \"%s\" is no list of " CHAOS_NAMES
               " (examples: crash,pause or all,-crash)",
@@ -340,7 +343,7 @@ static int run_chaos(struct call *call)
 {
     struct chaos chaos = {.call = call};
     uint64_t for_ms = options_number(&call->options, "for", FOR_DEFAULT_MS);
-    struct fault_list list;
+    struct raft_fault_list list;
     read_options(&chaos, &list);
     must(call_open(call, false));
     chaos.has_digests = raft_view_can(call->view, RAFT_CAN_DIGEST);

@@ -66,7 +66,7 @@ static int run_heal(struct call *call)
         fatal(call, EXIT_USAGE, "either %s or \"%s\"", wants_newest ? "--newest" : "--all",
               call->argc > 0 ? call->argv[0] : "--all");
     }
-    if (!arguments_join(call->argc, call->argv, arguments_text, sizeof arguments_text)) {
+    if (!raft_target_join(call->argc, call->argv, arguments_text, sizeof arguments_text)) {
         fatal(call, EXIT_USAGE, "too many arguments: %d", call->argc);
     }
     must(call_open(call, false));

@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: MIT */
-/* Turns the arguments of `partition` and `link` into a fault, and sends it to the supervisor. A
- * fault's `target` is a text for display, and its `rule` the command that makes it. "Later"
- * means the nodes that are added later. "Missed" traffic is that which faults cannot reach. */
+/* Gives the parser of faults the nodes of a cluster, and sends the fault to the supervisor.
+ * "Missed" traffic is that which faults cannot reach. */
 #include "chaos/fault_make.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "faults/disks.h"
+#include "common/disk_faults.h"
 #include "faults/split.h"
 #include "process/sockets.h"
+#include "spec/spec_faults.h"
 #include "view/checks.h"
 
 enum { TIMEOUT_MS = 30000 };
 
-void fault_check_duration(const struct call *call)
+void fault_read(struct call *call, struct raft_fault_line *line)
 {
+    struct raft_fault_site site = {.place = RAFT_FAULT_IN_NODES};
+    *line = (struct raft_fault_line){.duration = options_number(&call->options, "for", 0) * 1000};
+    if (!raft_fault_line_read(&site, call->command->name, (uint32_t)call->argc, call->argv, line)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
     if (options_number(&call->options, "for", 1) == 0) {
         fatal(call, EXIT_USAGE,
               "--for: %s would end at once: give a time (500ms, 30s), or leave --for out and "
@@ -25,40 +30,27 @@ void fault_check_duration(const struct call *call)
     }
 }
 
-void fault_find_nodes(const struct call *call, const char *text, struct fault_nodes *nodes)
+static bool find_slots(void *context, const char *text, uint64_t *slots)
 {
+    const struct call *call = context;
     struct raft_target target;
-    must(call_target(call, strcmp(text, "*") == 0 ? "all" : text, &target));
-    nodes->mask = target.later ? RAFT_FAULT_LATER_BIT : 0;
+    must(call_target(call, text, &target));
+    *slots = target.later ? RAFT_FAULT_LATER_BIT : 0;
     for (uint32_t i = 0; i < target.count; i++) {
-        nodes->mask |= UINT64_C(1) << raft_view_find(call->view, target.ids[i])->slot;
+        *slots |= UINT64_C(1) << raft_view_find(call->view, target.ids[i])->slot;
     }
-    if (!target.later) {
-        fault_mask_text(call->view, nodes->mask, nodes->words, sizeof nodes->words);
-        return;
-    }
-    /* Names the excluded nodes by id: "!leader" would mean other nodes after an election. */
-    nodes->words[0] = 0;
-    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        const struct raft_view_node *node = &call->view->nodes[i];
-        if ((nodes->mask >> node->slot & 1) == 0) {
-            append(nodes->words, sizeof nodes->words, "%s!n%u", nodes->words[0] == 0 ? "" : ",",
-                   node->id);
-        }
-    }
-    if (nodes->words[0] == 0) {
-        snprintf(nodes->words, sizeof nodes->words, "%s", strcmp(text, "*") == 0 ? "*" : "all");
-    }
+    return true;
 }
 
-void fault_mask_text(const struct raft_view *view, uint64_t mask, char *text, size_t bytes)
+static struct raft_fault_site make_site(struct call *call)
 {
-    text[0] = 0;
+    const struct raft_view *view = call->view;
+    struct raft_fault_site site = {raft_spec_fault_place(view->cluster.lacks), .find = find_slots,
+                                   .context = call};
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if ((mask >> view->nodes[i].slot & 1) != 0) {
-            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", view->nodes[i].id);
-        }
+        site.ids[view->nodes[i].slot] = view->nodes[i].id;
     }
+    return site;
 }
 
 /* Prints X for each link that is cut after the change, and ~ for the bad links of the new fault. */
@@ -158,71 +150,37 @@ static void check_links(const struct call *call)
     raft_json_free(&missed);
 }
 
-void fault_send(struct call *call, struct raft_json *request, const struct raft_fault *fault)
+void fault_make(struct call *call, const struct raft_fault_line *line)
 {
+    struct raft_fault_site site = make_site(call);
+    struct raft_fault fault;
     char text[RAFT_SIDES_TEXT];
-    bool has_links = !raft_fault_is_disk(fault->kind);
+    fault_require(call, line->kind);
+    if (!raft_fault_line_make(&site, line, &fault)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
+    bool has_links = raft_fault_row(line->kind)->scope == RAFT_FAULT_OF_LINKS;
     if (has_links) {
         check_links(call);
     }
-    bool keeps_cuts = raft_json_bool(request, "add", false);
-    add_fault(request, call->view, fault);
-    raft_json_add_count(request, "for_ms", options_number(&call->options, "for", 0));
+    bool keeps_cuts = line->adds || line->kind != RAFT_FAULT_PARTITION;
+    struct raft_json *request = request_new(call, call->command->name);
+    raft_json_add_bool(request, "add", keeps_cuts);
+    add_fault(request, call->view, &fault);
+    raft_json_add_count(request, "for_ms", line->duration / 1000);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
-    raft_fault_describe(fault, call->view->faults.ids, text, sizeof text);
+    raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);
     if (call->verbose && has_links) {
-        print_matrix(call->view, fault, keeps_cuts);
+        print_matrix(call->view, &fault, keeps_cuts);
     }
     print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
-                 fault->kind, text);
+                 fault.kind, text);
 }
 
-/* Adds "n1>n2,n3" to the fault's target. "*" stands for all other nodes. */
-static void add_target(const struct raft_link_ends *ends, const char *from, const char *to,
-                       struct raft_fault *fault)
+void fault_add_links(struct call *call, const char *text, struct raft_fault *fault)
 {
-    const char *blank = fault->target[0] == 0 ? "" : " ";
-    if (ends->from == RAFT_LINK_OTHERS && ends->to == RAFT_LINK_OTHERS) {
-        append(fault->target, sizeof fault->target, "%s*", blank);
-    } else {
-        append(fault->target, sizeof fault->target, "%s%s%c%s", blank,
-               ends->from == RAFT_LINK_OTHERS ? "*" : from, ends->both ? '-' : '>',
-               ends->to == RAFT_LINK_OTHERS ? "*" : to);
+    struct raft_fault_site site = make_site(call);
+    if (!raft_fault_line_links(&site, text, fault)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
     }
-}
-
-void fault_add_links(const struct call *call, const char *text, struct raft_fault *fault)
-{
-    struct raft_link_lists sides;
-    struct fault_nodes all;
-    struct fault_nodes from;
-    struct fault_nodes to;
-    if (!raft_link_lists_read(&sides, text)) {
-        fatal(call, EXIT_USAGE,
-              "\"%s\" is no link: n1:n2 (one way), n1-n2 (both), n2 (all of its "
-              "links), leader:all, or all (all there are)",
-              text);
-    }
-    fault_find_nodes(call, "all", &all);
-    fault_find_nodes(call, sides.from, &from);
-    fault_find_nodes(call, sides.to, &to);
-    const struct raft_link_ends ends = {
-        .all = all.mask,
-        .from = from.mask == all.mask ? RAFT_LINK_OTHERS : from.mask, /* "all" is shown as "*" */
-        .to = to.mask == all.mask ? RAFT_LINK_OTHERS : to.mask,
-        .both = sides.both};
-    if (!raft_fault_add_ends(fault, &ends)) {
-        fatal(call, EXIT_USAGE, "%s: there is no link between two nodes in it", text);
-    }
-    add_target(&ends, from.words, to.words, fault);
-    bool is_short = strpbrk(text, ":>-") == NULL;
-    const char *sign = ":";
-    if (is_short) {
-        sign = "";
-    } else if (sides.both) {
-        sign = "-";
-    } else if (strchr(text, '>') != NULL) {
-        sign = ">";
-    }
-    append(fault->rule, sizeof fault->rule, " %s%s%s", from.words, sign, is_short ? "" : to.words);
 }

@@ -214,9 +214,12 @@ static int change_nodes(struct call *call, const char *done, int signal)
     if (signal != 0) {
         raft_json_add_integer(request, "signal", signal);
     }
-    if (signal != 0 && options_given(&call->options, "power")) {
-        disk_faults_require(call);
-        raft_json_add_bool(request, "power", true);
+    for (const struct option_row *row = kill_options; signal != 0 && row->name != NULL; row++) {
+        enum raft_fault_kind kind = raft_fault_kind_named(row->name); /* such as --power */
+        if (kind != RAFT_FAULT_KINDS && options_given(&call->options, row->name)) {
+            fault_require(call, kind);
+            raft_json_add_bool(request, row->name, true);
+        }
     }
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
     const struct raft_json *answer =

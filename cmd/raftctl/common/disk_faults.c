@@ -10,6 +10,7 @@
 
 #include "disk/power.h"
 #include "process/process.h"
+#include "spec/spec_faults.h"
 
 enum { TRACER_END_MS = 1000 };
 
@@ -27,6 +28,17 @@ void disk_faults_require(const struct call *call)
               "cluster %s runs without --disk-faults (raftctl down, then raftctl up --disk-faults; "
               "its data stays)",
               call->paths.name);
+    }
+}
+
+void fault_require(const struct call *call, enum raft_fault_kind kind)
+{
+    const char *why = raft_fault_refusal(kind, raft_spec_fault_place(call->view->cluster.lacks));
+    if (why != NULL) {
+        fatal(call, EXIT_USAGE, "%s", why);
+    }
+    if (raft_fault_row(kind)->needs_disk_faults) {
+        disk_faults_require(call);
     }
 }
 

@@ -6,11 +6,15 @@
 #define RAFTCTL_DISK_FAULTS_H
 
 #include "common/command.h"
+#include "faults/kinds.h"
 
 bool disk_faults_are_on(const struct call *call);
 
 /* Ends the program unless the cluster has disk faults. */
 void disk_faults_require(const struct call *call);
+
+/* Ends the program with the reason if this kind of fault does not work in the open cluster. */
+void fault_require(const struct call *call, enum raft_fault_kind kind);
 
 /* Returns RAFT_INVALID if the cluster has disk faults, but it or this machine is unfit for them. */
 enum raft_error disk_faults_check(const struct raft_spec *spec, char *message,

@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/text.h"
 
 /* The tables for getopt_long, built from the option rows. */
@@ -150,49 +152,14 @@ uint64_t options_number(const struct options *options, const char *name, uint64_
     return value->given ? value->number : fallback;
 }
 
-bool arguments_join(int argc, const char *const *argv, char *text, size_t bytes)
-{
-    size_t used = 0;
-    text[0] = 0;
-    for (int i = 0; i < argc && used < bytes; i++) {
-        size_t length = strlen(argv[i]);
-        bool has_comma = i + 1 < argc && length > 1 && argv[i][length - 1] == ',';
-        size_t kept = has_comma ? length - 1 : length;
-        int n = snprintf(text + used, bytes - used, "%s%.*s", i == 0 ? "" : ",",
-                         (int)(length < bytes ? kept : bytes), argv[i]);
-        used += n < 0 ? bytes : (size_t)n;
-    }
-    return used < bytes;
-}
-
 bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
 {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
-    char *end = NULL;
-    /* strtod also accepts 0x10, 1e3 and infinity, which are refused here. */
-    const char *unit = text + strspn(text, "0123456789.");
-    if (text[0] < '0' || text[0] > '9') {
+    const uint64_t us_max = UINT64_C(1000000000000000); /* 31 years: as ns it does not overflow. */
+    uint64_t us;
+    if (!raft_duration_read(text, unit_ms * 1000, &us) || strtod(text, NULL) > 1e9) {
         return false;
     }
-    double value = strtod(text, &end);
-    bool has_valid_unit = *end == 0; /* none: the caller's unit_ms */
-    if (end != unit) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(end, units[i].name) == 0) {
-            unit_ms = units[i].ms;
-            has_valid_unit = true;
-        }
-    }
-    if (!has_valid_unit || value > 1e9) {
-        return false;
-    }
-    value *= (double)unit_ms;
-    *ms = (uint64_t)(value < 1e12 ? value + 0.5 : 1e12); /* 31 years: as ns it does not overflow. */
+    *ms = (MIN(us, us_max) + 500) / 1000;
     return true;
 }
 

@@ -98,10 +98,6 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms);
 
 enum { ARGUMENTS_TEXT = 1024 }; /* enough to name every node several times */
 
-/* Joins targets with commas: "n3 n4" means "n3,n4". A comma at the end of an argument is dropped.
- * False: too long. */
-bool arguments_join(int argc, const char *const *argv, char *text, size_t bytes);
-
 /* -- short forms of rows: l is the letter (0 = none), n the long name, text the help -- */
 
 #define FLAG_OPTION(l, n, text)                                                                    \

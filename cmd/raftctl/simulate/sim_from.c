@@ -11,7 +11,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "faults/disks.h"
+#include "faults/line.h"
 #include "simulate/sim_stories.h"
 #include "status/log_fetch.h"
 
@@ -39,8 +39,6 @@ static void write_peers(const struct raft_shm_node *leader, FILE *out);
 static void write_timeouts(const struct raft_view *view, FILE *out);
 static void write_starts(const struct raft_view *view, FILE *out);
 static void write_faults(const struct raft_view *view, FILE *out);
-static void write_links(const struct raft_view *view, const char *command, const uint64_t *rows,
-                        const char *quality, FILE *out);
 
 char *sim_from(struct call *call, const char *cluster)
 {
@@ -82,6 +80,14 @@ static void check_cluster(const struct call *call)
                   "the simulator begins with n1 to nN as voters; the members of %s have "
                   "changed (raftctl member ls)",
                   name);
+        }
+    }
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &view->faults.list[i];
+        const char *why = raft_fault_refusal(raft_fault_kind_of(fault), RAFT_FAULT_IN_SIM_NODES);
+        if (why != NULL) {
+            fatal(call, EXIT_REFUSED, "%s (raftctl -c %s heal f%" PRIu64 " ends this fault)", why,
+                  name, fault->id);
         }
     }
 }
@@ -305,46 +311,30 @@ static void write_starts(const struct raft_view *view, FILE *out)
     }
 }
 
-/* Writes "link" commands for each fault with a quality, and merges all cuts. */
+/* Writes each fault with the time that it has left. A story has room for few faults, and needs one
+ * for each sender, so the cuts without an end are merged. */
 static void write_faults(const struct raft_view *view, FILE *out)
 {
     uint64_t cut[RAFT_NODES_MAX] = {0};
-    char quality[RAFT_LINK_TEXT + 1] = " "; /* The text follows this blank. */
+    raft_id ids[RAFT_NODES_MAX] = {0};
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        ids[view->nodes[i].slot] = view->nodes[i].id;
+    }
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        if (raft_fault_is_disk(fault->kind)) {
+        if (fault->until != 0 || raft_fault_kind_of(fault) != RAFT_FAULT_PARTITION) {
+            raft_fault_print(fault, ids, view->now, out);
             continue;
         }
-        bool is_cut = !raft_link_is_shaped(&fault->link); /* shaped: it has loss, delay, .. */
-        for (uint32_t slot = 0; is_cut && slot < RAFT_NODES_MAX; slot++) {
-            cut[slot] |= fault->row[slot];
-        }
-        if (!is_cut) {
-            raft_link_text(&fault->link, quality + 1, sizeof quality - 1);
-            write_links(view, "link", fault->row, quality, out);
+        for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+            cut[slot] |= fault->row[slot] & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);
         }
     }
-    write_links(view, "cut", cut, "", out);
-}
-
-/* Writes "link n1>n2,n3 loss=5%" for each sender. */
-static void write_links(const struct raft_view *view, const char *command, const uint64_t *rows,
-                        const char *quality, FILE *out)
-{
-    for (uint32_t from = 0; from < view->nodes_count; from++) {
-        bool has_begun_line = false;
-        for (uint32_t to = 0; to < view->nodes_count; to++) {
-            if (to == from || (rows[view->nodes[from].slot] >> view->nodes[to].slot & 1) == 0) {
-                continue;
-            }
-            if (!has_begun_line) {
-                (void)fprintf(out, "%s n%u", command, view->nodes[from].id);
-            }
-            (void)fprintf(out, "%cn%u", has_begun_line ? ',' : '>', view->nodes[to].id);
-            has_begun_line = true;
-        }
-        if (has_begun_line) {
-            (void)fprintf(out, "%s\n", quality);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (cut[node->slot] != 0) {
+            (void)fprintf(out, "cut n%u>%s\n", node->id,
+                          raft_fault_nodes(ids, cut[node->slot]).text);
         }
     }
 }

@@ -13,7 +13,7 @@
 #include "base/random.h"
 #include "check/audit.h"
 #include "cluster/lab.h"
-#include "common/fault_list.h"
+#include "sim/fault_list.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
@@ -33,12 +33,17 @@ static bool has_program(const struct call *call)
     return options_given(&call->options, "lab");
 }
 
+/* The kinds of faults that only a search draws. */
+#define SEARCH_KINDS RAFT_FAULT_BIT(POWER)
+
 bool sim_is_search(const struct call *call)
 {
-    struct fault_list list;
-    fault_list_read(options_text(&call->options, "faults", ""), FAULT_POWER, &list);
-    return has_program(call) || options_given(&call->options, "for") || list.named != 0 ||
-           options_given(&call->options, "fields") || options_given(&call->options, "folder") ||
+    struct raft_fault_list list;
+    /* The search or the trial reports a wrong list. */
+    (void)raft_fault_list_read(options_text(&call->options, "faults", ""), &list, NULL, 0);
+    return has_program(call) || options_given(&call->options, "for") ||
+           (list.named.kinds & SEARCH_KINDS) != 0 || options_given(&call->options, "fields") ||
+           options_given(&call->options, "folder") ||
            options_given(&call->options, "snapshot-every");
 }
 
@@ -98,40 +103,37 @@ static int check_options(const struct call *call)
 static int read_plan(struct sim_search *search)
 {
     const struct call *call = search->call;
-    struct fault_list list;
-    fault_list_read(options_text(&call->options, "faults", "all"), FAULT_POWER, &list);
-    const char *faults = list.others;
+    struct raft_fault_list list;
     struct raft_hunt_plan *plan = &search->plan;
     char wrong[400];
     uint32_t without;
+    if (!raft_fault_list_read(options_text(&call->options, "faults", "all"), &list, wrong,
+                              sizeof wrong)) {
+        return complain(call, EXIT_USAGE, "--faults: %s", wrong);
+    }
     plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->draws_nodes = !options_given(&call->options, "nodes");
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
-    plan->cuts_power = list.named != 0;
+    plan->cuts_power = (list.named.kinds & RAFT_FAULT_BIT(POWER)) != 0;
     /* The files of a lab are written by our Persister, so a cut would test only that. */
-    search->may_cut_power =
-        list.by_default != 0 && has_program(call) && !options_given(&call->options, "lab");
+    search->may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 && has_program(call) &&
+                            !options_given(&call->options, "lab");
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
     search->time = options_number(&call->options, "time", 0) * MS;
-    if (!raft_sim_faults_parse(faults, &plan->faults, wrong, sizeof wrong)) {
-        return complain(call, EXIT_USAGE, "--faults: %s", wrong);
-    }
-    bool has_all = strncmp(faults, "all", 3) == 0;
-    char named[1024] = ""; /* only the faults that are named: "all,x" and "x" become "none,x" */
-    append(named, sizeof named, "none%s%s", has_all ? "" : ",", faults + (has_all ? 3 : 0));
-    if (raft_sim_faults_parse(named, &search->named_faults, wrong, sizeof wrong) &&
-        (search->named_faults & ~(uint64_t)RAFT_HUNT_FAULTS) != 0) {
+    search->named_faults = list.named.simulated;
+    const struct raft_fault_set possible = {SEARCH_KINDS, RAFT_HUNT_FAULTS};
+    if (raft_fault_list_excess(&list, possible) != NULL) {
         raft_sim_faults_text(RAFT_HUNT_FAULTS, wrong, sizeof wrong);
-        if (!has_all) {
+        if (!list.has_all) {
             return complain(call, EXIT_USAGE, "--faults: a search has only these: %s,power", wrong);
         }
         call_warn(call, "--faults: a search has only these: %s,power", wrong);
     }
-    plan->faults &= RAFT_HUNT_FAULTS;
+    plan->faults = list.chosen.simulated & RAFT_HUNT_FAULTS;
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,
                           sizeof wrong)) {
         return complain(call, EXIT_USAGE, "%s", wrong);

@@ -248,7 +248,8 @@ static void list_held(struct call *call)
     struct raft_target nodes;
     struct table table;
     char target[ARGUMENTS_TEXT];
-    (void)arguments_join(call->argc, call->argv, target, sizeof target); /* A longer list is cut. */
+    (void)raft_target_join(call->argc, call->argv, target,
+                           sizeof target); /* A longer list is cut. */
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? target : NULL, true, &nodes);
     struct raft_json *json = new_object("raftctl.held/1", call->paths.name);

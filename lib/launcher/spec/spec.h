@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "comms/comms.h"
 #include "faults/link.h"
+#include "faults/targets.h"
 #include "raft/config.h"
 #include "raft/raft.h"
 
@@ -221,21 +222,6 @@ const char *raft_spec_member_name(enum raft_spec_member member);
 /* NULL if no such node. */
 const struct raft_spec_node *raft_spec_find(const struct raft_spec *spec, raft_id id);
 const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, const char *name);
-
-/* Words that select nodes by their role or state. No node can have one of them as its name. */
-#define RAFT_TARGET_WORDS(X)                                                                       \
-    X(ALL, "all")                                                                                  \
-    X(LEADER, "leader")                                                                            \
-    X(FOLLOWERS, "followers")                                                                      \
-    X(FOLLOWER, "follower")                                                                        \
-    X(CANDIDATE, "candidate")                                                                      \
-    X(MINORITY, "minority")                                                                        \
-    X(MAJORITY, "majority")                                                                        \
-    X(UP, "up")                                                                                    \
-    X(DOWN, "down")                                                                                \
-    X(PAUSED, "paused")                                                                            \
-    X(VOTERS, "voters")                                                                            \
-    X(LEARNERS, "learners")
 
 /* Checks the name of a node: a letter, then letters, digits or '_'. '-' and ',' separate nodes, and
  * n1, f1 and leader have other meanings. */

@@ -6,75 +6,76 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "faults/line.h"
 #include "shm/abilities.h"
-#include "tree/fields.h"
 
-/* Finds a node by id or name. *node is NULL if there is no such node. False: the word is neither a
- * valid id nor a valid name. */
-static bool read_node(const struct raft_spec *spec, const char *word,
-                      const struct raft_spec_node **node)
+struct link_reading {
+    const struct raft_spec *spec;
+    uint32_t sides; /* that were well formed */
+    char missing[RAFT_SPEC_LINKS_BYTES];
+};
+
+static raft_id find_name(const void *spec, const char *name)
 {
-    uint64_t id = 0; /* It stays 0 unless the word is n2 or 2. */
-    (void)raft_fields_digits(word + (word[0] == 'n' ? 1 : 0), UINT32_MAX - 1, &id);
-    *node = id != 0 ? raft_spec_find(spec, (raft_id)id) : raft_spec_find_name(spec, word);
-    return id != 0 || raft_spec_is_node_name(word);
+    const struct raft_spec_node *node = raft_spec_find_name(spec, name);
+    if (node != NULL) {
+        return node->id;
+    }
+    return raft_spec_is_node_name(name) ? RAFT_TARGET_ABSENT : 0;
 }
 
-/* Reads "n1,n3" into a mask of slots; "all" and "*" are all other nodes. The name of an unknown
- * node is copied to `unknown_name`. False: the text is no list of nodes. */
-static bool read_side(const struct raft_spec *spec, char *text, uint64_t *mask, char *unknown_name)
+/* A missing node is only noted, because it may have left the cluster. */
+static bool find_slots(void *context, const char *target, uint64_t *slots)
 {
-    *mask = RAFT_LINK_OTHERS;
-    if (strcmp(text, "*") == 0 || strcmp(text, "all") == 0) {
-        return true;
+    struct link_reading *reading = context;
+    const struct raft_spec *spec = reading->spec;
+    struct raft_roster roster = {spec->nodes_count, .find_name = find_name, .context = spec};
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        roster.ids[i] = spec->nodes[i].id;
     }
-    *mask = 0;
-    while (text != NULL) {
-        const struct raft_spec_node *node;
-        const char *word = strsep(&text, ",");
-        if (!read_node(spec, word, &node)) {
+    const struct raft_target_set set = raft_target_read(target, &roster);
+    if (set.problem == RAFT_TARGET_MALFORMED || set.problem == RAFT_TARGET_BACKWARDS) {
+        return false;
+    }
+    if (set.problem == RAFT_TARGET_NO_NODE) {
+        bool is_id = set.wrong.first != 0 && set.wrong.first != RAFT_TARGET_ABSENT;
+        if (!is_id && !raft_spec_is_node_name(set.wrong.text)) {
             return false;
         }
-        if (node != NULL) {
-            *mask |= UINT64_C(1) << node->slot;
-        } else {
-            snprintf(unknown_name, RAFT_SPEC_LINKS_BYTES, "%s", word);
-        }
+        raft_text_format(reading->missing, sizeof reading->missing, "%s", set.wrong.text);
     }
+    *slots = set.later ? RAFT_FAULT_LATER_BIT : 0;
+    for (uint64_t left = set.nodes; left != 0; left &= left - 1) {
+        *slots |= UINT64_C(1) << spec->nodes[__builtin_ctzll(left)].slot;
+    }
+    reading->sides++;
     return true;
 }
 
-/* Reads the nodes at both ends of a link, with read_side(). False: the text is malformed. */
-static bool read_ends(const struct raft_spec *spec, const char *text, struct raft_link_ends *ends,
-                      char *unknown_name)
+static bool read_links(struct link_reading *reading, const char *text, struct raft_fault *fault)
 {
-    struct raft_link_sides sides;
-    unknown_name[0] = 0;
-    ends->all = RAFT_FAULT_LATER_BIT; /* the nodes that are added later */
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        ends->all |= UINT64_C(1) << spec->nodes[i].slot;
+    struct raft_fault_site site = {RAFT_FAULT_IN_NODES, .find = find_slots, .context = reading};
+    for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
+        site.ids[reading->spec->nodes[i].slot] = reading->spec->nodes[i].id;
     }
-    if (!raft_link_sides_read(&sides, text)) {
-        return false;
-    }
-    ends->both = sides.both;
-    return read_side(spec, sides.from, &ends->from, unknown_name) &&
-           read_side(spec, sides.to, &ends->to, unknown_name);
+    return raft_fault_line_links(&site, text, fault);
 }
 
 bool raft_spec_links_are_fine(const char *text)
 {
-    static const struct raft_spec empty; /* Only the syntax is checked, so no node is needed. */
-    struct raft_link_ends ends;
-    char unknown_name[RAFT_SPEC_LINKS_BYTES];
-    return strlen(text) < RAFT_SPEC_LINKS_BYTES && read_ends(&empty, text, &ends, unknown_name);
+    static const struct raft_spec empty;
+    struct link_reading reading = {.spec = &empty};
+    (void)read_links(&reading, text, &(struct raft_fault){.id = 0}); /* It has no links. */
+    return strlen(text) < RAFT_SPEC_LINKS_BYTES && reading.sides == 2;
 }
 
 bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_fault *fault,
                            struct raft_fault *made, char missing[RAFT_SPEC_LINKS_BYTES])
 {
-    struct raft_link_ends ends;
-    return read_ends(spec, fault->links, &ends, missing) && raft_fault_add_ends(made, &ends);
+    struct link_reading reading = {.spec = spec};
+    bool has_link = read_links(&reading, fault->links, made);
+    memcpy(missing, reading.missing, sizeof reading.missing);
+    return has_link;
 }
 
 enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *message,
@@ -109,13 +110,13 @@ bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spe
     return equal;
 }
 
-const char *raft_spec_refuse_link(uint32_t lacks, const struct raft_link *link)
+enum raft_fault_place raft_spec_fault_place(uint32_t lacks)
 {
-    struct raft_link without_delays = *link;
-    without_delays.quality[RAFT_LINK_DELAY] = without_delays.quality[RAFT_LINK_JITTER] = 0;
-    bool has_more_than_delays = raft_link_is_shaped(&without_delays);
-    return (lacks & RAFT_CAN_LOSE) != 0 && has_more_than_delays
-               ? "loss, dup, reorder and corrupt are not possible on TCP streams: use delay or a "
-                 "partition (if the server uses UDP, write udp: true in its recipe)"
-               : NULL;
+    if ((lacks & RAFT_CAN_LOSE) != 0) {
+        return RAFT_FAULT_IN_STREAMS;
+    }
+    if ((lacks & RAFT_CAN_USE_TRANSPORT) != 0) {
+        return RAFT_FAULT_IN_SERVERS;
+    }
+    return (lacks & RAFT_CAN_REPORT) != 0 ? RAFT_FAULT_IN_PROGRAMS : RAFT_FAULT_IN_NODES;
 }

@@ -11,6 +11,7 @@
 #define RAFT_CLUSTER_SPEC_FAULTS_H
 
 #include "faults/faults.h"
+#include "faults/kinds.h"
 #include "spec/spec.h"
 
 /* Checks how links are written: n1>n2, n1-n2, n2, all; a side may be a list of nodes (n1,n3). */
@@ -28,8 +29,7 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
 /* Do both have the same faults in the same order? */
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b);
 
-/* Returns why these link faults are impossible for the nodes; NULL if they are possible. lacks is
- * the mask of the nodes' missing abilities (shm/abilities.h). */
-const char *raft_spec_refuse_link(uint32_t lacks, const struct raft_link *link);
+/* lacks is the mask of the nodes' missing abilities (shm/abilities.h). */
+enum raft_fault_place raft_spec_fault_place(uint32_t lacks);
 
 #endif

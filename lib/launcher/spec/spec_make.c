@@ -145,7 +145,8 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
         spec->seed = raft_random_system();
     }
     for (uint32_t i = 0; i < spec->faults_count; i++) {
-        const char *why = raft_spec_refuse_link(raft_recipe_lacks(spec), &spec->faults[i].link);
+        const char *why = raft_link_refusal(&spec->faults[i].link,
+                                            raft_spec_fault_place(raft_recipe_lacks(spec)));
         if (why != NULL) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "faults[%u]: %s", i, why);
         }

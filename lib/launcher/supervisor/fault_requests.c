@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "control/control.h"
-#include "faults/split.h"
+#include "faults/line.h"
 #include "shm/event_text.h"
 #include "spec/spec_faults.h"
 #include "supervisor/requests.h"
@@ -78,13 +78,10 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
             continue; /* All its nodes have left, or it is active. */
         }
         snprintf(fault.target, sizeof fault.target, "%s", spec->faults[i].links);
-        char link[RAFT_LINK_TEXT];
-        raft_link_text(&fault.link, link, sizeof link);
-        if (snprintf(fault.rule, sizeof fault.rule, "link %s %s", spec->faults[i].links, link) >=
-            (int)sizeof fault.rule - 1) {
-            fault.rule[0] = '\0';
-        }
-        raft_fault_set_arguments_end(&fault, strlen(fault.rule));
+        const struct raft_fault_line line = {RAFT_FAULT_LINK, fault.link, .count = 1,
+                                             .words = {spec->faults[i].links}};
+        raft_fault_line_write(&line, fault.rule, sizeof fault.rule);
+        forget_truncated_rule(&fault);
         fault.made = raft_shm_now(supervisor->shm);
         fault.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
         if (raft_faults_add(&supervisor->faults, &fault, false, &fault.id) == RAFT_OK) {
@@ -200,7 +197,6 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
     snprintf(fault->target, sizeof fault->target, "%.127s", raft_json_string(json, "target", ""));
     snprintf(fault->rule, sizeof fault->rule, "%.127s", raft_json_string(json, "rule", ""));
     forget_truncated_rule(fault);
-    raft_fault_set_arguments_end(fault, (size_t)raft_json_integer(json, "arguments_end", 0));
     if (count == 0 || count > RAFT_NODES_MAX + 1 || fault->kind[0] == 0) {
         return false;
     }

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Targets: the nodes that a command is about ("leader", "n1", "1-3", "!n2", ..).
- *
- * A target is a list of items with commas between them. An item is an id (n1 or 1), a range (1-3),
- * a node's name, or a word: all, leader, followers, follower, candidate, minority, majority, up,
- * down, paused, voters, learners. "follower", "minority" and "majority" are random choices. An item
- * with a leading ! removes its nodes from those before it, or from all nodes if it is the first.
+ * Finds the nodes of a target (faults/targets.h) in the view of a cluster.
  */
 #ifndef RAFT_VIEW_TARGET_H
 #define RAFT_VIEW_TARGET_H
 
-#include "base/random.h"
+#include "faults/targets.h"
 #include "view/view.h"
 
 struct raft_target {
@@ -21,6 +16,9 @@ struct raft_target {
     bool lacks_node;             /* after an error: the text has an id that no node has */
     bool later;                  /* nodes that are added later belong to it: "all", "!n2" */
 };
+
+/* Returns the nodes of a word, as raft_roster.find_word does; bit i is view->nodes[i]. */
+uint64_t raft_target_find_word(const struct raft_view *view, enum raft_target_word word);
 
 /* Is the text written like a target? The nodes need not exist. With a view a word that may be a
  * name must be the name of a node; view may be NULL. */

@@ -4,11 +4,11 @@
  */
 #include "faults/disks.h"
 
-#include <string.h>
+#include "faults/kinds.h"
 
 bool raft_fault_is_disk(const char *kind)
 {
-    return strncmp(kind, "disk-", strlen("disk-")) == 0;
+    return raft_fault_row(raft_fault_kind_stored(kind))->scope == RAFT_FAULT_OF_DISKS;
 }
 
 void raft_fault_add_disks(struct raft_fault *fault, uint64_t slots)
@@ -24,10 +24,10 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
     *sum = (struct raft_disk_fault){.delay_us = 0};
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
-        if (raft_fault_is_disk(fault->kind) && fault->row[slot] != 0 &&
+        if ((fault->row[slot] >> slot & 1) != 0 && raft_fault_is_disk(fault->kind) &&
             (fault->until == 0 || now < fault->until)) {
-            sum->holds |= strcmp(fault->kind, RAFT_FAULT_DISK_HOLD) == 0;
-            sum->fails |= strcmp(fault->kind, RAFT_FAULT_DISK_FAIL) == 0;
+            sum->holds |= raft_fault_kind_stored(fault->kind) == RAFT_FAULT_HOLD;
+            sum->fails |= raft_fault_kind_stored(fault->kind) == RAFT_FAULT_FAIL;
             sum->delay_us += fault->link.quality[RAFT_LINK_DELAY];
         }
     }

@@ -9,11 +9,6 @@
 
 #include "faults/faults.h"
 
-/* The kinds. */
-#define RAFT_FAULT_DISK_HOLD  "disk-hold"
-#define RAFT_FAULT_DISK_DELAY "disk-delay"
-#define RAFT_FAULT_DISK_FAIL  "disk-fail"
-
 /* What happens to the syncs of one node. */
 struct raft_disk_fault {
     bool holds;
@@ -21,6 +16,7 @@ struct raft_disk_fault {
     uint64_t delay_us;
 };
 
+/* Takes raft_fault.kind. */
 bool raft_fault_is_disk(const char *kind);
 
 /* Adds the disks of these slots, which may contain RAFT_FAULT_LATER_BIT. */

@@ -7,11 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 
 enum kind { SHARE, TIME };
 
-enum { MILLION = 1000000, DECIMALS_MAX = 6, WHOLE_MAX = 100000000 /* before the decimal point */ };
+enum { MILLION = 1000000, PERCENT = 10000, WHOLE_MAX = 100000000 /* before the decimal point */ };
 
 static const struct {
     const char *name;
@@ -21,11 +22,6 @@ static const struct {
     RAFT_LINK_QUALITIES(X)
 #undef X
 };
-
-static const struct {
-    const char *name;
-    uint64_t us;
-} units[] = {{"", 1000}, {"ms", 1000}, {"us", 1}, {"s", MILLION}}; /* The default is ms. */
 
 uint32_t raft_link_quality_max(enum raft_link_quality quality)
 {
@@ -114,29 +110,11 @@ static bool read_share(const char *text, uint64_t *share)
     return strcmp(text, "%") == 0 || (text[0] == '\0' && !is_ambiguous);
 }
 
-static bool read_time(const char *text, uint64_t *us)
-{
-    uint64_t number;
-    if (!read_number(&text, &number)) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(text, units[i].name) == 0 && number <= UINT64_MAX / units[i].us) {
-            *us = number * units[i].us / MILLION;
-            if (*us == 0 && number > 0) {
-                *us = 1; /* never rounds to 0 */
-            }
-            return true;
-        }
-    }
-    return false;
-}
-
 bool raft_link_read(struct raft_link *link, enum raft_link_quality quality, const char *text)
 {
     uint64_t value = 0;
-    bool is_valid =
-        qualities[quality].kind == SHARE ? read_share(text, &value) : read_time(text, &value);
+    bool is_valid = qualities[quality].kind == SHARE ? read_share(text, &value)
+                                                     : raft_duration_read(text, 1000, &value);
     if (!is_valid || value > raft_link_quality_max(quality)) {
         return false;
     }
@@ -144,32 +122,29 @@ bool raft_link_read(struct raft_link *link, enum raft_link_quality quality, cons
     return true;
 }
 
-/* Writes value / divisor, for example "1.5" for 15 / 10. The divisor is a power of ten. */
-static void write_number(uint32_t value, uint32_t divisor, char *text, size_t bytes)
+/* Appends millionths as "0.5%". */
+static void append_share(uint32_t share, char *text, size_t bytes)
 {
-    char decimals[DECIMALS_MAX + 1] = "";
-    uint32_t left = value % divisor;
-    size_t length = 0;
-    for (uint32_t unit = divisor / 10; left != 0; unit /= 10) {
-        decimals[length++] = (char)('0' + left / unit);
-        left %= unit;
+    raft_text_append(text, bytes, "%" PRIu32 "%s", share / PERCENT,
+                     share % PERCENT != 0 ? "." : "");
+    for (uint32_t left = share % PERCENT; left != 0; left = left * 10 % PERCENT) {
+        raft_text_append(text, bytes, "%" PRIu32, left * 10 / PERCENT);
     }
-    (void)snprintf(text, bytes, "%" PRIu32 "%s%.*s", value / divisor, length > 0 ? "." : "",
-                   (int)length, decimals);
+    raft_text_append(text, bytes, "%%");
 }
 
 void raft_link_text(const struct raft_link *link, char *text, size_t bytes)
 {
     text[0] = '\0';
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
-        bool is_share = qualities[i].kind == SHARE;
-        char number[24];
         if (link->quality[i] == 0) {
             continue;
         }
-        write_number(link->quality[i], is_share ? RAFT_LINK_SHARE_MAX / 100 : 1000, number,
-                     sizeof number);
-        raft_text_append(text, bytes, "%s%s=%s%s", text[0] != 0 ? " " : "", qualities[i].name,
-                         number, is_share ? "%" : "ms");
+        raft_text_append(text, bytes, "%s%s=", text[0] != 0 ? " " : "", qualities[i].name);
+        if (qualities[i].kind == SHARE) {
+            append_share(link->quality[i], text, bytes);
+        } else {
+            raft_text_append(text, bytes, "%s", raft_duration_text(link->quality[i]).text);
+        }
     }
 }

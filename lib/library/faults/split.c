@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "faults/disks.h"
+#include "faults/kinds.h"
 
 uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT_NODES_MAX])
 {
@@ -234,28 +235,16 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     }
 }
 
-/* RAFT_SHM_ABI fixes the layout of a fault, so a byte behind the name of its kind holds where the
- * arguments end in its rule; 0 = it is not stored. */
-enum { END_BYTE = RAFT_FAULT_KIND - 2 };
-
-void raft_fault_set_arguments_end(struct raft_fault *fault, size_t end)
-{
-    if (strnlen(fault->kind, END_BYTE) < END_BYTE && end < RAFT_FAULT_TEXT) {
-        fault->kind[END_BYTE] = (char)end;
-    }
-}
-
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes)
 {
-    size_t kind_bytes = strnlen(fault->kind, END_BYTE);
-    size_t first = (strcmp(fault->kind, "link") == 0 ? 0 : strlen("partition ")) + kind_bytes + 1;
-    size_t end = (uint8_t)fault->kind[END_BYTE];
-    if (end == 0) { /* A former release has stored only the rule, whose form is frozen. */
-        const char *options = strstr(fault->rule, " --");
-        end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
+    enum raft_fault_kind kind = raft_fault_kind_stored(fault->kind);
+    size_t first = strlen(raft_fault_row(kind)->command) + 1;
+    if (kind == RAFT_FAULT_PARTITION) {
+        first += strlen(fault->kind) + 1; /* its shape */
     }
-    if (kind_bytes == END_BYTE || end <= first || end > strlen(fault->rule) ||
-        raft_fault_is_disk(fault->kind) ||
+    const char *options = strstr(fault->rule, " --");
+    size_t end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
+    if (end <= first || raft_fault_is_disk(fault->kind) ||
         strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0) {
         return false;
     }

@@ -38,8 +38,6 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
 void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                          char *text, size_t bytes);
 
-/* Notes where the arguments end in the fault's rule, and its options begin. Set the kind first. */
-void raft_fault_set_arguments_end(struct raft_fault *fault, size_t end);
 /* Writes the arguments of the fault's rule, without its kind and options: "n1-all" for "partition
  * cut n1-all --add". False: it has none or is of the kind groups; `text` is unchanged. */
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes);

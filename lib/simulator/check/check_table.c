@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The list of all checkers, and masks of them as text. Bit i of a mask is raft_check_list[i]. In a
- * text, a checker is a "word": its name with - for each blank, as in "election-safety".
+ * text, a checker is a "word": its name with - for each blank, as in "election-safety". The
+ * names of `raftctl check` are read too: "election_safety", "promises".
  */
 #include <stdio.h>
 #include <string.h>
@@ -39,11 +40,18 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
     *mask = 0;
     while (*text != '\0') {
         int length = (int)strcspn(text, ",");
-        (void)snprintf(word, sizeof word, "%.*s", length, text);
+        char name[WORD_BYTES];
+        (void)snprintf(name, sizeof name, "%.*s", length, text);
+        name_to_word(strcmp(name, "promises") == 0 ? "durable promises" : name, word);
         uint32_t found = find_mask(word);
+        if (strcmp(word, "self-checks") == 0) {
+            (void)snprintf(message, message_bytes,
+                           "self-checks are the assertions of a node, and always run");
+            return false;
+        }
         if (found == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
-                           "no checker is called %s (raftctl help sim lists them)", word);
+                           "no checker is called %s (raftctl help sim lists them)", name);
             return false;
         }
         *mask |= found;
@@ -68,7 +76,7 @@ static uint32_t find_mask(const char *word)
 static void name_to_word(const char *name, char word[WORD_BYTES])
 {
     (void)snprintf(word, WORD_BYTES, "%s", name);
-    for (char *blank = strchr(word, ' '); blank != NULL; blank = strchr(blank, ' ')) {
+    for (char *blank = strpbrk(word, " _"); blank != NULL; blank = strpbrk(blank, " _")) {
         *blank = '-';
     }
 }

@@ -10,6 +10,7 @@
  * log_thread.c only have fewer such places.
  */
 #include "base/assert.h"
+#include "faults/disks.h"
 #include "sim/internal.h"
 
 enum { RETRY_US = 10 * 1000 };
@@ -115,8 +116,18 @@ void raft_sim_disk_hold(struct raft_sim *sim, raft_id id, bool hold)
     struct raft_sim_disk *disk = &raft_sim_process(sim, id)->disk;
     bool released = disk->held && !hold;
     disk->held = hold;
+    disk->held_until = UINT64_MAX;
     if (released) {
         raft_sim_disk_wake(disk, 0);
+    }
+}
+
+void raft_sim_disk_hold_until(struct raft_sim_disk *disk, raft_time until)
+{
+    if (!disk->held || disk->held_until < until) {
+        disk->held = true;
+        disk->held_until = until;
+        raft_sim_schedule(disk->sim, until, RAFT_SIM_EVENT_RELEASE, disk->id, 0);
     }
 }
 
@@ -154,6 +165,10 @@ static void enqueue(struct raft_operation_writer *port, struct raft_operation *o
     raft_time start = disk->busy_until > sim->now ? disk->busy_until : sim->now;
     disk->busy_until = start + raft_sim_draw(sim, raft_sim_stream(RAFT_SIM_STREAM_DISK, disk->id),
                                              disk->latency_min, disk->latency_max);
+    struct raft_disk_fault fault;
+    if (is_write(operation) && raft_faults_disk(&sim->faults, sim->now, disk->id - 1, &fault)) {
+        disk->busy_until += fault.delay_us;
+    }
     raft_sim_schedule(sim, disk->busy_until, RAFT_SIM_EVENT_DISK, disk->id, process->lives);
 }
 

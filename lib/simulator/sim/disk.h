@@ -19,7 +19,8 @@ struct raft_sim_disk {
     raft_time busy_until;                /* when the last queued operation finishes */
     raft_time latency_min;
     raft_time latency_max;
-    bool held; /* no operation finishes */
+    raft_time held_until; /* if it is held; UINT64_MAX = until it is released */
+    bool held;            /* no operation finishes */
     bool full;
     bool broken;         /* the next write fails */
     bool rotten;         /* a bit has flipped: the next read finds it */
@@ -31,6 +32,8 @@ void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_i
 void raft_sim_disk_finish(struct raft_sim_disk *disk);
 /* Finishes the oldest operation, if disk and process can, and gives the node its outcome. */
 void raft_sim_disk_due(struct raft_sim_disk *disk);
+/* Holds the disk at least until this time. */
+void raft_sim_disk_hold_until(struct raft_sim_disk *disk, raft_time until);
 /* Schedules the end of every pending operation after a delay. */
 void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay);
 /* Makes the first `finished` pending writes durable and drops all other operations. */

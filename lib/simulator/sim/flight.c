@@ -134,6 +134,9 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
         (void)snprintf(text, bytes, "n%u: its connection to n%u ends", event->number,
                        (raft_id)event->epoch);
         break;
+    case RAFT_SIM_EVENT_RELEASE:
+        (void)snprintf(text, bytes, "n%u: a hold of its disk ends", event->number);
+        break;
     case RAFT_SIM_EVENT_CLIENT:
         (void)snprintf(text, bytes, "client %u acts", event->number);
         break;

@@ -10,6 +10,7 @@
 enum raft_sim_event_kind {
     RAFT_SIM_EVENT_DATAGRAM,  /* arrives */
     RAFT_SIM_EVENT_DISK,      /* the first operation of a disk may be finished */
+    RAFT_SIM_EVENT_RELEASE,   /* the time for which a disk is held may be over */
     RAFT_SIM_EVENT_CLIENT,    /* wakes */
     RAFT_SIM_EVENT_FAULT,     /* a fault of kind number is injected */
     RAFT_SIM_EVENT_FAULT_END, /* a fault ends for node number; epoch: its kind */

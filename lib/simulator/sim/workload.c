@@ -8,12 +8,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "sim/fault_list.h"
 
 enum { WORD_BYTES = 32 };
 
 static const uint64_t all_faults = (UINT64_C(1) << RAFT_SIM_FAULT_COUNT) - 1;
-
-static bool find_mask(const char *word, uint64_t *mask);
 
 const char *raft_sim_fault_name(enum raft_sim_fault fault)
 {
@@ -48,40 +47,103 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
     }
 }
 
-bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes)
+/* Adds the simulator's faults that have a name of one of the kinds, and the other way round. */
+static struct raft_fault_set add_counterparts(struct raft_fault_set set)
+{
+    for (enum raft_sim_fault fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
+        enum raft_fault_kind kind = raft_fault_kind_named(raft_sim_fault_name(fault));
+        if (kind != RAFT_FAULT_KINDS && ((set.kinds >> kind | set.simulated >> fault) & 1) != 0) {
+            set.kinds |= UINT64_C(1) << kind;
+            set.simulated |= UINT64_C(1) << fault;
+        }
+    }
+    return set;
+}
+
+static struct raft_fault_set find_faults(const char *word, bool has_variants)
+{
+    struct raft_fault_set set = {0, 0};
+    bool is_all = strcmp(word, "all") == 0;
+    enum raft_fault_kind named = raft_fault_kind_named(word);
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        if (is_all || kind == named ||
+            (has_variants && (raft_fault_row(kind)->varies & set.kinds) != 0)) {
+            set.kinds |= UINT64_C(1) << kind;
+        }
+    }
+    for (enum raft_sim_fault fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
+        if (is_all || strcmp(word, raft_sim_fault_name(fault)) == 0) {
+            set.simulated |= UINT64_C(1) << fault;
+        }
+    }
+    return add_counterparts(set);
+}
+
+static void change_set(struct raft_fault_set *set, struct raft_fault_set faults, bool removes)
+{
+    set->kinds = removes ? set->kinds & ~faults.kinds : set->kinds | faults.kinds;
+    set->simulated =
+        removes ? set->simulated & ~faults.simulated : set->simulated | faults.simulated;
+}
+
+bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *message,
+                          size_t message_bytes)
 {
     const char *at = text;
-    *mask = 0;
+    *list = (struct raft_fault_list){.has_all = false};
     do {
         char word[WORD_BYTES];
-        uint64_t bits;
-        int length = (int)strcspn(at, ",");
-        bool is_minus = *at == '-';
-        (void)snprintf(word, sizeof word, "%.*s", length - is_minus, at + is_minus);
-        if (is_minus && at == text) {
+        bool removes = *at == '-';
+        const char *name = removes ? at + 1 : at;
+        (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(name, ","), name);
+        if (removes && at == text) {
             (void)snprintf(message, message_bytes,
                            "-%s leaves a fault out of a list: write all,-%s", word, word);
             return false;
         }
-        if (!find_mask(word, &bits)) {
+        struct raft_fault_set faults = find_faults(word, removes);
+        if (faults.kinds == 0 && faults.simulated == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
                            "no fault is called \"%s\" (raftctl help sim lists them)", word);
             return false;
         }
-        *mask = is_minus ? *mask & ~bits : *mask | bits;
-        at += length;
+        change_set(&list->chosen, faults, removes);
+        if (strcmp(word, "all") == 0 && !removes) {
+            list->has_all = true;
+        } else {
+            change_set(&list->named, faults, removes);
+        }
+        at += strcspn(at, ",");
     } while (*at++ == ',');
     return true;
 }
 
-/* Sets *mask for the name of a fault, "all" or "none". Returns false for any other word. */
-static bool find_mask(const char *word, uint64_t *mask)
+const char *raft_fault_list_excess(const struct raft_fault_list *list,
+                                   struct raft_fault_set possible)
 {
-    *mask = strcmp(word, "all") == 0 ? all_faults : 0;
-    for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        if (strcmp(word, raft_sim_fault_name((enum raft_sim_fault)fault)) == 0) {
-            *mask = UINT64_C(1) << fault;
-        }
+    struct raft_fault_set excess = list->named;
+    change_set(&excess, add_counterparts(possible), true);
+    if (excess.kinds != 0) {
+        return raft_fault_row((enum raft_fault_kind)__builtin_ctzll(excess.kinds))->names[0];
     }
-    return *mask != 0 || strcmp(word, "none") == 0;
+    if (excess.simulated != 0) {
+        return raft_sim_fault_name((enum raft_sim_fault)__builtin_ctzll(excess.simulated));
+    }
+    return NULL;
+}
+
+bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes)
+{
+    struct raft_fault_list list;
+    bool is_list = raft_fault_list_read(text, &list, message, message_bytes);
+    const char *excess = raft_fault_list_excess(&list, (struct raft_fault_set){0, all_faults});
+    *mask = list.chosen.simulated;
+    if (is_list && excess != NULL) {
+        (void)snprintf(
+            message, message_bytes,
+            "the simulator does not draw the fault %s here (raftctl help sim lists its faults)",
+            excess);
+        return false;
+    }
+    return is_list;
 }

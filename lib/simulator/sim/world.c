@@ -374,6 +374,11 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
     case RAFT_SIM_EVENT_DISCONNECT:
         raft_sim_hints_give(sim, event->number, (raft_id)event->epoch, RAFT_HINT_DISCONNECTED);
         break;
+    case RAFT_SIM_EVENT_RELEASE:
+        if (raft_sim_process(sim, event->number)->disk.held_until <= sim->now) {
+            raft_sim_disk_hold(sim, event->number, false);
+        }
+        break;
     case RAFT_SIM_EVENT_CLIENT:
         raft_sim_client_wake(sim, event->number, event->epoch);
         break;

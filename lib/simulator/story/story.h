@@ -12,6 +12,7 @@
 #define RAFT_STORY_H
 
 #include "base/words.h"
+#include "faults/kinds.h"
 #include "history/acked.h"
 #include "sim/internal.h"
 #include "sim/play.h"
@@ -149,15 +150,13 @@ bool raft_story_decay(struct raft_story *story);
 bool raft_story_timer(struct raft_story *story);
 
 /* story_faults.c */
-bool raft_story_partition(struct raft_story *story);
-bool raft_story_cut(struct raft_story *story);
-bool raft_story_link_quality(struct raft_story *story);
-bool raft_story_isolate(struct raft_story *story);
+enum raft_fault_place raft_story_place(const struct raft_story *story);
+bool raft_story_fault(struct raft_story *story); /* partition, link */
+bool raft_story_cut(struct raft_story *story);   /* cut, isolate */
+bool raft_story_disk(struct raft_story *story);
 bool raft_story_heal(struct raft_story *story);
 
 /* story_links.c */
-/* Adds the links of a word like "n1,n2>n3" to the rows of a fault. */
-bool raft_story_add_links(struct raft_story *story, const char *word, struct raft_fault *fault);
 bool raft_story_delay(struct raft_story *story);
 bool raft_story_hold(struct raft_story *story);
 bool raft_story_release(struct raft_story *story);
@@ -221,6 +220,8 @@ bool raft_story_options(struct raft_story *story, unsigned first, const char *op
 
 /* story_words.c: each fails the story if it cannot read the word. */
 bool raft_story_number(struct raft_story *story, const char *word, uint64_t *number);
+/* `unit` is that of a bare number; 0 = it is refused, as by raft_story_duration(). */
+bool raft_story_time(struct raft_story *story, const char *word, raft_time unit, raft_time *time);
 bool raft_story_duration(struct raft_story *story, const char *word, raft_time *duration);
 bool raft_story_node(struct raft_story *story, const char *word, raft_id *id);
 bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set *set);

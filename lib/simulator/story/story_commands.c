@@ -31,7 +31,6 @@ static bool run_events(struct raft_story *story);
 static bool run_stepwise(struct raft_story *story);
 static bool run_count(struct raft_story *story);
 static bool run_propose(struct raft_story *story);
-static bool run_disk(struct raft_story *story);
 static bool run_trace(struct raft_story *story);
 
 static const struct story_command commands[] = {
@@ -42,7 +41,8 @@ static const struct story_command commands[] = {
      "[without=LIST] [fastfailover=on]",
      2, 2,
      "T= beat= prevote= checkquorum= net= disk= batch= inflight= tail= sessions= snapshot= "
-     "trailing= tries= voters= fresh forgetful seed= loss= twice= late= without= fastfailover=",
+     "trailing= tries= voters= fresh forgetful seed= loss= twice= dup= late= without= "
+     "fastfailover=",
      raft_story_nodes_command},
     {"seed", "seed S nodes=N time=60000ms [faults=LIST] [churn=1] [without=LIST] [fastfailover=on]",
      2, 2, "nodes= time= faults= churn= without= fastfailover=", raft_story_seed},
@@ -100,17 +100,19 @@ static const struct story_command commands[] = {
      "learner=1 checked=1", raft_story_member},
     {"change", "change n1 voters=n1,n2 [learners=n3] [joining=n4] [checked=1]", 3, 2,
      "voters= learners= joining= checked=1", raft_story_change},
-    {"disk", "disk n1 hold|release|finish|full|space|5ms", 3, 3, "", run_disk},
+    {"disk",
+     "disk SET .. hold|delay=TIME [for=TIME] | disk SET .. sync|release|finish|full|space|5ms", 3,
+     0, ".. for=", raft_story_disk},
     {"expect", "expect CONDITION", 2, 0, free_words, raft_story_expect},
     {"trace", "trace [+|-]TOPIC ..", 2, 0, free_words, run_trace},
     {"partition",
      "partition SET .. [| SET ..] | partition KIND [SET|LINK ..] [add=1] [for=TIME] [seed=S]", 2, 0,
-     "add=1 for= seed=", raft_story_partition},
-    {"cut", "cut LINK|SET ..", 2, 0, "", raft_story_cut},
-    {"isolate", "isolate SET ..", 2, 0, "", raft_story_isolate},
+     "add=1 for= seed=", raft_story_fault},
+    {"cut", "cut LINK|SET .. [for=TIME]", 2, 0, "for=", raft_story_cut},
+    {"isolate", "isolate SET .. [for=TIME]", 2, 0, "for=", raft_story_cut},
     {"link",
      "link LINK|SET .. loss=20% dup=5% reorder=10% corrupt=1% delay=80ms jitter=20ms [for=TIME]", 3,
-     0, ".. for=", raft_story_link_quality},
+     0, ".. for=", raft_story_fault},
     {"heal", "heal [f1|SET ..] [newest=1]", 1, 0, "all=1 newest=1", raft_story_heal},
     {"delay", "delay n1>n2|m17 20ms", 3, 3, "", raft_story_delay},
     {"hold", "hold n1>n2 [TYPE ..]", 2, 0, free_words, raft_story_hold},
@@ -136,7 +138,7 @@ static const struct {
 /* These commands work only with raftctl's own nodes, and not with a user's program. */
 static const char own_commands[] =
     "seed replay state trouble calm timeout decay poke timer request "
-    "snapshot campaign hint transfer member change disk inject";
+    "snapshot campaign hint transfer member change inject";
 
 bool raft_story_execute(struct raft_story *story)
 {
@@ -266,34 +268,6 @@ static bool run_propose(struct raft_story *story)
         }
         raft_sim_propose(raft_story_world(story), id, story->words[i]);
     }
-    return true;
-}
-
-static bool run_disk(struct raft_story *story)
-{
-    raft_id id;
-    raft_time latency;
-    struct raft_sim *sim = raft_story_world(story);
-    const char *what = story->words[2];
-    if (!raft_story_node(story, story->words[1], &id)) {
-        return false;
-    }
-    if (strcmp(what, "hold") == 0 || strcmp(what, "release") == 0) {
-        raft_sim_disk_hold(sim, id, strcmp(what, "hold") == 0);
-        return true;
-    }
-    if (strcmp(what, "finish") == 0) {
-        raft_sim_disk_one(sim, id);
-        return true;
-    }
-    if (strcmp(what, "full") == 0 || strcmp(what, "space") == 0) {
-        raft_sim_disk_full(sim, id, strcmp(what, "full") == 0);
-        return true;
-    }
-    if (!raft_story_duration(story, what, &latency)) {
-        return false;
-    }
-    raft_sim_disk_latency(sim, id, latency, latency);
     return true;
 }
 

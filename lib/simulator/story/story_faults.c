@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The commands of a story for faults of links: partition, cut, isolate, link and heal. Their faults
- * are those of a real cluster (faults/faults.h): fault->row[a - 1] has bit b - 1 if it affects the
- * link from node a to node b.
+ * The commands of a story for faults of links and disks: partition, link, disk, cut, isolate and
+ * heal. The first three are those of a real cluster (faults/line.h). The slot of a node is id - 1.
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/text.h"
-#include "faults/split.h"
+#include "faults/line.h"
 #include "story/story.h"
 
 static raft_story_set all_nodes(const struct raft_story *story)
@@ -34,25 +34,78 @@ static bool check_commas(struct raft_story *story, const struct raft_fault *faul
     return true;
 }
 
-/* Adds the fault. Its text is the words from `first` on, except those with "=". */
-static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsigned first)
+enum raft_fault_place raft_story_place(const struct raft_story *story)
 {
-    const char *duration = raft_story_value(story, "for");
+    return story->guest != NULL ? RAFT_FAULT_IN_SIM_PROGRAMS : RAFT_FAULT_IN_SIM_NODES;
+}
+
+static bool find_slots(void *story, const char *target, uint64_t *slots)
+{
+    return raft_story_nodes(story, target, slots);
+}
+
+static struct raft_fault_site make_site(struct raft_story *story)
+{
+    struct raft_fault_site site = {raft_story_place(story), .find = find_slots, .context = story};
+    memcpy(site.ids, raft_story_world(story)->faults.ids, sizeof site.ids);
+    return site;
+}
+
+static bool read_duration(struct raft_story *story, raft_time *duration)
+{
+    const char *word = raft_story_value(story, "for");
+    *duration = 0;
+    if (word == NULL) {
+        return true;
+    }
+    if (!raft_story_time(story, word, 1000 * 1000, duration)) {
+        return false;
+    }
+    return *duration != 0 || raft_story_fail(story, "for=%s: it would end at once", word);
+}
+
+/* Reads the line as a command of raftctl. */
+static bool read_fault(struct raft_story *story, struct raft_fault_line *line,
+                       struct raft_fault *fault)
+{
+    struct raft_fault_site site = make_site(story);
+    const char *command = story->words[0];
+    const char *arguments[RAFT_STORY_WORDS_MAX];
+    uint32_t count = 0;
+    unsigned end =
+        strcmp(command, "partition") == 0 ? raft_story_first_option(story) : story->words_count;
+    for (unsigned i = 1; i < end; i++) {
+        if (strncmp(story->words[i], "for=", strlen("for=")) != 0) {
+            arguments[count++] = story->words[i];
+        }
+    }
+    *line = (struct raft_fault_line){.adds = raft_story_has(story, "add=1"),
+                                     .seed = raft_sim_now(story->sim) ^ story->options.seed};
+    if (!read_duration(story, &line->duration) ||
+        !raft_story_number_option(story, "seed", &line->seed)) {
+        return false;
+    }
+    if (!raft_fault_line_read(&site, command, count, arguments, line) ||
+        !raft_fault_line_make(&site, line, fault)) {
+        return raft_story_fail(story, "%s: %s", command, site.why);
+    }
+    return true;
+}
+
+/* Adds the fault. Its target is its nodes and links as they were written. */
+static bool add_fault(struct raft_story *story, struct raft_fault *fault)
+{
     struct raft_sim *sim = raft_story_world(story);
     bool replace = strcmp(story->words[0], "partition") == 0 && !raft_story_has(story, "add=1");
-    raft_time time = 0;
+    unsigned first = strcmp(story->words[1], fault->kind) == 0 ? 2 : 1; /* after a shape */
+    raft_time duration;
     uint64_t id;
-    if (!check_commas(story, fault, first)) {
+    if (!check_commas(story, fault, first) || !read_duration(story, &duration)) {
         return false;
-    }
-    if (duration != NULL && !raft_story_duration(story, duration, &time)) {
-        return false;
-    }
-    if (duration != NULL && time == 0) {
-        return raft_story_fail(story, "for=%s: it would end at once", duration);
     }
     fault->made = raft_sim_now(sim);
-    fault->until = time > 0 ? fault->made + time : 0;
+    fault->until = duration > 0 ? fault->made + duration : 0;
+    fault->rule[0] = fault->target[0] = '\0';
     for (unsigned i = first; i < story->words_count; i++) {
         if (strchr(story->words[i], '=') == NULL) {
             raft_text_append(fault->target, sizeof fault->target, "%s%s",
@@ -62,14 +115,6 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault, unsign
     (void)raft_faults_expire(raft_sim_faults(sim), fault->made); /* The number does not matter. */
     return raft_faults_add(raft_sim_faults(sim), fault, replace, &id) == RAFT_OK ||
            raft_story_fail(story, "more than %d faults", RAFT_FAULTS_MAX);
-}
-
-/* Adds the links of a word such as "n1>n2". A node alone, "n3", means all its links. */
-static bool add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
-{
-    char links[2 * RAFT_LINK_LIST_BYTES];
-    (void)snprintf(links, sizeof links, "%s%s", word, strpbrk(word, ":>-") != NULL ? "" : "-*");
-    return raft_story_add_links(story, links, fault);
 }
 
 /* "partition n1,n2 | n3,n4": a node may be in several groups, and one in no group is alone. */
@@ -100,134 +145,130 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
     return true;
 }
 
-/* "cut n1-n2 n3-n4", "one-way n1:n2", or the two sides of one: "cut 1,2 3,4" */
-static bool read_cut_links(struct raft_story *story, bool is_one_way, struct raft_fault *fault)
-{
-    char link[2 * RAFT_STORY_LINE_MAX];
-    unsigned end = raft_story_first_option(story);
-    const char *separators = is_one_way ? ":>" : ":>-";
-    bool has_two_words = end == 4; /* after "partition cut" */
-    if (has_two_words && strpbrk(story->words[2], separators) == NULL &&
-        strpbrk(story->words[3], separators) == NULL) {
-        (void)snprintf(link, sizeof link, "%s%c%s", story->words[2], is_one_way ? ':' : '-',
-                       story->words[3]);
-        return raft_story_add_links(story, link, fault);
-    }
-    bool good = end > 2 || raft_story_fail(story, "which links? n1-n2 both ways, n1:n2 one way");
-    for (unsigned i = 2; good && i < end; i++) {
-        good = raft_story_add_links(story, story->words[i], fault);
-    }
-    return good;
-}
-
-/* "halves", "isolate n1", "groups n1,n2 n3", "star n2", .. */
-static bool read_partition_shape(struct raft_story *story, enum raft_partition kind, unsigned first,
-                                 struct raft_fault *fault)
-{
-    struct raft_random random;
-    struct raft_partition_spec spec = {.kind = kind, .random = &random};
-    char why[200] = "";
-    uint64_t seed = raft_sim_now(raft_story_world(story)) ^ story->options.seed;
-    if (!raft_story_number_option(story, "seed", &seed)) {
-        return false;
-    }
-    raft_random_seed(&random, seed);
-    for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
-        spec.slots[spec.slots_count++] = slot;
-    }
-    for (unsigned i = first; i < raft_story_first_option(story); i++) {
-        raft_story_set set;
-        if (!raft_story_nodes(story, story->words[i], &set)) {
-            return false;
-        }
-        if (spec.groups_count == RAFT_NODES_MAX) {
-            return raft_story_fail(story, "more than %d groups", RAFT_NODES_MAX);
-        }
-        /* With "groups" each word is a group. With other kinds all words make one group. */
-        if (kind == RAFT_PARTITION_GROUPS || spec.groups_count == 0) {
-            spec.groups_count++;
-        }
-        spec.groups[spec.groups_count - 1] |= set;
-    }
-    return raft_partition_rows(&spec, fault->row, why, sizeof why) == RAFT_OK ||
-           raft_story_fail(story, "partition %s", why);
-}
-
-bool raft_story_partition(struct raft_story *story)
+bool raft_story_fault(struct raft_story *story)
 {
     struct raft_fault fault = {.kind = "groups"};
-    enum raft_partition kind = RAFT_PARTITION_GROUPS;
-    unsigned first = raft_partition_parse(story->words[1], &kind) ? 2 : 1; /* after the kind */
-    (void)snprintf(fault.kind, sizeof fault.kind, "%s", raft_partition_name(kind));
-    bool is_one_way = kind == RAFT_PARTITION_ONE_WAY;
-    bool good;
-    if (raft_story_has(story, "|")) {
-        good = read_groups(story, &fault);
-    } else if (is_one_way || kind == RAFT_PARTITION_CUT) {
-        good = read_cut_links(story, is_one_way, &fault);
-    } else {
-        good = read_partition_shape(story, kind, first, &fault);
+    struct raft_fault_line line;
+    if (strcmp(story->words[0], "partition") == 0 && raft_story_has(story, "|")) {
+        return read_groups(story, &fault) && add_fault(story, &fault);
     }
-    return good && add_fault(story, &fault, first);
+    if (!read_fault(story, &line, &fault)) {
+        return false;
+    }
+    if (line.count == 0) {
+        raft_story_warn(story, "no link is named, so none gets bad: write n1-n2, n1:n2 or all");
+    }
+    return add_fault(story, &fault);
 }
 
 bool raft_story_cut(struct raft_story *story)
 {
-    struct raft_fault fault = {.kind = "cut"};
-    for (unsigned i = 1; i < story->words_count; i++) {
-        if (!add_links(story, story->words[i], &fault)) {
+    struct raft_fault_site site = make_site(story);
+    struct raft_fault fault = {.id = 0};
+    unsigned end = raft_story_first_option(story);
+    raft_text_append(fault.kind, sizeof fault.kind, "%s", story->words[0]);
+    if (strcmp(story->words[0], "isolate") == 0) {
+        struct raft_link_ends ends = {all_nodes(story), .to = all_nodes(story), .both = true};
+        if (!raft_story_sets(story, 1, &ends.from)) {
             return false;
         }
+        (void)raft_fault_add_ends(&fault, &ends); /* A single node has no link. */
+        return add_fault(story, &fault);
     }
-    return add_fault(story, &fault, 1);
-}
-
-static bool read_quality(struct raft_story *story, const char *word, struct raft_link *link)
-{
-    enum raft_link_quality quality;
-    const char *value = strchr(word, '=') + 1;
-    char name[16];
-    (void)snprintf(name, sizeof name, "%.*s", (int)(value - word) - 1, word);
-    if (strcmp(name, "for") == 0) {
-        return true; /* add_fault() reads it. */
-    }
-    if (!raft_link_quality_parse(name, &quality)) {
-        return raft_story_fail(story, "no such quality of a link: %s", word);
-    }
-    return raft_link_read(link, quality, value) ||
-           raft_story_fail(story, "%s: expected %s", word, raft_link_quality_wanted(quality));
-}
-
-bool raft_story_link_quality(struct raft_story *story)
-{
-    struct raft_fault fault = {.kind = "link"};
-    bool has_link = false;
-    for (unsigned i = 1; i < story->words_count; i++) {
-        const char *word = story->words[i];
-        has_link |= strchr(word, '=') == NULL;
-        if (strchr(word, '=') != NULL ? !read_quality(story, word, &fault.link)
-                                      : !add_links(story, word, &fault)) {
-            return false;
+    for (unsigned i = 1; i < end; i++) {
+        if (!raft_fault_line_links(&site, story->words[i], &fault)) {
+            return raft_story_fail(story, "cut: %s", site.why);
         }
     }
-    if (!has_link) {
-        raft_story_warn(story, "no link is named, so none gets bad: write n1-n2, n1:n2 or all");
-    }
-    return raft_link_is_shaped(&fault.link)
-               ? add_fault(story, &fault, 1)
-               : raft_story_fail(story, "no quality of the link, such as loss=20%% or delay=80ms");
+    return end > 1 ? add_fault(story, &fault) : raft_story_fail(story, "no link is named");
 }
 
-bool raft_story_isolate(struct raft_story *story)
+/* The actions that only a story has: "disk n1 release", finish, space, or a latency. */
+static bool control_disks(struct raft_story *story, const char *action)
 {
-    struct raft_fault fault = {.kind = "isolate"};
+    struct raft_sim *sim = raft_story_world(story);
+    const char *refusal = raft_fault_refusal(RAFT_FAULT_HOLD, raft_story_place(story));
     raft_story_set set;
+    raft_time latency;
+    if (refusal != NULL) {
+        return raft_story_fail(story, "%s", refusal);
+    }
+    if (raft_story_first_option(story) < story->words_count) {
+        return raft_story_fail(story, "%s takes no options", action);
+    }
+    story->words_count--; /* The other words are nodes. */
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
-    (void)raft_fault_add_links(&fault, set, all_nodes(story));
-    (void)raft_fault_add_links(&fault, all_nodes(story), set);
-    return add_fault(story, &fault, 1);
+    for (; set != 0; set &= set - 1) {
+        raft_id id = 1 + (raft_id)__builtin_ctzll(set);
+        if (strcmp(action, "release") == 0) {
+            raft_sim_disk_hold(sim, id, false);
+        } else if (strcmp(action, "finish") == 0) {
+            raft_sim_disk_one(sim, id);
+        } else if (strcmp(action, "space") == 0) {
+            raft_sim_disk_full(sim, id, false);
+        } else if (raft_story_duration(story, action, &latency)) {
+            raft_sim_disk_latency(sim, id, latency, latency);
+        }
+    }
+    return story->why[0] == '\0';
+}
+
+/* Only a delay is in the list of faults. `sync` has nothing to do, because a simulated disk syncs
+ * each write that it finishes. */
+bool raft_story_disk(struct raft_story *story)
+{
+    struct raft_sim *sim = raft_story_world(story);
+    struct raft_fault fault = {.id = 0};
+    struct raft_fault_line line;
+    raft_time latency;
+    const char *action = story->words[raft_story_first_option(story) - 1];
+    if (raft_story_begins(action, "release finish space") ||
+        raft_duration_read(action, 0, &latency)) {
+        return control_disks(story, action);
+    }
+    if (!read_fault(story, &line, &fault)) {
+        return false;
+    }
+    if (line.count == 0) {
+        return raft_story_fail(story, "no node is named");
+    }
+    if (line.kind == RAFT_FAULT_DELAY) {
+        return add_fault(story, &fault);
+    }
+    if (line.kind == RAFT_FAULT_FULL && line.duration != 0) {
+        return raft_story_fail(story, "a disk is full until disk SET space: leave out --for");
+    }
+    if (line.duration != 0) {
+        sim->faults.next_id++; /* `chaos` prints "heal f7", and has counted its holds. */
+    }
+    for (uint64_t set = raft_fault_slots(&fault); set != 0; set &= set - 1) {
+        raft_id id = 1 + (raft_id)__builtin_ctzll(set);
+        if (line.kind == RAFT_FAULT_FULL) {
+            raft_sim_disk_full(sim, id, true);
+        } else if (line.kind == RAFT_FAULT_HOLD && line.duration == 0) {
+            raft_sim_disk_hold(sim, id, true);
+        } else if (line.kind == RAFT_FAULT_HOLD) {
+            raft_sim_disk_hold_until(&raft_sim_process(sim, id)->disk, sim->now + line.duration);
+        }
+    }
+    return true;
+}
+
+/* Released stories rely on a hold that outlasts `heal`. Returns whether these nodes have one. */
+static bool warn_of_held_disks(struct raft_story *story, raft_story_set nodes)
+{
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        if (!raft_sim_process(story->sim, id)->disk.held) {
+            nodes &= ~(UINT64_C(1) << (id - 1));
+        }
+    }
+    if (nodes != 0) {
+        raft_story_warn(story, "in a story, heal leaves a held disk: write disk %s release",
+                        raft_fault_nodes(story->sim->faults.ids, nodes).text);
+    }
+    return nodes != 0;
 }
 
 /* Heals what the words before `end` name: each fault ("f1"), then those of the nodes ("n1,n2"). */
@@ -252,7 +293,8 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
             first_nodes = word;
         }
     }
-    return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 ||
+    bool has_held_disk = warn_of_held_disks(story, end == 1 ? all_nodes(story) : nodes);
+    return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk ||
            raft_story_fail(story, "no such fault: %s", first_nodes);
 }
 

@@ -127,25 +127,16 @@ bool raft_story_inject(struct raft_story *story)
     return true;
 }
 
-bool raft_story_add_links(struct raft_story *story, const char *word, struct raft_fault *fault)
-{
-    raft_story_set from;
-    raft_story_set to;
-    bool both; /* directions */
-    if (!raft_story_link(story, word, &from, &to, &both)) {
-        return false;
-    }
-    (void)raft_fault_add_links(fault, from, to); /* "n1>n1" has no link, and is no error. */
-    (void)raft_fault_add_links(fault, both ? to : 0, from);
-    return true;
-}
-
 /* Runs the action for each link that the word names. Returns false if the story has failed. */
 static bool each_link(struct raft_story *story, const char *word, link_action *action)
 {
     struct raft_fault links = {.id = 0};
-    bool good = raft_story_add_links(story, word, &links);
-    for (raft_id from = 1; good && from <= story->options.nodes; from++) {
+    struct raft_link_ends ends = {.all = UINT64_MAX};
+    if (!raft_story_link(story, word, &ends.from, &ends.to, &ends.both)) {
+        return false;
+    }
+    (void)raft_fault_add_ends(&links, &ends); /* "n1>n1" has no link, and is no error. */
+    for (raft_id from = 1; from <= story->options.nodes; from++) {
         for (raft_id to = 1; to <= story->options.nodes; to++) {
             if ((links.row[from - 1] >> (to - 1) & 1) != 0) {
                 action(story, from, to);

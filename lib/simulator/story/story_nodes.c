@@ -111,6 +111,12 @@ bool raft_story_kill(struct raft_story *story)
     if (is_term || keep > UINT32_MAX) {
         keep = UINT32_MAX; /* UINT32_MAX = all writes */
     }
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) { /* such as --power */
+        const char *refusal = raft_fault_refusal(kind, raft_story_place(story));
+        if (refusal != NULL && raft_story_value(story, raft_fault_row(kind)->names[0]) != NULL) {
+            return raft_story_fail(story, "%s", refusal);
+        }
+    }
     if (raft_story_has(story, "power=1")) {
         if (keep != 0) {
             return raft_story_fail(story, "--power keeps nothing: leave out keep= and the signal");

@@ -5,10 +5,13 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/duration.h"
 #include "base/text.h"
+#include "check/check.h"
 #include "faults/split.h"
 #include "story/story.h"
+#include "story/view.h"
+#include "view/target.h"
 
 /* A year: the sum of two times never overflows. */
 static const raft_time TIME_MAX_US = UINT64_C(366) * 24 * 3600 * 1000 * 1000;
@@ -22,114 +25,91 @@ bool raft_story_number(struct raft_story *story, const char *word, uint64_t *num
     return raft_story_fail(story, is_large ? "too large a number: %s" : "not a number: %s", word);
 }
 
+bool raft_story_time(struct raft_story *story, const char *word, raft_time unit, raft_time *time)
+{
+    if (!raft_duration_read(word, unit, time)) {
+        return raft_story_fail(story, "not a time (1m, 1.5s, 5ms, 5us): %s", word);
+    }
+    return *time <= TIME_MAX_US || raft_story_fail(story, "too long a time: %s", word);
+}
+
 bool raft_story_duration(struct raft_story *story, const char *word, raft_time *duration)
 {
-    static const struct {
-        const char *unit;
-        raft_time us;
-    } units[] = {{"s", 1000 * 1000}, {"ms", 1000}, {"us", 1}};
-    const char *end = word;
-    bool good = raft_text_digits(&end, duration);
-    for (size_t i = 0; good && i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(end, units[i].unit) == 0) {
-            bool fits = *duration <= TIME_MAX_US / units[i].us;
-            *duration *= units[i].us;
-            return fits || raft_story_fail(story, "too long a time: %s", word);
-        }
-    }
-    return raft_story_fail(story, "not a time (5s, 5ms, 5us): %s", word);
+    return raft_story_time(story, word, 0, duration);
 }
 
-bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
+static raft_id find_name(const void *context, const char *name)
 {
-    if (strcmp(word, "leader") == 0) {
-        *id = raft_sim_leader(raft_story_world(story));
-        return *id != 0 || raft_story_fail(story, "there is no leader");
+    const struct raft_story *story = context;
+    raft_id leader = raft_sim_leader(story->sim);
+    if (strcmp(name, "leader?") == 0) {
+        return leader != 0 ? leader : 1;
     }
-    if (strcmp(word, "leader?") == 0) { /* the leader, or n1 if there is none */
-        *id = raft_sim_leader(raft_story_world(story));
-        if (*id == 0) {
-            *id = 1;
-        }
-        return true;
+    if (strcmp(name, "leader") == 0) { /* as an end of a range */
+        return leader;
     }
-    *id = strcmp(word, "sender") == 0 ? story->sender : raft_text_node(word);
-    return (*id != 0 && *id <= story->options.nodes) ||
-           raft_story_fail(story, "no such node: %s", word);
+    return strcmp(name, "sender") == 0 ? story->sender : 0;
 }
 
-/* Reads a word that selects nodes by their state, such as "up". Returns false for other words. */
-static bool read_state_word(struct raft_story *story, const char *word, raft_story_set *set)
+static uint64_t find_word(const void *context, enum raft_target_word word)
 {
-    static const char *const kinds[] = {"all", "*", "up", "down", "paused", "followers"};
-    size_t kind = 0;
-    while (kind < sizeof kinds / sizeof kinds[0] && strcmp(word, kinds[kind]) != 0) {
-        kind++;
+    static struct raft_view view; /* too large for the stack */
+    const struct raft_story *story = context;
+    raft_story_set set = 0;
+    if (word == RAFT_TARGET_LEADER) { /* Conditions ask for it after each event. */
+        raft_id leader = raft_sim_leader(story->sim);
+        return leader != 0 ? UINT64_C(1) << (leader - 1) : 0;
     }
-    *set = 0;
-    if (kind == sizeof kinds / sizeof kinds[0]) {
-        return false;
+    if (word != RAFT_TARGET_FOLLOWERS) {
+        raft_story_view(story->sim, &view);
+        return raft_target_find_word(&view, word);
     }
+    /* In a story, nodes without a vote count as followers too. */
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        const struct raft_sim_process *process = raft_sim_process(raft_story_world(story), id);
-        bool is_up = process->node != NULL && !process->paused;
-        bool is_follower = is_up && process->facts->role == RAFT_ROLE_FOLLOWER;
-        /* In the order of `kinds`. */
-        const bool belongs[] = {true,       true, is_up, process->node == NULL, process->paused,
-                                is_follower};
-        *set |= (uint64_t)belongs[kind] << (id - 1);
+        const struct raft_sim_process *process = raft_sim_process(story->sim, id);
+        if (process->node != NULL && !process->paused &&
+            process->facts->role == RAFT_ROLE_FOLLOWER) {
+            set |= UINT64_C(1) << (id - 1);
+        }
     }
-    return true;
-}
-
-/* Reads one item of a list of nodes: "n2", "n1-n3", "all" or "leader". */
-static bool read_list_item(struct raft_story *story, const char *word, raft_story_set *set)
-{
-    char first[16] = "";
-    raft_id from = 0;
-    raft_id to = 0;
-    size_t length = strcspn(word, "-");
-    if (read_state_word(story, word, set)) {
-        return true;
-    }
-    (void)snprintf(first, sizeof first, "%.*s", (int)length, word);
-    if (length >= sizeof first || !raft_story_node(story, first, &from)) {
-        return raft_story_fail(story, "no such node: %s", word);
-    }
-    to = from;
-    if (word[length] == '-' && !raft_story_node(story, word + length + 1, &to)) {
-        return false;
-    }
-    if (to < from) {
-        return raft_story_fail(story, "%s: the smaller one comes first", word);
-    }
-    ASSERT(from >= 1 && to <= RAFT_NODES_MAX);
-    uint64_t up_to_last = (UINT64_C(2) << (to - 1)) - 1; /* A set has bit id - 1 of each node. */
-    uint64_t before_first = (UINT64_C(1) << (from - 1)) - 1;
-    *set = up_to_last & ~before_first;
-    return true;
+    return set;
 }
 
 bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set *set)
 {
-    *set = 0;
-    for (const char *at = word; *at != '\0';) {
-        char part[24] = "";
-        size_t length = strcspn(at, ",");
-        raft_story_set nodes;
-        bool leaves_out = *at == '!'; /* "!n2" at the beginning means all but n2. */
-        int skipped = leaves_out ? 1 : 0;
-        (void)snprintf(part, sizeof part, "%.*s", (int)length - skipped, at + skipped);
-        if (length >= sizeof part || !read_list_item(story, part, &nodes)) {
-            return raft_story_fail(story, "no such node: %s", word);
-        }
-        if (leaves_out && at == word) {
-            *set = (UINT64_C(1) << story->options.nodes) - 1;
-        }
-        *set = leaves_out ? *set & ~nodes : *set | nodes;
-        at += length + (at[length] == ',');
+    struct raft_sim *sim = raft_story_world(story);
+    struct raft_random random;
+    struct raft_roster roster = {story->options.nodes,   .find_name = find_name,
+                                 .find_word = find_word, .context = story,
+                                 .random = &random,      .is_story = true};
+    memcpy(roster.ids, sim->faults.ids, sizeof roster.ids);
+    raft_random_seed(&random, raft_sim_now(sim) ^ story->options.seed);
+    const struct raft_target_set found = raft_target_read(word, &roster);
+    *set = found.nodes;
+    if (found.problem == RAFT_TARGET_BACKWARDS) {
+        return raft_story_fail(story, "%s: the smaller one comes first", found.wrong.text);
+    }
+    if (found.problem == RAFT_TARGET_NO_MATCH) {
+        return raft_story_fail(story, "%s", raft_target_explain_empty(&found));
+    }
+    if (found.problem != RAFT_TARGET_FINE) {
+        return raft_story_fail(story, "no such node: %s", found.wrong.text);
+    }
+    if (found.picked) {
+        raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "picked %s", raft_check_names(*set).text);
     }
     return *set != 0 || raft_story_fail(story, "no node is named");
+}
+
+bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
+{
+    raft_story_set set;
+    if (!raft_story_nodes(story, word, &set)) {
+        return false;
+    }
+    *id = (raft_id)__builtin_ffsll((long long)set);
+    return __builtin_popcountll(set) == 1 ||
+           raft_story_fail(story, "%s is several nodes, and one is needed", word);
 }
 
 bool raft_story_sets(struct raft_story *story, unsigned first, raft_story_set *set)

@@ -99,6 +99,7 @@ static bool read_number_options(struct raft_story *story)
         {"tail", &tail, 1, UINT32_MAX},
         {"loss", &options->loss_permille, 0, 1000},
         {"twice", &options->duplicate_permille, 0, 1000},
+        {"dup", &options->duplicate_permille, 0, 1000},
         {"late", &options->far_permille, 0, 1000},
     };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
@@ -186,20 +187,21 @@ static bool read_workload(struct raft_story *story, const char *word,
         workload->clients = (uint32_t)clients;
         return clients <= 64 || raft_story_fail(story, "clients is at most 64");
     }
-    for (int i = 0; i < RAFT_SIM_FAULT_COUNT; i++) {
-        const char *name = raft_sim_fault_name((enum raft_sim_fault)i);
-        if (strlen(name) != (size_t)(equals - word) || strncmp(word, name, strlen(name)) != 0) {
-            continue;
-        }
-        if (!raft_sim_fault_has_period((enum raft_sim_fault)i)) {
-            raft_story_warn(story,
-                            "%s is ignored: trouble cannot inject this fault; "
-                            "for a bad network write link, for all faults seed",
-                            word);
-        }
-        return raft_story_duration(story, equals + 1, &workload->periods[i]);
+    char name[32];
+    uint64_t faults;
+    (void)snprintf(name, sizeof name, "%.*s", (int)(equals - word), word);
+    if (!raft_sim_faults_parse(name, &faults, NULL, 0) || __builtin_popcountll(faults) != 1) {
+        return raft_story_fail(story, "no such fault: %s (raftctl help sim lists those of trouble)",
+                               word);
     }
-    return raft_story_fail(story, "no such fault: %s", word);
+    enum raft_sim_fault fault = (enum raft_sim_fault)__builtin_ctzll(faults);
+    if (!raft_sim_fault_has_period(fault)) {
+        raft_story_warn(story,
+                        "%s is ignored: trouble cannot inject this fault; "
+                        "for a bad network write link, for all faults seed",
+                        word);
+    }
+    return raft_story_duration(story, equals + 1, &workload->periods[fault]);
 }
 
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value)

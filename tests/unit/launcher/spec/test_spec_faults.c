@@ -209,8 +209,8 @@ static void test_streams_can_only_be_delayed(void **state)
     for (int i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
         struct raft_link link = {.quality = {0}};
         link.quality[i] = 1;
-        assert_null(raft_spec_refuse_link(RAFT_CAN_ALL & ~RAFT_CAN_LOSE, &link));
-        assert_int_equal(raft_spec_refuse_link(RAFT_CAN_LOSE, &link) == NULL,
+        assert_null(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_ALL & ~RAFT_CAN_LOSE)));
+        assert_int_equal(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_LOSE)) == NULL,
                          i == RAFT_LINK_DELAY || i == RAFT_LINK_JITTER);
     }
 }

@@ -262,17 +262,13 @@ static void test_bad_links_hold_for_later_nodes(void **state)
     assert_true(raft_faults_link(&faults, 0, 4, 5, &link));
 }
 
-static void test_the_arguments_end_where_the_fault_says(void **state)
+static void test_the_arguments_end_before_the_options(void **state)
 {
     struct raft_fault fault = {.kind = "cut", .rule = "partition cut n1-all n2-n3 --add"};
     char text[RAFT_FAULT_TEXT];
     (void)state;
-    assert_true(raft_fault_arguments(&fault, text, sizeof text)); /* as from a former release */
-    assert_string_equal(text, "n1-all n2-n3");
-    raft_fault_set_arguments_end(&fault, strlen("partition cut n1-all"));
-    assert_string_equal(fault.kind, "cut");
     assert_true(raft_fault_arguments(&fault, text, sizeof text));
-    assert_string_equal(text, "n1-all");
+    assert_string_equal(text, "n1-all n2-n3");
     fault.rule[0] = '\0'; /* It was too long. */
     assert_false(raft_fault_arguments(&fault, text, sizeof text));
 }
@@ -289,7 +285,7 @@ int main(void)
         cmocka_unit_test(test_the_next_owner_of_a_slot_inherits_nothing),
         cmocka_unit_test(test_a_full_cluster),
         cmocka_unit_test(test_bad_links_hold_for_later_nodes),
-        cmocka_unit_test(test_the_arguments_end_where_the_fault_says),
+        cmocka_unit_test(test_the_arguments_end_before_the_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

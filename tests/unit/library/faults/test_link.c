@@ -56,7 +56,7 @@ static void test_invalid_values_change_nothing(void **state)
         {RAFT_LINK_LOSS, ".5%"},        {RAFT_LINK_LOSS, "5.%"},
         {RAFT_LINK_DELAY, "20%"},       {RAFT_LINK_DELAY, "-5ms"},
         {RAFT_LINK_DELAY, "61s"},       {RAFT_LINK_DELAY, "5m"},
-        {RAFT_LINK_DELAY, "1.0000001"}, {RAFT_LINK_DELAY, "+5"},
+        {RAFT_LINK_LOSS, "1.0000001"},  {RAFT_LINK_DELAY, "+5"},
         {RAFT_LINK_DELAY, "nan"},       {RAFT_LINK_DELAY, "99999999999999999999"},
         {RAFT_LINK_LOSS, "0.2"},        /* It may mean 20%. */
         {RAFT_LINK_DELAY, "18446745s"}, /* 2^64 picoseconds and 0.9 s */

@@ -257,14 +257,14 @@ static uint64_t draw(uint32_t nodes, uint64_t faults)
         if (fault.at_ms == UINT64_MAX) {
             break;
         }
-        seen |= fault.kind == CHAOS_KILL ? CHAOS_BIT(CRASH) : 0;
-        seen |= fault.kind == CHAOS_PAUSE ? CHAOS_BIT(PAUSE) : 0;
-        seen |= fault.kind == CHAOS_PARTITION ? CHAOS_BIT(PARTITION) : 0;
-        seen |= strstr(fault.words, "loss=") != NULL ? CHAOS_BIT(LOSS) : 0;
-        seen |= strstr(fault.words, "dup=") != NULL ? CHAOS_BIT(DUPLICATE) : 0;
-        seen |= strstr(fault.words, "delay=") != NULL ? CHAOS_BIT(REORDER) : 0;
-        seen |= strstr(fault.words, "reorder=") != NULL ? CHAOS_BIT(REORDER) : 0;
-        seen |= strstr(fault.words, "corrupt=") != NULL ? CHAOS_BIT(CORRUPT) : 0;
+        seen |= fault.kind == RAFT_FAULT_CRASH ? RAFT_FAULT_BIT(CRASH) : 0;
+        seen |= fault.kind == RAFT_FAULT_PAUSE ? RAFT_FAULT_BIT(PAUSE) : 0;
+        seen |= fault.kind == RAFT_FAULT_PARTITION ? RAFT_FAULT_BIT(PARTITION) : 0;
+        seen |= strstr(fault.words, "loss=") != NULL ? RAFT_FAULT_BIT(LOSS) : 0;
+        seen |= strstr(fault.words, "dup=") != NULL ? RAFT_FAULT_BIT(DUPLICATE) : 0;
+        seen |= strstr(fault.words, "delay=") != NULL ? RAFT_FAULT_BIT(REORDER) : 0;
+        seen |= strstr(fault.words, "reorder=") != NULL ? RAFT_FAULT_BIT(REORDER) : 0;
+        seen |= strstr(fault.words, "corrupt=") != NULL ? RAFT_FAULT_BIT(CORRUPT) : 0;
     }
     return seen;
 }
@@ -276,7 +276,7 @@ static void exactly_the_chosen_faults_are_drawn(void **state)
         assert_int_equal(draw(3, bit), bit & CHAOS_ALL);
         assert_int_equal(draw(3, ~bit), ~bit & CHAOS_ALL);
     }
-    assert_int_equal(draw(1, CHAOS_ALL), CHAOS_BIT(CRASH) | CHAOS_BIT(PAUSE));
+    assert_int_equal(draw(1, CHAOS_ALL), RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE));
     assert_int_equal(draw(1, CHAOS_LINKS), 0);
 }
 
@@ -286,12 +286,12 @@ static void long_timeouts_of_a_program_do_not_make_faults_rare(void **state)
     struct chaos_fault fault;
     (void)state;
     chaos_plan_begin(&plan, 1, 4000);
-    assert_false(chaos_plan_begin_program(&plan, CHAOS_BIT(LOSS), 20000, &fault));
+    assert_false(chaos_plan_begin_program(&plan, RAFT_FAULT_BIT(LOSS), 20000, &fault));
     chaos_plan_begin(&plan, 1, 4000);
-    assert_true(chaos_plan_begin_program(&plan, ~CHAOS_BIT(DUPLICATE), 20000, &fault));
+    assert_true(chaos_plan_begin_program(&plan, ~RAFT_FAULT_BIT(DUPLICATE), 20000, &fault));
     assert_string_equal(fault.words, "all reorder=20%");
     chaos_plan_next(&plan, CHAOS_ALL, &fault);
-    assert_true(fault.kind == CHAOS_PARTITION && fault.is_leader && fault.for_ms == 16000);
+    assert_true(fault.kind == RAFT_FAULT_PARTITION && fault.is_leader && fault.for_ms == 16000);
     for (int i = 0; i < 4; i++) {
         chaos_plan_next(&plan, CHAOS_ALL, &fault);
     }
@@ -398,7 +398,7 @@ static void a_seed_gives_the_same_faults_within_their_limits(void **state)
         assert_string_equal(fault.words, same.words);
         assert_in_range(fault.at_ms - last_ms, 100, 800);
         assert_in_range(fault.for_ms, 100, 1400);
-        assert_in_range(fault.nodes, fault.kind <= CHAOS_PAUSE, 7);
+        assert_in_range(fault.nodes, fault.kind <= RAFT_FAULT_PAUSE, 7);
         for (const char *at = fault.words; (at = strchr(at, 'n')) != NULL; at++) {
             assert_null(at[1] != '\0' ? strchr("0123579", at[1]) : NULL);
         }
@@ -427,7 +427,7 @@ static void larger_clusters_get_more_shapes(void **state)
         uint32_t seen = 0;
         chaos_plan_begin(&plan, 1, 100);
         for (uint32_t i = 0; i < 8 * 200; i++) {
-            chaos_plan_next(&plan, CHAOS_BIT(PARTITION), &fault);
+            chaos_plan_next(&plan, RAFT_FAULT_BIT(PARTITION), &fault);
             seen |= (uint32_t)(strstr(fault.words, shapes[i % 8]) == fault.words) << i % 8;
         }
         assert_int_equal(seen, wanted[count]);
@@ -444,8 +444,9 @@ static void each_fifth_fault_of_a_program_isolates_its_leader(void **state)
     assert_true(plan.timeout_ms == 300 && fault.at_ms == 0 && fault.for_ms == 30001);
     assert_string_equal(fault.words, "all dup=20% reorder=20%");
     for (int i = 0; i < 40; i++) {
-        chaos_plan_next(&plan, i < 20 ? CHAOS_ALL : CHAOS_BIT(PAUSE), &fault);
-        assert_int_equal(fault.kind == CHAOS_PARTITION && fault.is_leader, i < 20 && i % 5 == 0);
+        chaos_plan_next(&plan, i < 20 ? CHAOS_ALL : RAFT_FAULT_BIT(PAUSE), &fault);
+        assert_int_equal(fault.kind == RAFT_FAULT_PARTITION && fault.is_leader,
+                         i < 20 && i % 5 == 0);
     }
     chaos_plan_begin(&plan, 1, 4000);
     plan.count = 1;

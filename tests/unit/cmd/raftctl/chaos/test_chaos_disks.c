@@ -9,36 +9,41 @@
 #include <cmocka.h>
 
 #include "chaos/chaos_plan.h"
+#include "sim/fault_list.h"
 
 static void a_list_names_disk_faults_or_has_them_by_default(void **state)
 {
     static const struct {
         const char *text;
-        struct fault_list list;
+        uint64_t named;
+        uint64_t chosen;
     } rows[] = {
-        {"all", {0, FAULT_DISKS, "all"}},
-        {"crash", {0, 0, "crash"}},
-        {"power,loss", {FAULT_POWER, 0, "none,loss"}},
-        {"all,-hold,-delay", {0, FAULT_POWER, "all,none,none"}},
-        {"all,power,-crash", {0, FAULT_HOLD | FAULT_DELAY, "all,none,-crash"}},
-        {"-power,powers,", {0, 0, "-power,powers,"}},
+        {"all", 0, CHAOS_DISKS},
+        {"crash", 0, 0},
+        {"power,loss", RAFT_FAULT_BIT(POWER), RAFT_FAULT_BIT(POWER)},
+        {"hang,twice", RAFT_FAULT_BIT(HOLD), RAFT_FAULT_BIT(HOLD)},
+        {"all,-hold,-slow", 0, RAFT_FAULT_BIT(POWER)},
+        {"all,power,-crash", 0, RAFT_FAULT_BIT(HOLD) | RAFT_FAULT_BIT(DELAY)},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct fault_list list;
-        fault_list_read(rows[i].text, FAULT_DISKS, &list);
-        assert_int_equal(list.named, rows[i].list.named);
-        assert_int_equal(list.by_default, rows[i].list.by_default);
-        assert_string_equal(list.others, rows[i].list.others);
+        struct raft_fault_list list;
+        assert_true(raft_fault_list_read(rows[i].text, &list, NULL, 0));
+        assert_int_equal(list.named.kinds & CHAOS_DISKS, rows[i].named);
+        assert_int_equal(list.chosen.kinds & CHAOS_DISKS, rows[i].chosen);
     }
 }
 
 static void exactly_the_chosen_disk_faults_are_drawn(void **state)
 {
-    static const uint32_t bits[CHAOS_KINDS] = {
-        [CHAOS_POWER] = FAULT_POWER, [CHAOS_HOLD] = FAULT_HOLD, [CHAOS_DELAY] = FAULT_DELAY};
+    static const uint32_t bits[RAFT_FAULT_KINDS] = {[RAFT_FAULT_POWER] = RAFT_FAULT_BIT(POWER),
+                                                    [RAFT_FAULT_HOLD] = RAFT_FAULT_BIT(HOLD),
+                                                    [RAFT_FAULT_DELAY] = RAFT_FAULT_BIT(DELAY)};
     (void)state;
-    for (uint32_t disks = 0; disks <= FAULT_DISKS; disks++) {
+    for (uint32_t disks = 0; disks <= CHAOS_DISKS; disks++) {
+        if ((disks & ~CHAOS_DISKS) != 0) {
+            continue;
+        }
         struct chaos_plan plan = {.count = 3, .ids = {1, 2, 3}, .disks = disks};
         struct chaos_fault fault;
         uint32_t seen = 0;
@@ -47,10 +52,11 @@ static void exactly_the_chosen_disk_faults_are_drawn(void **state)
         for (int i = 0; i < 200; i++) {
             chaos_plan_next(&plan, CHAOS_ALL, &fault);
             seen |= bits[fault.kind];
-            cuts_all |= fault.kind == CHAOS_POWER && (fault.nodes & 7) == 7 && !fault.is_leader;
+            cuts_all |=
+                fault.kind == RAFT_FAULT_POWER && (fault.nodes & 7) == 7 && !fault.is_leader;
         }
         assert_int_equal(seen, disks);
-        assert_int_equal(cuts_all, (disks & FAULT_POWER) != 0);
+        assert_int_equal(cuts_all, (disks & RAFT_FAULT_BIT(POWER)) != 0);
     }
 }
 

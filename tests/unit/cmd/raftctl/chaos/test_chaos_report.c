@@ -251,7 +251,7 @@ static void a_pass_claims_only_what_was_checked(void **state)
     expect_unchecked("writes", false);
     expect_output("; 1 of the acknowledged writes could not be read");
     chaos.acked.unread = 0;
-    chaos.faults = CHAOS_BIT(PAUSE);
+    chaos.faults = RAFT_FAULT_BIT(PAUSE);
     expect_unchecked(NULL, false);
     chaos.faults = CHAOS_ALL;
     chaos.answered[RAFT_HISTORY_CAS] = 0;

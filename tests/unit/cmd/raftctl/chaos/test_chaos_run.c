@@ -312,7 +312,7 @@ static void a_freeze_is_named_once_and_prevents_a_verdict(void **state)
 
 static int kill_one(struct chaos *of)
 {
-    return chaos_make(of, CHAOS_KILL, "kill n2");
+    return chaos_make(of, &(struct raft_fault_line){RAFT_FAULT_CRASH, .count = 1, .words = {"n2"}});
 }
 
 static void the_clients_learn_the_state_of_the_run(void **state)
@@ -328,7 +328,7 @@ static void the_clients_learn_the_state_of_the_run(void **state)
     for (int i = 0; i < 2; i++) {
         world.failing = i == 0 ? "kill" : NULL;
         assert_int_equal(run_part(kill_one), i == 0);
-        assert_int_equal(chaos.made[CHAOS_KILL], i);
+        assert_int_equal(chaos.made[RAFT_FAULT_CRASH], i);
     }
     uint64_t sealed = store.values[1];
     serve();
@@ -480,9 +480,9 @@ static void the_oldest_node_is_made_the_only_one_that_can_win(void **state)
     } rows[] = {
         {CHAOS_ALL, "heal f1",
          "partition --add isolate n2,n5;partition --add isolate n4,n9;heal f1;heal f2;"},
-        {CHAOS_BIT(PAUSE) | CHAOS_BIT(CRASH), "resume",
+        {RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH), "resume",
          "pause n2,n5;pause n4,n9;resume n2,n5;resume n4,n9;"},
-        {CHAOS_BIT(CRASH), "start", "kill n2,n5;kill n4,n9;start n2,n5;start n4,n9;"},
+        {RAFT_FAULT_BIT(CRASH), "start", "kill n2,n5;kill n4,n9;start n2,n5;start n4,n9;"},
         {CHAOS_LINKS, NULL, ""},
     };
     (void)state;
@@ -502,7 +502,7 @@ static void the_oldest_node_is_made_the_only_one_that_can_win(void **state)
 static void a_node_that_does_not_become_leader_is_no_failure(void **state)
 {
     (void)state;
-    chaos.faults = CHAOS_BIT(PAUSE);
+    chaos.faults = RAFT_FAULT_BIT(PAUSE);
     chaos.readers = 0x13;
     node_of(7)->service.start_ticks = 1;
     assert_int_equal(run_part(chaos_try_leaders), 0);

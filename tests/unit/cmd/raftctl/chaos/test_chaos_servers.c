@@ -158,8 +158,8 @@ static int choose(struct chaos *of)
 static void a_server_gets_only_the_faults_that_it_must_survive(void **state)
 {
     enum { UDP = RAFT_CAN_USE_TRANSPORT, TCP = UDP | RAFT_CAN_LOSE };
-    const uint64_t nodes = CHAOS_BIT(CRASH) | CHAOS_BIT(PAUSE);
-    const uint64_t stream = nodes | CHAOS_BIT(PARTITION) | CHAOS_BIT(REORDER);
+    const uint64_t nodes = RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
+    const uint64_t stream = nodes | RAFT_FAULT_BIT(PARTITION) | RAFT_FAULT_BIT(REORDER);
     const struct {
         const char *option;
         uint64_t given, chosen;
@@ -168,13 +168,15 @@ static void a_server_gets_only_the_faults_that_it_must_survive(void **state)
         int code;
     } rows[] = {
         {"-v", CHAOS_ALL, CHAOS_ALL, RAFT_PROGRAM_LACKS, false, 0},
-        {"-v", CHAOS_ALL, stream | CHAOS_BIT(LOSS), UDP, true, 0},
+        {"-v", CHAOS_ALL, stream | RAFT_FAULT_BIT(LOSS), UDP, true, 0},
         {"--faults=all", CHAOS_ALL, CHAOS_ALL, UDP, true, 0},
         {"-v", CHAOS_ALL, stream, TCP, true, 0},
         {"--faults=all", CHAOS_ALL, stream, TCP, true, 0},
-        {"--faults=reorder", CHAOS_BIT(REORDER), CHAOS_BIT(REORDER), TCP, true, 0},
-        {"--faults=corrupt", CHAOS_BIT(CORRUPT), CHAOS_BIT(CORRUPT), TCP, true, EXIT_USAGE},
-        {"--faults=reorder", CHAOS_BIT(REORDER), CHAOS_BIT(REORDER), TCP, false, EXIT_REFUSED},
+        {"--faults=reorder", RAFT_FAULT_BIT(REORDER), RAFT_FAULT_BIT(REORDER), TCP, true, 0},
+        {"--faults=corrupt", RAFT_FAULT_BIT(CORRUPT), RAFT_FAULT_BIT(CORRUPT), TCP, true,
+         EXIT_USAGE},
+        {"--faults=reorder", RAFT_FAULT_BIT(REORDER), RAFT_FAULT_BIT(REORDER), TCP, false,
+         EXIT_REFUSED},
         {"--faults=crash,pause", nodes, nodes, TCP, false, 0},
         {"-v", CHAOS_ALL, nodes, TCP, false, 0},
     };
@@ -218,7 +220,7 @@ static void only_a_file_of_the_node_itself_allows_crashes(void **state)
         FILE *file = fopen(path, "w");
         assert_true(file != NULL && fputs(files[i][1], file) >= 0 && fclose(file) == 0);
         assert_int_equal(chaos_choose_faults(&chaos),
-                         chaos.faults & ~(i < 4 ? CHAOS_BIT(CRASH) : 0));
+                         chaos.faults & ~(i < 4 ? RAFT_FAULT_BIT(CRASH) : 0));
     }
     for (size_t i = 0; i < 5; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", home, files[i][0]);

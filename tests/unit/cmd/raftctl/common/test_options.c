@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "common/options.h"
+#include "faults/targets.h"
 
 static const struct option_row rows[] = {
     {.kind = OPTION_FLAG, .letter = 'd', .name = "detach", .help = ""},
@@ -271,9 +272,9 @@ static void targets_are_joined_if_they_fit(void **state)
     static const char *const targets[] = {"n1,", "n2", "n12,"};
     char text[sizeof "n1,n2,n12,"];
     (void)state;
-    assert_true(arguments_join(3, targets, text, sizeof text));
+    assert_true(raft_target_join(3, targets, text, sizeof text));
     assert_string_equal(text, "n1,n2,n12,");
-    assert_false(arguments_join(3, targets, text, sizeof text - 1));
+    assert_false(raft_target_join(3, targets, text, sizeof text - 1));
 }
 
 int main(void)

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads and writes times without floating point, so that a written time is read exactly. */
+#include "base/duration.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+
+enum { BILLION = 1000000000 };
+
+static uint64_t find_unit(const char *name)
+{
+    static const struct {
+        const char *name;
+        uint64_t us;
+    } units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600000000}};
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        if (strcmp(name, units[i].name) == 0) {
+            return units[i].us;
+        }
+    }
+    return 0;
+}
+
+bool raft_duration_read(const char *text, uint64_t unit_us, uint64_t *us)
+{
+    uint64_t whole;
+    uint64_t billionths = 0;
+    if (!raft_text_digits(&text, &whole)) {
+        return false;
+    }
+    if (*text == '.') {
+        text++;
+        for (uint64_t place = BILLION / 10; *text >= '0' && *text <= '9'; text++, place /= 10) {
+            billionths += place * (uint64_t)(*text - '0');
+        }
+    }
+    if (*text != '\0') {
+        unit_us = find_unit(text);
+    }
+    if (unit_us == 0) {
+        return false;
+    }
+    if (whole >= UINT64_MAX / unit_us) {
+        *us = UINT64_MAX;
+        return true;
+    }
+    *us = whole * unit_us + billionths * unit_us / BILLION;
+    if (*us == 0 && billionths > 0) {
+        *us = 1;
+    }
+    return true;
+}
+
+struct raft_duration_text raft_duration_text(uint64_t us)
+{
+    struct raft_duration_text time = {""};
+    raft_text_append(time.text, sizeof time.text, "%" PRIu64 "%s", us / 1000,
+                     us % 1000 != 0 ? "." : "");
+    for (uint64_t left = us % 1000; left != 0; left = left % 100 * 10) {
+        raft_text_append(time.text, sizeof time.text, "%" PRIu64, left / 100);
+    }
+    raft_text_append(time.text, sizeof time.text, "ms");
+    return time;
+}

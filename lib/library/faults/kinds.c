@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+/* The table of the kinds of faults. */
+#include "faults/kinds.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+
+#define DISK .command = "disk", .scope = RAFT_FAULT_OF_DISKS, .needs_disk_faults = true
+#define NO_SIM_PROGRAMS                                                                            \
+    .refused = RAFT_FAULT_IN_SIM_PROGRAMS,                                                         \
+    .why = "disk works only with raftctl's own nodes, not with a program: the simulator can only " \
+           "cut its power (kill --power)"
+#define PER_MESSAGE                                                                                \
+    .command = "link", .scope = RAFT_FAULT_OF_LINKS, .varies = RAFT_FAULT_BIT(LINK),               \
+    .refused = RAFT_FAULT_IN_STREAMS,                                                              \
+    .why = "loss, dup, reorder and corrupt are not possible on TCP streams: use delay or a "       \
+           "partition (if the server uses UDP, write udp: true in its recipe)"
+
+static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
+    [RAFT_FAULT_CRASH] = {{"crash"}, .command = "kill", .scope = RAFT_FAULT_OF_PROCESSES},
+    [RAFT_FAULT_PAUSE] = {{"pause"}, .command = "pause", .scope = RAFT_FAULT_OF_PROCESSES},
+    [RAFT_FAULT_PARTITION] = {{"partition"}, .command = "partition", .scope = RAFT_FAULT_OF_LINKS},
+    [RAFT_FAULT_LINK] = {{"link"},
+                         .command = "link",
+                         .scope = RAFT_FAULT_OF_LINKS,
+                         .stored = "link"},
+    [RAFT_FAULT_POWER] = {{"power"},
+                          .command = "kill --power",
+                          .scope = RAFT_FAULT_OF_PROCESSES,
+                          .needs_disk_faults = true,
+                          .varies = RAFT_FAULT_BIT(CRASH)},
+    [RAFT_FAULT_HOLD] = {{"hold", "hang"}, DISK, .stored = "disk-hold", NO_SIM_PROGRAMS},
+    [RAFT_FAULT_DELAY] =
+        {{"delay", "slow"}, DISK, .takes_time = true, .stored = "disk-delay", NO_SIM_PROGRAMS},
+    [RAFT_FAULT_FAIL] = {{"fail", "io"},
+                         DISK,
+                         .stored = "disk-fail",
+                         .refused = RAFT_FAULT_IN_SIM,
+                         .why = "the simulator lacks a disk that keeps failing: a node ends at a "
+                                "failed sync, so kill comes closest"},
+    [RAFT_FAULT_FULL] = {{"full"},
+                         DISK,
+                         .refused = ~(uint32_t)RAFT_FAULT_IN_SIM_NODES,
+                         .why = "a full disk works only with raftctl's own nodes in the simulator: "
+                                "in a real cluster, fail comes closest"},
+    [RAFT_FAULT_SYNC] = {{"sync"}, DISK, NO_SIM_PROGRAMS},
+    [RAFT_FAULT_LOSS] = {{"loss"}, PER_MESSAGE},
+    [RAFT_FAULT_DUPLICATE] = {{"dup", "duplicate", "twice"}, PER_MESSAGE},
+    [RAFT_FAULT_REORDER] = {{"reorder"}, PER_MESSAGE},
+    [RAFT_FAULT_CORRUPT] = {{"corrupt"}, PER_MESSAGE},
+};
+
+const struct raft_fault_row *raft_fault_row(enum raft_fault_kind kind)
+{
+    ASSERT(kind < RAFT_FAULT_KINDS && rows[kind].command != NULL);
+    return &rows[kind];
+}
+
+enum raft_fault_kind raft_fault_kind_named(const char *name)
+{
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        for (size_t i = 0; i < sizeof rows->names / sizeof rows->names[0]; i++) {
+            if (rows[kind].names[i] != NULL && strcmp(name, rows[kind].names[i]) == 0) {
+                return kind;
+            }
+        }
+    }
+    return RAFT_FAULT_KINDS;
+}
+
+enum raft_fault_kind raft_fault_kind_stored(const char *stored)
+{
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        if (rows[kind].stored != NULL && strncmp(stored, rows[kind].stored, RAFT_FAULT_KIND) == 0) {
+            return kind;
+        }
+    }
+    return RAFT_FAULT_PARTITION;
+}
+
+enum raft_fault_kind raft_fault_kind_of(const struct raft_fault *fault)
+{
+    enum raft_fault_kind kind = raft_fault_kind_stored(fault->kind);
+    return kind == RAFT_FAULT_PARTITION && raft_link_is_shaped(&fault->link) ? RAFT_FAULT_LINK
+                                                                             : kind;
+}
+
+const char *raft_fault_refusal(enum raft_fault_kind kind, enum raft_fault_place place)
+{
+    const struct raft_fault_row *row = raft_fault_row(kind);
+    return (row->refused & place) != 0 ? row->why : NULL;
+}
+
+const char *raft_link_refusal(const struct raft_link *link, enum raft_fault_place place)
+{
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        const struct raft_fault_row *row = &rows[kind];
+        enum raft_link_quality quality;
+        if (row->scope == RAFT_FAULT_OF_LINKS && (row->refused & place) != 0 &&
+            raft_link_quality_parse(row->names[0], &quality) && link->quality[quality] != 0) {
+            return row->why;
+        }
+    }
+    return NULL;
+}

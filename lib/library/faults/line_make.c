@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Makes a fault from its line (line.h). A fault's `target` is a text for display, and its `rule`
+ * the command that makes it. Both name nodes by id, because "leader" changes its meaning.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/quote.h"
+#include "base/text.h"
+#include "faults/disks.h"
+#include "faults/line.h"
+#include "faults/split.h"
+#include "faults/targets.h"
+
+/* The nodes of one target. */
+struct side {
+    uint64_t slots;
+    struct raft_fault_nodes name; /* for the rule */
+};
+
+static bool is_story(const struct raft_fault_site *site)
+{
+    return (site->place & RAFT_FAULT_IN_SIM) != 0;
+}
+
+static uint64_t find_all(const struct raft_fault_site *site)
+{
+    uint64_t slots = RAFT_FAULT_LATER_BIT;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (site->ids[slot] != 0) {
+            slots |= UINT64_C(1) << slot;
+        }
+    }
+    return slots;
+}
+
+static struct raft_fault_nodes name_present(const struct raft_fault_site *site, uint64_t slots)
+{
+    return raft_fault_nodes(site->ids, slots & ~RAFT_FAULT_LATER_BIT);
+}
+
+/* Adds a word to a target or a rule. */
+static void add_word(char text[RAFT_FAULT_TEXT], const char *word)
+{
+    raft_text_append(text, RAFT_FAULT_TEXT, "%s%s", text[0] == '\0' ? "" : " ", word);
+}
+
+static void add_link(char text[RAFT_FAULT_TEXT], const char *from, char sign, const char *to)
+{
+    add_word(text, from);
+    raft_text_append(text, RAFT_FAULT_TEXT, "%c%s", sign, to);
+}
+
+static bool find_side(struct raft_fault_site *site, const char *text, struct side *side)
+{
+    if (strcmp(text, "*") == 0) {
+        side->name = (struct raft_fault_nodes){"*"};
+        return site->find(site->context, "all", &side->slots);
+    }
+    if (!site->find(site->context, text, &side->slots)) {
+        return false;
+    }
+    side->name = raft_fault_nodes(site->ids, side->slots);
+    return true;
+}
+
+/* Reads the words from `first` on as one target: "n1 n2" is "n1,n2". In a story each word is a
+ * target of its own, so "all !n2" is all nodes. */
+static bool find_list(struct raft_fault_site *site, const struct raft_fault_line *line,
+                      uint32_t first, struct side *side)
+{
+    char text[1024];
+    if (!is_story(site)) {
+        if (!raft_target_join((int)(line->count - first), line->words + first, text, sizeof text)) {
+            return raft_fault_site_fail(site, "too many targets");
+        }
+        return find_side(site, text, side);
+    }
+    uint64_t slots = 0;
+    for (uint32_t i = first; i < line->count; i++) {
+        if (!find_side(site, line->words[i], side)) {
+            return false;
+        }
+        slots |= side->slots;
+    }
+    *side = (struct side){slots, raft_fault_nodes(site->ids, slots)};
+    return true;
+}
+
+bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struct raft_fault *fault)
+{
+    struct raft_link_lists lists;
+    struct side from;
+    struct side to;
+    if (!raft_link_lists_read(&lists, word)) {
+        return raft_fault_site_fail(site,
+                                    "\"%s\" is no link: n1:n2 (one way), n1-n2 (both), n2 (all of "
+                                    "its links), leader:all, or all (all there are)",
+                                    word);
+    }
+    if (!find_side(site, lists.from, &from) || !find_side(site, lists.to, &to)) {
+        return false;
+    }
+    uint64_t all = find_all(site); /* No target of a story equals it: none has later nodes. */
+    const struct raft_link_ends ends = {.all = all,
+                                        .from = from.slots == all ? RAFT_LINK_OTHERS : from.slots,
+                                        .to = to.slots == all ? RAFT_LINK_OTHERS : to.slots,
+                                        .both = lists.both};
+    if (!raft_fault_add_ends(fault, &ends) && !is_story(site)) {
+        return raft_fault_site_fail(site, "%s: there is no link between two nodes in it", word);
+    }
+    if (from.slots == all && to.slots == all) {
+        add_word(fault->target, "*");
+    } else {
+        add_link(fault->target, from.slots == all ? "*" : from.name.text, lists.both ? '-' : '>',
+                 to.slots == all ? "*" : to.name.text);
+    }
+    const char *sign = strpbrk(word, lists.both ? "-" : ":>");
+    if (sign == NULL) {
+        add_word(fault->rule, from.name.text);
+    } else {
+        add_link(fault->rule, from.name.text, *sign, to.name.text);
+    }
+    return true;
+}
+
+/* -- partitions ---------------------------------------------------------------------------------*/
+
+static bool cut_links(struct raft_fault_site *site, const struct raft_partition_spec *spec,
+                      struct raft_fault *fault)
+{
+    return raft_partition_make(spec, fault, site->why, sizeof site->why) == RAFT_OK;
+}
+
+/* Cuts between two sides. If one names all nodes, it means all but those of the other side. */
+static bool cut_between(struct raft_fault_site *site, struct raft_partition_spec *spec,
+                        const struct raft_link_lists *lists, struct raft_fault *fault)
+{
+    struct side from;
+    struct side to;
+    char sign = lists->both ? '-' : '>';
+    if (!find_side(site, lists->from, &from) || !find_side(site, lists->to, &to)) {
+        return false;
+    }
+    add_link(fault->rule, from.name.text, sign, to.name.text);
+    if (is_story(site)) {
+        const struct raft_link_ends ends = {find_all(site), from.slots, to.slots, lists->both};
+        (void)raft_fault_add_ends(fault, &ends); /* "n1>n1" is no error. */
+        return true;
+    }
+    bool is_from_all = (from.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
+    bool is_to_all = (to.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
+    if (is_from_all && is_to_all) {
+        return raft_fault_site_fail(site, "%s: name some nodes on one side", fault->kind);
+    }
+    spec->groups[0] = is_from_all ? from.slots & ~to.slots : from.slots;
+    spec->groups[1] = is_to_all ? to.slots & ~from.slots : to.slots;
+    spec->groups_count = 2;
+    add_link(fault->target, name_present(site, spec->groups[0]).text, sign,
+             name_present(site, spec->groups[1]).text);
+    return cut_links(site, spec, fault);
+}
+
+/* Cuts links (n1:n2 ..), or between two sides (1,2 3,4). For the shape `cut` a dash makes a link;
+ * for `one-way` it makes a range of nodes. */
+static bool cut_given_links(struct raft_fault_site *site, const struct raft_fault_line *line,
+                            struct raft_partition_spec *spec, struct raft_fault *fault)
+{
+    bool is_cut = spec->kind == RAFT_PARTITION_CUT;
+    struct raft_link_lists lists = {.both = is_cut};
+    const char *example = is_cut ? "n1-n2" : "n1:n2";
+    const char *signs = is_cut ? "-:>" : ":>";
+    if (line->count == 3 && strpbrk(line->words[1], signs) == NULL &&
+        strpbrk(line->words[2], signs) == NULL) {
+        raft_text_format(lists.from, sizeof lists.from, "%s", line->words[1]);
+        raft_text_format(lists.to, sizeof lists.to, "%s", line->words[2]);
+        return cut_between(site, spec, &lists, fault);
+    }
+    uint32_t links = 0;
+    for (uint32_t i = 1; i < line->count; i++) {
+        if (strpbrk(line->words[i], is_story(site) ? "-:>" : signs) != NULL) {
+            links++;
+        }
+    }
+    if (links == 0 || links != line->count - 1) {
+        return raft_fault_site_fail(site, "%s needs links (%s ..) or two sides (1,2 3,4)%s",
+                                    fault->kind, example, links > 0 ? ", not both" : "");
+    }
+    for (uint32_t i = 1; i < line->count; i++) {
+        const char *word = line->words[i];
+        if (!raft_link_lists_read(&lists, word)) {
+            return raft_fault_site_fail(site, "%s: \"%s\" is no link: %s (targets both)",
+                                        fault->kind, word, example);
+        }
+        if (is_cut != lists.both && !is_story(site)) {
+            return raft_fault_site_fail(
+                site,
+                "cut: \"%s\" is one way, cut is both ways: write n1-n2, or partition one-way %s",
+                word, raft_quote_word(word).text);
+        }
+        if (!cut_between(site, spec, &lists, fault)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_line *line,
+                       struct raft_partition_spec *spec, struct raft_fault *fault)
+{
+    uint32_t first = strcmp(line->words[0], fault->kind) == 0 ? 1 : 0;
+    if (line->count == first) {
+        return raft_fault_site_fail(site, "groups needs groups: 1,2 3,4,5");
+    }
+    if (line->count - first > RAFT_NODES_MAX) {
+        return raft_fault_site_fail(site, "more groups than nodes");
+    }
+    for (uint32_t i = first; i < line->count; i++) {
+        struct side group;
+        if (!find_side(site, line->words[i], &group)) {
+            return false;
+        }
+        spec->groups[spec->groups_count++] = group.slots;
+        add_word(fault->rule, group.name.text);
+    }
+    return cut_links(site, spec, fault);
+}
+
+static bool cut_shape(struct raft_fault_site *site, const struct raft_fault_line *line,
+                      struct raft_partition_spec *spec, struct raft_fault *fault)
+{
+    if (spec->kind == RAFT_PARTITION_CUT || spec->kind == RAFT_PARTITION_ONE_WAY) {
+        return cut_given_links(site, line, spec, fault);
+    }
+    if (spec->kind == RAFT_PARTITION_GROUPS) {
+        return cut_groups(site, line, spec, fault);
+    }
+    bool needs_nodes = spec->kind == RAFT_PARTITION_ISOLATE || spec->kind == RAFT_PARTITION_STAR;
+    if (line->count == 1 && needs_nodes) {
+        return raft_fault_site_fail(site, "%s needs a target, like leader or n1", fault->kind);
+    }
+    if (line->count > 1) {
+        struct side nodes = {.slots = 0};
+        if (!needs_nodes && spec->kind != RAFT_PARTITION_BRIDGE && !is_story(site)) {
+            return raft_fault_site_fail(site, "%s takes no arguments", fault->kind);
+        }
+        if (!find_list(site, line, 1, &nodes)) {
+            return false;
+        }
+        spec->groups[spec->groups_count++] = nodes.slots;
+        add_word(fault->target, name_present(site, nodes.slots).text);
+        add_word(fault->rule, nodes.name.text);
+    }
+    return cut_links(site, spec, fault);
+}
+
+static bool make_partition(struct raft_fault_site *site, const struct raft_fault_line *line,
+                           struct raft_fault *fault)
+{
+    struct raft_random random;
+    struct raft_partition_spec spec = {.kind = RAFT_PARTITION_GROUPS, .random = &random};
+    spec.slots_count = raft_sides_order(site->ids, spec.slots);
+    raft_random_seed(&random, line->seed);
+    if (raft_partition_parse(line->words[0], &spec.kind)) {
+        add_word(fault->rule, line->words[0]);
+    }
+    raft_text_append(fault->kind, sizeof fault->kind, "%s", raft_partition_name(spec.kind));
+    if (!cut_shape(site, line, &spec, fault)) {
+        return false;
+    }
+    if (fault->target[0] == '\0' && spec.kind == RAFT_PARTITION_BRIDGE) { /* It has no cut link. */
+        add_word(fault->target, name_present(site, ~raft_fault_slots(fault)).text);
+    } else if (fault->target[0] == '\0') {
+        raft_fault_sides(fault, site->ids, fault->target, sizeof fault->target);
+    }
+    if (spec.kind == RAFT_PARTITION_RANDOM) {
+        raft_text_append(fault->rule, sizeof fault->rule, " --seed %" PRIu64, line->seed);
+    }
+    if (line->adds) {
+        add_word(fault->rule, "--add");
+    }
+    return true;
+}
+
+/* -- all kinds ----------------------------------------------------------------------------------*/
+
+bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_line *line,
+                          struct raft_fault *fault)
+{
+    const struct raft_fault_row *row = raft_fault_row(line->kind);
+    const char *refusal = line->kind == RAFT_FAULT_LINK
+                              ? raft_link_refusal(&line->link, site->place)
+                              : raft_fault_refusal(line->kind, site->place);
+    if (refusal != NULL) {
+        return raft_fault_site_fail(site, "%s", refusal);
+    }
+    *fault = (struct raft_fault){.link = line->link};
+    add_word(fault->rule, row->command);
+    if (line->kind == RAFT_FAULT_PARTITION) {
+        return make_partition(site, line, fault);
+    }
+    if (row->scope == RAFT_FAULT_OF_DISKS) {
+        struct side nodes = {.slots = 0};
+        if (!find_list(site, line, 0, &nodes)) {
+            return false;
+        }
+        raft_fault_add_disks(fault, nodes.slots);
+        add_word(fault->target, nodes.name.text);
+        add_word(fault->rule, nodes.name.text);
+    } else {
+        for (uint32_t i = 0; i < line->count; i++) {
+            if (!raft_fault_line_links(site, line->words[i], fault)) {
+                return false;
+            }
+        }
+    }
+    char qualities[RAFT_LINK_TEXT];
+    raft_link_text(&line->link, qualities, sizeof qualities);
+    add_word(fault->rule, qualities[0] != '\0' ? qualities : row->names[0]);
+    if (row->stored != NULL) {
+        raft_text_append(fault->kind, sizeof fault->kind, "%s", row->stored);
+    }
+    return true;
+}

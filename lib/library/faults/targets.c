@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the nodes of a target such as "1-3,!leader". */
+#include "faults/targets.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+static const char *const words[] = {
+#define X(name, text) text,
+    RAFT_TARGET_WORDS(X)
+#undef X
+};
+
+static bool read_id(const struct raft_roster *roster, const char *text, bool may_be_name,
+                    raft_id *id)
+{
+    const char *digits = text[0] == 'n' ? text + 1 : text;
+    if (digits[0] != '\0' && digits[strspn(digits, "0123456789")] == '\0') {
+        unsigned long long value = strtoull(digits, NULL, 10);
+        *id = (raft_id)MIN(value, RAFT_TARGET_ABSENT);
+        return true;
+    }
+    *id = may_be_name ? roster->find_name(roster->context, text) : 0;
+    return *id != 0;
+}
+
+/* Parses item->text. */
+static bool read_item(const struct raft_roster *roster, struct raft_target_item *item)
+{
+    const char *text = roster->is_story && strcmp(item->text, "*") == 0 ? "all" : item->text;
+    for (item->word = 0; item->word < RAFT_TARGET_IDS; item->word++) {
+        if (strcmp(words[item->word], text) == 0) {
+            return item->word == RAFT_TARGET_ALL || roster->find_word != NULL;
+        }
+    }
+    char first[sizeof item->text] = "";
+    const char *dash = strchr(text, '-');
+    bool may_be_name = dash == NULL || roster->is_story;
+    memcpy(first, text, strcspn(text, "-"));
+    return read_id(roster, first, may_be_name, &item->first) &&
+           read_id(roster, dash != NULL ? dash + 1 : first, may_be_name, &item->last);
+}
+
+static void note_problem(struct raft_target_set *set, enum raft_target_problem problem,
+                         const struct raft_target_item *item)
+{
+    if (set->problem == RAFT_TARGET_FINE) {
+        set->problem = problem;
+        set->wrong = *item;
+    }
+}
+
+/* Names and too large numbers are shown as they were typed. */
+static void note_missing(struct raft_target_set *set, struct raft_target_item item)
+{
+    struct raft_target_item missing = item;
+    if (item.first != RAFT_TARGET_ABSENT) {
+        (void)snprintf(missing.text, sizeof missing.text, "n%u", item.first);
+    } else if (item.text[0] >= '0' && item.text[0] <= '9') {
+        (void)snprintf(missing.text, sizeof missing.text, "n%.62s", item.text);
+    }
+    note_problem(set, RAFT_TARGET_NO_NODE, &missing);
+}
+
+static uint64_t find_ids(const struct raft_roster *roster, raft_id first, raft_id last)
+{
+    uint64_t nodes = 0;
+    for (uint32_t i = 0; i < roster->count; i++) {
+        if (roster->ids[i] >= first && roster->ids[i] <= last) {
+            nodes |= UINT64_C(1) << i;
+        }
+    }
+    return nodes;
+}
+
+/* Chooses one of the nodes, the largest minority or the smallest majority. */
+static uint64_t pick(struct raft_random *random, enum raft_target_word word, uint64_t nodes)
+{
+    uint32_t left = (uint32_t)__builtin_popcountll(nodes);
+    uint32_t wanted = 1;
+    uint64_t picked = 0;
+    if (word == RAFT_TARGET_MINORITY) {
+        wanted = (MAX(left, 1) - 1) / 2;
+    } else if (word == RAFT_TARGET_MAJORITY) {
+        wanted = left / 2 + 1;
+    }
+    for (; nodes != 0; nodes &= nodes - 1, left--) {
+        if (raft_random_below(random, left) < wanted) {
+            picked |= UINT64_C(1) << __builtin_ctzll(nodes);
+            wanted--;
+        }
+    }
+    return picked;
+}
+
+static uint64_t find_nodes(const struct raft_roster *roster, struct raft_target_item item,
+                           struct raft_target_set *set)
+{
+    if (item.word == RAFT_TARGET_ALL) {
+        return find_ids(roster, 0, UINT32_MAX);
+    }
+    if (item.word == RAFT_TARGET_IDS) {
+        uint64_t nodes = find_ids(roster, item.first, item.last);
+        while (item.first < item.last && find_ids(roster, item.first, item.first) != 0) {
+            item.first++;
+        }
+        if (find_ids(roster, item.first, item.first) == 0) {
+            note_missing(set, item);
+        }
+        return nodes;
+    }
+    uint64_t nodes = roster->find_word(roster->context, item.word);
+    if (item.word != RAFT_TARGET_FOLLOWER && item.word != RAFT_TARGET_MINORITY &&
+        item.word != RAFT_TARGET_MAJORITY) {
+        return nodes;
+    }
+    if (roster->random == NULL) {
+        note_problem(set, RAFT_TARGET_NO_RANDOM, &item);
+        return 0;
+    }
+    nodes = pick(roster->random, item.word, nodes);
+    set->picked |= nodes != 0;
+    return nodes;
+}
+
+struct raft_target_set raft_target_read(const char *text, const struct raft_roster *roster)
+{
+    struct raft_target_set set = {.later = text[0] == '!'};
+    if (set.later) {
+        set.nodes = find_ids(roster, 0, UINT32_MAX);
+    }
+    do {
+        struct raft_target_item item = {.first = 0};
+        bool removes = *text == '!';
+        const char *begin = removes ? text + 1 : text;
+        size_t bytes = strcspn(begin, ",");
+        text = begin + bytes;
+        memcpy(item.text, begin, MIN(bytes, sizeof item.text - 1));
+        if (bytes == 0 || bytes >= sizeof item.text || !read_item(roster, &item)) {
+            return (struct raft_target_set){.problem = RAFT_TARGET_MALFORMED, .wrong = item};
+        }
+        if (item.last < item.first) {
+            return (struct raft_target_set){.problem = RAFT_TARGET_BACKWARDS, .wrong = item};
+        }
+        uint64_t nodes = find_nodes(roster, item, &set);
+        bool is_role = item.word == RAFT_TARGET_LEADER || item.word == RAFT_TARGET_FOLLOWERS ||
+                       item.word == RAFT_TARGET_FOLLOWER || item.word == RAFT_TARGET_CANDIDATE;
+        if (nodes == 0 && is_role && roster->lacks_roles) {
+            note_problem(&set, RAFT_TARGET_NO_ROLES, &item);
+        }
+        bool may_be_empty = roster->is_story ? item.word != RAFT_TARGET_LEADER : removes;
+        if (nodes == 0 && !may_be_empty) {
+            note_problem(&set, RAFT_TARGET_NO_MATCH, &item);
+        }
+        set.nodes = removes ? set.nodes & ~nodes : set.nodes | nodes;
+        if (item.word == RAFT_TARGET_ALL) {
+            set.later = !removes;
+        }
+    } while (*text++ == ',' && (*text != '\0' || !roster->is_story));
+    return set;
+}
+
+bool raft_target_join(int argc, const char *const *argv, char *text, size_t bytes)
+{
+    size_t used = 0;
+    text[0] = 0;
+    for (int i = 0; i < argc && used < bytes; i++) {
+        size_t length = strlen(argv[i]);
+        bool has_comma = i + 1 < argc && length > 1 && argv[i][length - 1] == ',';
+        size_t kept = has_comma ? length - 1 : length;
+        int n = snprintf(text + used, bytes - used, "%s%.*s", i == 0 ? "" : ",",
+                         (int)(length < bytes ? kept : bytes), argv[i]);
+        used += n < 0 ? bytes : (size_t)n;
+    }
+    return used < bytes;
+}
+
+const char *raft_target_explain_empty(const struct raft_target_set *set)
+{
+    static const char *const reasons[RAFT_TARGET_IDS + 1] = {
+        [RAFT_TARGET_LEADER] = "there is no leader",
+        [RAFT_TARGET_FOLLOWERS] = "no node is a follower",
+        [RAFT_TARGET_FOLLOWER] = "no node is a follower",
+        [RAFT_TARGET_CANDIDATE] = "no node is a candidate",
+        [RAFT_TARGET_UP] = "no node is up",
+        [RAFT_TARGET_DOWN] = "no node is down",
+        [RAFT_TARGET_PAUSED] = "no node is paused",
+        [RAFT_TARGET_LEARNERS] = "there are no learners",
+        [RAFT_TARGET_MINORITY] = "a minority has no nodes"};
+    if (set->problem == RAFT_TARGET_NO_ROLES) {
+        return "the roles are not known";
+    }
+    return reasons[set->wrong.word] != NULL ? reasons[set->wrong.word] : "there are no nodes";
+}
