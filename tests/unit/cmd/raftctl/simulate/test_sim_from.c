@@ -137,6 +137,20 @@ static void the_story_has_each_part_of_the_state(void **state)
                 "start n2 n3\npause n3\nlink n3>n2 loss=25%\ncut n1>n2,n3\n");
 }
 
+static void a_fault_keeps_its_time_or_is_refused(void **state)
+{
+    (void)state;
+    view.now = 500;
+    view.faults.list[0] = (struct raft_fault){.id = 1, .kind = "cut", .until = 2000};
+    view.faults.list[0].row[nodes[0].slot] = 1U << nodes[1].slot;
+    view.faults.list[1] = (struct raft_fault){.id = 2, .kind = "disk-hold"};
+    view.faults.list[1].row[nodes[2].slot] = 1U << nodes[2].slot;
+    assert_int_equal(convert(), EXIT_DONE);
+    assert_non_null(strstr(output, "partition --add --for 1.5ms one-way n1>n2\ndisk n3 hold\n"));
+    view.faults.list[1] = (struct raft_fault){.id = 2, .kind = "disk-fail"};
+    assert_int_equal(convert(), EXIT_REFUSED);
+}
+
 static void only_timeouts_that_a_story_allows_are_kept(void **state)
 {
     (void)state;
@@ -232,6 +246,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_story_has_each_part_of_the_state),
+        TEST(a_fault_keeps_its_time_or_is_refused),
         TEST(only_timeouts_that_a_story_allows_are_kept),
         TEST(a_node_without_a_term_begins_empty),
         TEST(unreadable_entries_get_the_committed_terms),
