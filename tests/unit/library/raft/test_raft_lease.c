@@ -272,6 +272,26 @@ static void a_restarted_node_grants_no_vote_at_first(void **state)
     fx_finish(&fx);
 }
 
+static void an_early_election_waits_for_the_lease(void **state)
+{
+    struct fx fx;
+
+    (void)state;
+    init(&fx, 3);
+    fx.options.pre_vote = true;
+    fx.options.fast_failover = true;
+    fx_start(&fx, 3, NULL);
+    fx.now += 2 * FX_T;
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_step(&fx, &(struct raft_event){.type = RAFT_EVENT_UNREACHABLE, .unreachable.peer = 2});
+    assert_int_equal(fx.status.leader, 0);
+    assert_true(fx.status.election_deadline >= fx.now + FX_T);
+    fx.now += FX_T - 1;
+    assert_false(grants(&fx, 4, (struct raft_vote){.pre = true}));
+    assert_false(grants(&fx, 4, (struct raft_vote){0}));
+    fx_finish(&fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,6 +305,7 @@ int main(void)
         cmocka_unit_test(test_a_voter_respects_the_lease),
         cmocka_unit_test(a_transfer_ends_the_lease),
         cmocka_unit_test(a_restarted_node_grants_no_vote_at_first),
+        cmocka_unit_test(an_early_election_waits_for_the_lease),
     };
 
     return cmocka_run_group_tests_name("raft_lease", tests, NULL, NULL);
