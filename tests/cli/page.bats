@@ -99,7 +99,7 @@ fails() {
   assert_output --partial 'led term'
   refute_output --partial 'was down for'
   assert_output --regexp '[1-8] of 9 were tested and held'
-  assert_output --regexp 'in this run tests [^<]*a node loses no vote'
+  assert_output --regexp 'too little of this run to test [^<]*a node loses no vote'
   assert_output --partial ">default: raftctl's own Raft</h2>"
   assert_output --regexp '<p>Timing: election timeout [0-9]+-[0-9]+ ms, heartbeat'
   raftctl freeze

@@ -40,7 +40,7 @@ function alignBusyLogs(world) {
   // A log of which nothing is shown contradicts no commit.
   const ends = world.nodes.filter((node, i) => world.voters?.includes(i + 1) ?? true).map((node) => lastIndexOf(node) || Number.MAX_VALUE);
   const onMajority = ends.sort((a, b) => b - a)[floor(ends.length / 2)] ?? Infinity;
-  for (const node of world.nodes.filter((one) => one.commit && (isBusy(one) || isBusy(leader)))) node.commit = min(node.commit, onMajority);
+  for (const node of world.nodes.filter((one) => one.commit)) node.commit = min(node.commit, onMajority);
   // A follower learns a commit from its leader.
   if (isBusy(leader) && leader.commit) leader.commit = min(lastIndexOf(leader) || Infinity, max(...world.nodes.map((node) => node.commit)));
 }

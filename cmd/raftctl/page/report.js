@@ -124,7 +124,7 @@ function showSafety(parent) {
   add(parent, "p", held === all ? `Safe: all ${all} checks of Raft’s rules held.` : `No rule of Raft was seen to be broken. ${held} of ${all} were tested and held.`, isGood ? "good" : "figure");
   if (unknown.length > 0) add(parent, "p", `${unknown.length} of ${all} are unknown: events were overwritten, or a node was edited by hand.`);
   if (unchecked.length > 0) add(parent, "p", `Not checked: ${unchecked.map(nameCheck).join(", ")}. “Checks” below says why.`);
-  if (untested.length > 0) add(parent, "p", `Nothing that was seen in this run tests ${untested.length > 1 ? "these rules" : "this rule"}: ${untested.map((check) => check.demands ?? nameCheck(check)).join("; ")}.`);
+  if (untested.length > 0) add(parent, "p", `raftctl saw too little of this run to test ${untested.length > 1 ? "these rules" : "this rule"}: ${untested.map((check) => check.demands ?? nameCheck(check)).join("; ")}.`);
 }
 
 function showSummary(spans) {

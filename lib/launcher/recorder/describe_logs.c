@@ -238,7 +238,7 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
     const struct raft_scene_node *node =
         raft_scene_find(&recording->past, recording->facts.list[0].node);
     if (recording->facts.list[0].is_late && node->log.last > 0) {
-        SAY("Entries are replicated. The log of n%u has reached %s.", node->id,
+        SAY("The log of n%u has reached %s.", node->id,
             raft_scene_entries(&node->log, node->log.last, node->log.last, text));
         WHY("A busy node reports its log at intervals, so single entries and messages get no "
             "step.");

@@ -200,7 +200,7 @@ static void each_kind_of_record_changes_the_log(void **state)
     NOTE(LOG, 4, .first = 6, .last = 6, .term = 2, .commit = 3);
     NOTE(LOG, 2, .first = 4, .last = 4, .term = 2);
     NOTE(LOG, 2, .first = 5, .last = 4, .commit = 4);
-    expect("Entries are replicated. The log of n4 has reached index 6 (term 2).");
+    expect("The log of n4 has reached index 6 (term 2).");
 }
 
 static void the_end_of_a_process_has_its_words(void **state)
