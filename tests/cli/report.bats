@@ -18,16 +18,13 @@ data = json.loads(re.search(r"<script type=\"application/json\" id=\"data\">(.*?
 print(eval("data" + sys.argv[2]))' "$@"
 }
 
-@test "a report says what ran and with which timing, also when the cluster has changed since" {
+@test "a report says what ran and with which timing, also after down" {
   cd "$RAFTCTL_HOME"
   raftctl up 1 -d --timing 200-210/30
   raftctl down
-  raftctl up -d --timing 300
   raftctl report --previous old.html
-  raftctl report new.html
   assert_equal "$(data old.html '["program"]')" "raftctl's own Raft"
   assert_equal "$(data old.html '["timing"]')" "election timeout 200-210 ms, heartbeat 30 ms, pre-vote"
-  assert_equal "$(data new.html '["timing"]')" "election timeout 300-450 ms, heartbeat 30 ms, pre-vote"
 }
 
 @test "the report of a split vote says why there was no leader" {

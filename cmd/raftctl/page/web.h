@@ -27,6 +27,7 @@
 #include "common/command.h"
 #include "http/http_reader.h"
 #include "recorder/recording_table.h"
+#include "spec/summary.h"
 #include "supervisor/spawn.h"
 #include "top/table.h"
 

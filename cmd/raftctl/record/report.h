@@ -13,6 +13,7 @@
 #include "recorder/elections.h"
 #include "recorder/leaderless.h"
 #include "recorder/timeline.h"
+#include "spec/summary.h"
 
 enum { REPORT_SAMPLES = 1000, REPORT_EVENTS = 20000 };
 

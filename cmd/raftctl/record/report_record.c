@@ -49,9 +49,6 @@ static void resume(struct report *report, const struct raft_archive_state *state
 
 void report_item(struct report *report, const struct raft_archive_item *item)
 {
-    if (item->kind == RAFT_ARCHIVE_STATE && item->state->summary.program[0] != '\0') {
-        report->summary = item->state->summary;
-    }
     if (item->is_in_gap) {
         report_list_event(report, &item->event, item->real);
         end_open_faults(report, item->real);

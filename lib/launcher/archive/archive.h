@@ -12,7 +12,6 @@
 #ifndef RAFT_ARCHIVE_ARCHIVE_H
 #define RAFT_ARCHIVE_ARCHIVE_H
 
-#include "spec/summary.h"
 #include "view/checks.h"
 
 /* Of the events from `first` to `last`, some or all are missing. */
@@ -27,7 +26,6 @@ struct raft_archive_gap {
 /* The cluster at one moment. A stored view has only the fields that format.c lists. */
 struct raft_archive_state {
     struct raft_view view;
-    struct raft_summary summary; /* only in a stored state */
     uint32_t faults_count;
     struct raft_shm_event faults[RAFT_FAULTS_MAX]; /* for each active one, an event that makes it */
 };

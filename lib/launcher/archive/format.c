@@ -74,8 +74,6 @@ static const struct stored_field state_fields[] = {
     UP_TO("frozen", view.frozen, 1),
     NUMBER("lacks", view.cluster.lacks),
     NUMBER("election_timeout", view.cluster.election_timeout),
-    TEXT("program", summary.program),
-    TEXT("timing", summary.timing),
     NUMBER("config_index", view.config_index),
     UP_TO("config_committed", view.config_committed, 1),
     UP_TO("members_count", view.config.count, RAFT_NODES_MAX),

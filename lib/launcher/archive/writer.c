@@ -27,7 +27,6 @@ struct raft_archive_writer {
     const char *data;
     const struct raft_shm *shm;
     size_t bytes_max;
-    struct raft_summary summary;
     bool is_open; /* the next three fields agree with the disk */
     struct raft_archive_segment segment;
     size_t segment_bytes;
@@ -43,11 +42,6 @@ struct raft_archive_writer *raft_archive_writer_create(const char *data, const s
     struct raft_archive_writer *writer = raft_malloc(sizeof *writer);
     *writer = (struct raft_archive_writer){.data = data, .shm = shm, .bytes_max = bytes_max};
     return writer;
-}
-
-void raft_archive_writer_describe(struct raft_archive_writer *writer, struct raft_summary summary)
-{
-    writer->summary = summary;
 }
 
 void raft_archive_writer_destroy(struct raft_archive_writer **writer)
@@ -160,7 +154,6 @@ static void add_state(struct raft_archive_writer *writer)
     struct raft_archive_state *state = raft_malloc(sizeof *state);
     uint64_t real = raft_shm_wall(writer->shm);
     raft_archive_state_read(writer->shm, state);
-    state->summary = writer->summary;
     add_frame(writer, RAFT_ARCHIVE_FRAME_STATE, real, state);
     writer->needs_state = false;
     free(state);

@@ -10,7 +10,6 @@
 #define RAFT_ARCHIVE_WRITER_H
 
 #include "shm/shm.h"
-#include "spec/summary.h"
 
 enum { RAFT_ARCHIVE_BYTES = 64 << 20 }; /* of all runs of a cluster */
 
@@ -18,9 +17,6 @@ enum { RAFT_ARCHIVE_BYTES = 64 << 20 }; /* of all runs of a cluster */
 struct raft_archive_writer *raft_archive_writer_create(const char *data, const struct raft_shm *shm,
                                                        size_t bytes_max);
 void raft_archive_writer_destroy(struct raft_archive_writer **writer);
-
-/* Sets what each state says of the cluster. The next run may have other settings. */
-void raft_archive_writer_describe(struct raft_archive_writer *writer, struct raft_summary summary);
 
 /* Stores what is new. is_last: the run ends, so the results of the checks are stored too. False:
  * errno has the reason, and the next call tries again. */

@@ -62,6 +62,9 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
             "election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64 " ms, %s",
             spec.election_timeout / 1000, raft_timing_longest(&spec) / 1000,
             spec.heartbeat_interval / 1000, spec.pre_vote ? "pre-vote" : "no pre-vote");
+        if (spec.fast_failover) {
+            raft_text_append(summary.timing, sizeof summary.timing, ", fast failover");
+        }
         return summary;
     }
     struct raft_words words = {.count = 0};

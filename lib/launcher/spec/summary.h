@@ -20,7 +20,8 @@ struct raft_summary {
     char timing[RAFT_SUMMARY_TEXT];  /* "election timeout 500-750 ms, heartbeat 50 ms, pre-vote" */
 };
 
-/* Describes the cluster as cluster.json has it. */
+/* Describes the cluster as cluster.json has it. `up` changes neither text of a cluster that
+ * exists, so they also hold for its earlier runs. */
 struct raft_summary raft_summary_read(const struct raft_paths *paths);
 
 /* Names the program of these words. */

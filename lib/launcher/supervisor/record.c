@@ -44,7 +44,6 @@ void raft_supervisor_record_start(struct raft_supervisor_record *record,
         .writer = raft_archive_writer_create(paths->data, shm, RAFT_ARCHIVE_BYTES),
         .fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
         .deadline = raft_clock_ms()};
-    raft_archive_writer_describe(record->writer, raft_summary_read(paths));
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, STACK_BYTES);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
