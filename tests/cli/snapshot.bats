@@ -118,12 +118,7 @@ read_state() {
     for i in {1..23}; do write "$app" "$i"; done
     # The newest snapshot is of one of the last five entries. A node that was behind gets it from the leader.
     for node in n1 n2 n3; do
-      newest="event $node .*snapshot .*entry [23][0-9]"
-      for _ in {1..4}; do # A node that was still storing an older one begins it only at the next entry.
-        raftctl -c "$app" wait "$newest" --after 0 -t 3 && break
-        write "$app" 23
-      done
-      run -0 raftctl -c "$app" wait "$newest" --after 0
+      run -0 raftctl -c "$app" wait "event $node .*snapshot .*entry [23][0-9]" --after 0
     done
     state=$(read_state "$app")
     run -0 --separate-stderr raftctl -c "$app" status -o process

@@ -173,6 +173,11 @@ static void assert_equal_images(const struct raft_app *one, const struct raft_ap
     (void)make_image(one, sizeof images[0].bytes, &images[0]);
     (void)make_image(other, 100, &images[1]);
     assert_int_equal(images[0].count, images[1].count);
+    uint64_t bytes = raft_app_state_bytes(one);
+    assert_int_equal(bytes, raft_app_state_bytes(other));
+    if (bytes != RAFT_APP_BYTES_UNKNOWN) {
+        assert_in_range(images[0].count, bytes, bytes + 64); /* It may leave out a header. */
+    }
     assert_memory_equal(images[0].bytes, images[1].bytes, images[0].count);
 }
 

@@ -37,6 +37,8 @@ enum {
 
 static raft_index find_newest(const struct raft_native *node);
 static bool is_due(const struct raft_native *node);
+static uint64_t measure_state(const struct raft_native *node);
+static bool has_shrunk(const struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
 static uint64_t find_bytes_min(const struct raft_native *node);
 static uint64_t find_bytes_max(const struct raft_native *node);
@@ -71,7 +73,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
 void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
-        (void)begin_snapshot(node, count_entries_to_keep(node)); /* The next entry retries. */
+        (void)begin_snapshot(node, count_entries_to_keep(node)); /* The next call retries. */
     }
 }
 
@@ -91,6 +93,7 @@ void raft_node_snapshot_run(struct raft_native *node)
     }
     raft_node_fetch_run(node);
     if (!node->taking.collecting) {
+        raft_node_snapshot_consider(node); /* It may have waited for a peer. */
         return;
     }
     collect_slice(node);
@@ -120,6 +123,7 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     raft_node_durable_app_stored(node);
     node->first = taking->first;
     raft_node_step(node, &event);
+    raft_node_snapshot_consider(node);
 }
 
 enum raft_error raft_node_snapshot_load(struct raft_native *node,
@@ -215,28 +219,50 @@ static raft_index find_newest(const struct raft_native *node)
     return is_installing ? node->install.snapshot.index : node->stored.index;
 }
 
-/* A snapshot is due after enough entries or bytes, or if the stored one is damaged. It waits while
- * this node or a peer catches up, but only until the log is too large. */
+/* A snapshot is due after enough entries or bytes, if the state has shrunk, or if the stored one is
+ * damaged. It waits while this node or a peer catches up, but only until the log is too large. One
+ * that found no room is not repeated before the next entry. */
 static bool is_due(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
     raft_index newest = find_newest(node);
     newest = MAX(newest, node->taking.abandoned);
     uint64_t entries = node->applied - newest;
-    uint64_t bytes_min = find_bytes_min(node);
     if (!raft_node_has_state(node) || node->taking.collecting || node->taking.storing ||
-        entries == 0) {
+        entries == 0 || node->applied == node->taking.snapshot.index) {
         return false;
     }
     if (node->image_check.has_failed && node->image_check.index == newest) {
         return true;
     }
-    if (node->taking.bytes < bytes_min || (entries < every && node->taking.bytes < BYTES_EVERY)) {
+    bool has_long_log = (entries >= every || node->taking.bytes >= BYTES_EVERY) &&
+                        node->taking.bytes >= find_bytes_min(node);
+    if (!has_long_log && !has_shrunk(node)) {
         return false;
     }
     bool is_catching_up = node->apply_token != 0; /* It reads entries from disk to apply them. */
     bool must_wait = is_catching_up || is_stored_in_use(node);
     return !must_wait || node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
+}
+
+/* Returns about the size of an image of the present state, or RAFT_APP_BYTES_UNKNOWN. */
+static uint64_t measure_state(const struct raft_native *node)
+{
+    uint64_t bytes = raft_app_state_bytes(node->ports.app);
+    if (bytes == RAFT_APP_BYTES_UNKNOWN) {
+        return bytes;
+    }
+    return bytes + raft_sessions_image_bytes(node->sessions);
+}
+
+/* Whether a large state has lost half of its size since the last snapshot. So all snapshots of a
+ * shrinking state together cost no more than the first. If this process took the last one, two
+ * numbers of the app are compared: a low estimate must not cause one snapshot after the other. */
+static bool has_shrunk(const struct raft_native *node)
+{
+    bool is_own = node->taking.snapshot.index >= node->stored.index;
+    uint64_t former = is_own ? node->taking.state_bytes : node->stored.bytes;
+    return MIN(former, node->stored.bytes) > SMALL_IMAGE_BYTES && measure_state(node) < former / 2;
 }
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
@@ -277,6 +303,9 @@ static uint64_t count_entries_to_keep(const struct raft_native *node)
     uint64_t bytes = node->taking.bytes;
     uint64_t keep = node->options.snapshot_trailing +
                     (entries > every ? (entries - every) / TRAILING_SHARE : 0);
+    if (has_shrunk(node)) {
+        keep = MIN(keep, entries); /* Older entries may be far larger than this average. */
+    }
     uint64_t bytes_max =
         bytes / TRAILING_SHARE > TRAILING_BYTES ? bytes / TRAILING_SHARE : TRAILING_BYTES;
     uint64_t keep_max = bytes > bytes_max ? entries * bytes_max / bytes : keep;
@@ -299,6 +328,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .collecting = true,
         .sessions = raft_sessions_freeze(node->sessions),
         .first = choose_first(node, keep),
+        .state_bytes = measure_state(node),
     };
     raft_image_buffer_init(&taking->buffer);
     raft_image_put_head(&taking->buffer, &head);

@@ -39,6 +39,7 @@ struct raft_node_taking {
     struct raft_snapshot snapshot; /* bytes and checksum are set when the image is complete */
     raft_index first;              /* where the log will begin */
     uint64_t bytes;                /* of the entries applied since the last snapshot */
+    uint64_t state_bytes;          /* of app and sessions when it began, see measure_state() */
     raft_index abandoned; /* the last snapshot was abandoned at this index; 0 = it was not */
 };
 

@@ -4,7 +4,7 @@
  */
 #include <sys/param.h>
 
-#include "node/snapshot/snapshot.h"
+#include "node/internal.h"
 #include "unit/library/node/snapshot_fixture.h"
 
 /* Returns the index of a snapshot that has begun, of 40 large values. */
@@ -459,10 +459,105 @@ static void a_snapshot_that_is_being_fetched_is_not_replaced(void **state)
     complete_store(f);
 }
 
+static void a_snapshot_that_became_due_meanwhile_needs_no_further_entry(void **state)
+{
+    struct fixture *f = *state;
+    build(f, 1, 5);
+    for (unsigned key = 0; key < 12; key++) {
+        put(f, key, 10);
+        complete(f);
+    }
+    assert_int_equal(f->stored.index, 5);
+    complete_store(f);
+    assert_int_equal(f->stored.index, 13);
+    raft_log_memory_fail(f->log, RAFT_FULL);
+    complete_store(f);
+    raft_node_run(f->node);
+    assert_int_equal(f->stored.index, 0); /* A full disk does not make it repeat. */
+}
+
+/* Returns whether a snapshot was under way. */
+static bool finish_snapshot(struct fixture *f)
+{
+    while (raft_node_is_busy(f->node)) {
+        raft_node_run(f->node);
+    }
+    if (f->stored.index == 0) {
+        return false;
+    }
+    complete_store(f);
+    return true;
+}
+
+static void the_snapshot_follows_a_state_that_shrinks(void **state)
+{
+    enum { KEYS = 200 }; /* 6 MB, then 3, 1.5 and 0.75 */
+    struct fixture *f = *state;
+    raft_index index;
+    unsigned snapshots = 0;
+    build(f, 1, 0);
+    for (unsigned key = 0; key < KEYS; key++) {
+        put(f, key, VALUE_BYTES);
+        complete(f);
+    }
+    assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
+    assert_true(finish_snapshot(f));
+    destroy(f);
+    build(f, 1, 0);
+    assert_false(finish_snapshot(f));
+    for (unsigned key = 0; key < KEYS; key++) {
+        put(f, key, 1);
+        complete(f);
+        if (finish_snapshot(f)) {
+            snapshots++;
+        }
+    }
+    assert_int_equal(snapshots, 3);
+    assert_in_range(status_of(f).core.snapshot.bytes, 1, 1024 * 1024);
+}
+
+static bool always(void *context)
+{
+    (void)context;
+    return true;
+}
+
+static void the_backlog_of_a_slow_follower_is_read_from_the_log(void **state)
+{
+    enum { ENTRIES = 50 };
+    struct fixture *f = *state;
+    struct raft_entry entries[ENTRIES];
+    struct raft_packet append = {.kind = RAFT_PACKET_MESSAGE, .from = 2};
+    build(f, 3, 0);
+    raft_native_of(f->node)->options.must_yield = always;
+    raft_native_of(f->node)->options.tail_bytes_max = 1;
+    for (raft_index i = 0; i < ENTRIES; i++) {
+        entries[i] = (struct raft_entry){.index = i + 1, .term = 2, .type = RAFT_ENTRY_NOOP};
+    }
+    append.message =
+        (struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                              .term = 2,
+                              .append = {.commit = ENTRIES, .count = ENTRIES, .entries = entries}};
+    deliver(f, append);
+    complete(f);
+    raft_node_work(f->node);
+    assert_int_equal(status_of(f).tail_bytes, 0);
+    for (raft_index applied = 2; applied < ENTRIES; applied++) {
+        assert_int_equal(status_of(f).applied, applied);
+        raft_node_work(f->node);
+        complete_entries(f);
+    }
+    assert_int_equal(status_of(f).applied, ENTRIES);
+    assert_false(raft_node_is_busy(f->node));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        TEST(a_snapshot_that_became_due_meanwhile_needs_no_further_entry),
+        TEST(the_snapshot_follows_a_state_that_shrinks),
+        TEST(the_backlog_of_a_slow_follower_is_read_from_the_log),
         TEST(a_snapshot_of_a_large_state_is_taken_in_slices),
         TEST(large_sessions_are_written_in_slices),
         TEST(large_images_are_freed_in_parts),
