@@ -15,8 +15,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/forks.h"
 
-enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
+enum { SPACE_STEP_BYTES = 1024 * 1024 };      /* allocated in advance, if there is room */
+enum { SPARSE_BYTES_MIN = 16 * 1024 * 1024 }; /* fewer bytes of holes are allocated again */
 
 bool raft_directory_is_recovering(const char *directory, char *text, size_t text_bytes)
 {
@@ -50,6 +52,7 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
     }
     *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | (is_file ? 0 : O_NOFOLLOW), 0600);
     if (*fd >= 0 && flock(*fd, LOCK_EX | LOCK_NB) == 0) {
+        raft_forks_add(*fd);
         return RAFT_OK;
     }
     int code = errno;
@@ -65,6 +68,15 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
         snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(code));
     }
     return raft_error_of_errno(code);
+}
+
+void raft_directory_unlock(int *fd, pid_t owner)
+{
+    if (*fd >= 0 && owner == getpid()) {
+        (void)flock(*fd, LOCK_UN); /* If it fails, the last close() releases the lock. */
+    }
+    raft_forks_remove(*fd);
+    raft_file_close(fd);
 }
 
 enum raft_error raft_directory_sync(const char *directory)
@@ -134,6 +146,51 @@ static int allocate_blocks(int fd, uint64_t from, uint64_t to)
     return code;
 }
 
+/* For a file system without fallocate(). LMDB does not write pages that a transaction has freed
+ * again, so its file could end before its last page and would look truncated. Returns 0 or errno.
+ */
+static int extend_file(int fd, uint64_t bytes)
+{
+    struct stat file;
+    if (fstat(fd, &file) != 0) {
+        return errno;
+    }
+    return (uint64_t)file.st_size >= bytes || ftruncate(fd, (off_t)bytes) == 0 ? 0 : errno;
+}
+
+uint64_t raft_directory_allocated(int fd)
+{
+    struct stat file;
+    return fstat(fd, &file) == 0 ? (uint64_t)file.st_blocks * S_BLKSIZE : 0;
+}
+
+static uint64_t count_hole_bytes(int fd, uint64_t file_bytes)
+{
+    uint64_t allocated = raft_directory_allocated(fd);
+    return file_bytes - MIN(file_bytes, allocated);
+}
+
+void raft_directory_find_holes(struct raft_directory_space *space, int fd)
+{
+    struct stat file;
+    space->is_sparse =
+        fstat(fd, &file) == 0 && count_hole_bytes(fd, (uint64_t)file.st_size) >= SPARSE_BYTES_MIN;
+    space->bytes = space->is_sparse ? (uint64_t)file.st_size : 0;
+}
+
+bool raft_directory_can_write_holes(const struct raft_directory_space *space, int fd,
+                                    uint64_t bytes)
+{
+    return !space->is_sparse || !lacks_space(fd, bytes);
+}
+
+/* Whether the growth to this size takes the space that raft_directory_fill_holes() would need.
+ * Without that call, a file on a full disk cannot reuse its own space. */
+static bool takes_space_of_holes(const struct raft_directory_space *space, int fd, uint64_t bytes)
+{
+    return space->is_sparse && lacks_space(fd, count_hole_bytes(fd, bytes));
+}
+
 uint64_t raft_directory_file_limit(void)
 {
     struct rlimit limit;
@@ -150,12 +207,17 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     if (bytes > limit) {
         return RAFT_FULL;
     }
-    if (bytes <= space->bytes || space->is_unsupported) {
+    if (bytes <= space->bytes) {
         return RAFT_OK;
     }
     uint64_t wanted = bytes + SPACE_STEP_BYTES;
     wanted = MIN(wanted, space->bytes_max);
     wanted = MIN(wanted, limit);
+    if (takes_space_of_holes(space, fd, wanted)) {
+        uint64_t filled;
+        (void)raft_directory_fill_holes(space, fd,
+                                        &filled); /* Others may have the space already. */
+    }
     int code = allocate_blocks(fd, space->bytes, wanted);
     if ((code == ENOSPC || code == EDQUOT) && wanted > bytes) {
         wanted = bytes;
@@ -163,7 +225,7 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     }
     if (code == EOPNOTSUPP || code == ENOSYS) {
         space->is_unsupported = true;
-        return RAFT_OK;
+        code = extend_file(fd, wanted);
     }
     if (code != 0) {
         return raft_error_of_errno(code) == RAFT_FULL ? RAFT_FULL : RAFT_IO;
@@ -178,12 +240,16 @@ bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint6
     if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > raft_directory_file_limit()) {
         return false;
     }
+    if (space->is_unsupported || takes_space_of_holes(space, fd, (uint64_t)file.st_size)) {
+        return false;
+    }
     /* Allocates the whole file. That takes new blocks only for its holes. */
-    if (space->bytes < (uint64_t)file.st_size) {
-        if (space->is_unsupported || allocate_blocks(fd, 0, (uint64_t)file.st_size) != 0) {
+    if (space->is_sparse || space->bytes < (uint64_t)file.st_size) {
+        if (allocate_blocks(fd, 0, (uint64_t)file.st_size) != 0) {
             return false;
         }
         space->bytes = (uint64_t)file.st_size;
+        space->is_sparse = false;
     }
     *bytes = space->bytes;
     return true;

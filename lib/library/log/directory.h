@@ -6,6 +6,8 @@
 #ifndef RAFT_LOG_DIRECTORY_H
 #define RAFT_LOG_DIRECTORY_H
 
+#include <sys/types.h>
+
 #include "log/log.h"
 
 /* This file is in the directory while raftnode --recover runs, and after it failed. */
@@ -19,6 +21,10 @@ bool raft_directory_is_recovering(const char *directory, char *text, size_t text
  * lock. */
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,
                                     size_t message_bytes) RAFT_MUST_USE;
+
+/* Closes that descriptor; -1 is allowed. The process that took the lock also releases it for its
+ * children, which share it after a fork(). */
+void raft_directory_unlock(int *fd, pid_t owner);
 
 /* Makes the file names in the directory durable. */
 enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
@@ -38,7 +44,19 @@ struct raft_directory_space {
     uint64_t bytes;      /* allocated */
     uint64_t bytes_max;  /* upper limit */
     bool is_unsupported; /* the file system cannot reserve space */
+    bool is_sparse;      /* blocks within `bytes` were given back to the file system */
 };
+
+/* Returns the disk space that a file takes. */
+uint64_t raft_directory_allocated(int fd);
+
+/* Call it at the open and after blocks were given back, so that they are not allocated again. */
+void raft_directory_find_holes(struct raft_directory_space *space, int fd);
+
+/* Whether so many bytes can be written into the holes of the file at present. Another program can
+ * take that space before the write, which then fails like any other. */
+bool raft_directory_can_write_holes(const struct raft_directory_space *space, int fd,
+                                    uint64_t bytes);
 
 /* Allocates disk space for the first `bytes` of a file, so that writing them cannot fail for lack
  * of space. RAFT_FULL: there is no room and nothing was written. */

@@ -48,6 +48,10 @@ void raft_environment_close(struct raft_environment **environment);
 enum raft_error raft_environment_bound(struct raft_environment *environment,
                                        uint64_t bytes) RAFT_MUST_USE;
 
+/* free_pages.c. For the writer, between two transactions: turns unused pages into holes of the
+ * file. After an error the file only keeps its space. */
+void raft_environment_punch_free_pages(struct raft_environment *environment);
+
 /* Take and release map_lock for a reader. */
 void raft_environment_enter(struct raft_environment *environment);
 void raft_environment_leave(struct raft_environment *environment);

@@ -71,6 +71,9 @@ static void copy_frames(void *context)
     struct raft_log_journal *self = context;
     self->task_error =
         raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
+    if (self->task_error == RAFT_OK && self->trims) {
+        self->task_error = raft_store_trim(self->store);
+    }
 }
 
 /* Takes over the result of the worker's task: opens the new file, or frees the copied frames. */
@@ -89,6 +92,7 @@ static enum raft_error finish_task(struct raft_log_journal *self)
     }
     if (self->is_copying) {
         self->is_copying = false;
+        self->trims = false;
         /* After RAFT_FULL, copy_end is where the copy has stopped. */
         if (self->task_error == RAFT_OK || self->task_error == RAFT_FULL) {
             self->journal->tail = self->copy_end;
@@ -129,6 +133,21 @@ static enum raft_error flush_journal(struct raft_log_journal *self)
         error = wait_for_store(self);
     }
     return error;
+}
+
+/* After a new snapshot: gives disk space back if the state has shrunk. It begins at once, because
+ * no further write may come. The snapshot is durable, so an error only fails the next write. */
+static void trim_store(struct raft_log_journal *self)
+{
+    if (!raft_store_is_oversized(self->store, &self->summary.snapshot)) {
+        return;
+    }
+    if (!self->is_active) {
+        break_if_fatal(self, raft_store_trim(self->store));
+    } else if (wait_for_store(self) == RAFT_OK) {
+        self->trims = true;
+        start_copy(self);
+    }
 }
 
 /* A copy is due when the journal is 3/4 full, or 5/8 right after a compaction, which leaves few
@@ -268,8 +287,8 @@ static size_t frame_bytes_for(const struct raft_log_journal *self,
     return fits ? bytes : 0;
 }
 
-static enum raft_error write_log(struct raft_log *log, const struct raft_log_write *writes,
-                                 uint32_t count)
+static enum raft_error store_writes(struct raft_log *log, const struct raft_log_write *writes,
+                                    uint32_t count)
 {
     struct raft_log_journal *self = cast_log(log);
     struct raft_log_summary summary = self->summary;
@@ -298,6 +317,18 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
         self->summary = summary;
     }
     break_if_fatal(self, error);
+    return error;
+}
+
+static enum raft_error write_log(struct raft_log *log, const struct raft_log_write *writes,
+                                 uint32_t count)
+{
+    struct raft_log_journal *self = cast_log(log);
+    raft_index snapshot = self->summary.snapshot.index;
+    enum raft_error error = store_writes(log, writes, count);
+    if (error == RAFT_OK && self->summary.snapshot.index != snapshot) {
+        trim_store(self);
+    }
     return error;
 }
 
@@ -357,8 +388,8 @@ struct raft_folder *raft_log_folder(struct raft_log *log)
     return log->ops == &journal_ops ? cast_log(log)->folder : NULL;
 }
 
-static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,
-                                   const void *image, raft_index first)
+static enum raft_error store_compaction(struct raft_log *log, const struct raft_snapshot *snapshot,
+                                        const void *image, raft_index first)
 {
     struct raft_log_journal *self = cast_log(log);
     size_t bytes = raft_frame_compaction_bytes(snapshot, image);
@@ -371,6 +402,16 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
         error = raft_log_compact(&self->store->base, snapshot, image, first);
     }
     return check_files(self, adopt_store_state(self, error));
+}
+
+static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,
+                                   const void *image, raft_index first)
+{
+    enum raft_error error = store_compaction(log, snapshot, image, first);
+    if (error == RAFT_OK) {
+        trim_store(cast_log(log));
+    }
+    return error;
 }
 
 static enum raft_error prepare_image(struct raft_log *log, const struct raft_snapshot *snapshot,

@@ -31,6 +31,7 @@ struct raft_log_journal {
     bool is_making;  /* the worker's task is to make the file */
     bool is_copying; /* the worker's task is to copy up to copy_end */
     struct raft_journal_place copy_end;
+    bool trims;            /* after this copy the worker gives unused disk space back */
     raft_index copy_base;  /* summary.base at copy_end */
     uint32_t images;       /* compactions with a large image since the last copy */
     bool is_compacted;     /* by the last write */

@@ -110,6 +110,23 @@ void raft_table_toggle_growth(struct raft_table *table)
     table->is_broken = raft_environment_bound(environment, bytes) != RAFT_OK;
 }
 
+uint64_t raft_table_disk_bytes(const struct raft_table *table)
+{
+    return raft_directory_allocated(table->environment->file_fd);
+}
+
+void raft_table_trim(struct raft_table *table)
+{
+    ASSERT(table->txn == NULL);
+    if (table->is_bounded) { /* This mode needs a file without holes. */
+        raft_table_toggle_growth(table);
+    }
+    if (!table->is_broken) {
+        raft_environment_punch_free_pages(table->environment);
+        raft_directory_find_holes(&table->space, table->environment->file_fd);
+    }
+}
+
 /* Adds the disk space that a record needs at most. A large one has its own pages; of the others, at
  * least two fit on a page. */
 void raft_table_reserve(struct raft_table *table, size_t bytes)
@@ -239,9 +256,15 @@ static enum raft_error reserve_space(struct raft_table *table)
     if (mdb_env_info(table->environment->env, &info) != 0) {
         return RAFT_IO;
     }
-    uint64_t pages = info.me_last_pgno + 1 + PAGES_SLACK;
-    return raft_directory_reserve(&table->space, table->environment->file_fd,
-                                  pages * table->environment->page_bytes + table->new_bytes);
+    int fd = table->environment->file_fd;
+    uint64_t page = table->environment->page_bytes;
+    uint64_t written = PAGES_SLACK * page + table->new_bytes;
+    enum raft_error error =
+        raft_directory_reserve(&table->space, fd, (info.me_last_pgno + 1) * page + written);
+    if (error == RAFT_OK && !raft_directory_can_write_holes(&table->space, fd, written)) {
+        return RAFT_FULL;
+    }
+    return error;
 }
 
 enum raft_error raft_table_commit(struct raft_table *table)
@@ -409,6 +432,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
     if (error == RAFT_OK) {
         self->txn_id_at_open = raft_table_transaction(self);
         self->space.bytes_max = self->environment->map_bytes;
+        raft_directory_find_holes(&self->space, self->environment->file_fd);
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);
         }

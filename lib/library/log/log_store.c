@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "log/directory.h"
 #include "log/frame.h"
 #include "log/image.h"
 
@@ -482,7 +483,7 @@ static void close_log(struct raft_log *log)
     struct raft_store *self = cast_log(log);
     raft_table_close(&self->table);
     raft_file_close(&self->origin.directory_fd);
-    raft_file_close(&self->lock_fd); /* releases the lock */
+    raft_directory_unlock(&self->lock_fd, self->lock_owner);
     int failed = pthread_mutex_destroy(&self->mutex);
     ASSERT(failed == 0);
     free(self);

@@ -25,6 +25,7 @@ struct raft_store {
     struct raft_log base;
     struct raft_table *table;
     int lock_fd;                     /* -1 = read only */
+    pid_t lock_owner;                /* the process that has opened the store */
     struct raft_log_summary summary; /* what is durable */
     uint64_t boots;
     struct raft_log_identity identity;
@@ -115,6 +116,13 @@ enum raft_error raft_store_put_label(struct raft_store *store) RAFT_MUST_USE;
 /* After RAFT_FULL: removes data that is no longer needed, and switches between growing the file and
  * using only its present space (raft_table_toggle_growth). */
 void raft_store_free_space(struct raft_store *store);
+
+/* Whether the file takes far more disk space than a log with this snapshot needs. */
+bool raft_store_is_oversized(const struct raft_store *store, const struct raft_snapshot *snapshot);
+
+/* Removes all data that is no longer needed, and gives its space back to the file system. A full
+ * disk is no error. */
+enum raft_error raft_store_trim(struct raft_store *store) RAFT_MUST_USE;
 
 /* A write fails with RAFT_FULL only after so many attempts, each with raft_store_free_space(). */
 enum { RAFT_STORE_ATTEMPTS = 3 };

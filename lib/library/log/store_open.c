@@ -332,6 +332,7 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
     *store = NULL;
     self->base.ops = &raft_store_ops;
     self->lock_fd = -1;
+    self->lock_owner = getpid();
     self->origin.directory_fd = -1;
     int failed = pthread_mutex_init(&self->mutex, NULL);
     ASSERT(failed == 0);

@@ -42,6 +42,13 @@ bool raft_table_is_new(const struct raft_table *table);
  * grow, or transactions use only the space that the file has, including that of removed records. */
 void raft_table_toggle_growth(struct raft_table *table);
 
+/* Returns the disk space that the table takes. Any thread may call it. */
+uint64_t raft_table_disk_bytes(const struct raft_table *table);
+
+/* Between two transactions: gives back the space of records that were removed before the last one.
+ */
+void raft_table_trim(struct raft_table *table);
+
 /* Makes everything that can be read durable. */
 enum raft_error raft_table_sync(struct raft_table *table) RAFT_MUST_USE;
 

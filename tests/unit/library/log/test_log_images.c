@@ -51,6 +51,7 @@ static off_t measure_store(const struct fixture *fixture)
 static void begin(struct fixture *fixture)
 {
     const struct raft_log_write commit = {.term = 1, .vote = 2, .commit = ENTRIES};
+    largest_call = 0;
     disk_bytes = 0;
     for (size_t i = 0; i < IMAGE_BYTES; i += 4096) {
         image[i] = (uint8_t)(i / 4096 % 251);
@@ -249,9 +250,68 @@ static void a_large_entry_raises_the_format(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup_journal, teardown)
 
+/* LMDB does not write the pages of entries that the same transaction removes again. */
+static void a_store_opens_again_without_fallocate(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(raft_journal_create(fixture->directory, 2 * MEGABYTE), RAFT_OK);
+    is_unsupported = true;
+    for (raft_term term = 1; term < 8; term += 2) {
+        open_and_load(fixture);
+        for (raft_index index = 1; index <= 200; index++) {
+            assert_int_equal(append_one(fixture->log, index, term, 100), RAFT_OK);
+        }
+        const struct raft_log_write cut = {.term = term + 1, .truncate = 1};
+        assert_int_equal(raft_log_write(fixture->log, &cut, 1), RAFT_OK);
+        raft_log_close(&fixture->log);
+    }
+    is_unsupported = false;
+}
+
+/* Stores a snapshot of one byte, and returns the disk space of the store afterwards. */
+static uint64_t shrink_state(struct fixture *fixture, raft_index index)
+{
+    const struct raft_snapshot small = {.index = index, .term = 1, .bytes = 1};
+    const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
+    assert_int_equal(raft_log_compact(fixture->log, &small, image, index + 1), RAFT_OK);
+    raft_worker_wait(log->worker);
+    return raft_table_disk_bytes(log->store->table);
+}
+
+static void space_is_given_back_unless_a_reader_needs_it(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct raft_snapshot large = {.index = 2, .term = 1, .bytes = 64 * MEGABYTE};
+    struct fixture reader = {.log = NULL};
+    struct raft_log_identity owner;
+    bool is_checked;
+    uint64_t done = 0;
+    begin(fixture);
+    assert_int_equal(compact(fixture, 1), RAFT_OK);
+    if (raft_log_prepare(fixture->log, &large, image, &done) == RAFT_FULL) { /* reserves it all */
+        skip();
+    }
+    assert_int_equal(raft_log_open_fixed(fixture->directory, &reader.log, &owner, &is_checked,
+                                         reader.message, sizeof reader.message),
+                     RAFT_OK);
+    assert_in_range(shrink_state(fixture, 2), IMAGE_BYTES, 2 * IMAGE_BYTES);
+    assert_image(&reader, 1);
+    raft_log_close(&reader.log);
+    assert_int_equal(raft_store_trim(((struct raft_log_journal *)fixture->log)->store), RAFT_OK);
+
+    raft_log_close(&fixture->log); /* A start does not take the space again. */
+    open_and_load(fixture);
+    assert_in_range(shrink_state(fixture, 3), 1, MEGABYTE);
+    assert_int_equal(compact(fixture, 4), RAFT_OK);
+    assert_image(fixture, 4);
+    assert_int_equal(read_one(fixture->log, ENTRIES, 10), RAFT_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_store_opens_again_without_fallocate),
+        TEST(space_is_given_back_unless_a_reader_needs_it),
         TEST(a_snapshot_that_does_not_fit_leaves_the_disk_free),
         TEST(a_refused_snapshot_is_stored_when_there_is_space),
         TEST(the_space_of_an_unfinished_image_is_used),
