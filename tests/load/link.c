@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A node answers within 0.8 s; one that takes this long is paused. */
+/* A node without a majority answers within 0.8 s; one that takes this long is paused. */
 enum { ANSWER_SECONDS = 3 };
 
 static bool open_link(struct link *link)

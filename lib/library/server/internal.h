@@ -18,6 +18,7 @@
 #include "server/differences.h"
 #include "server/embed.h"
 #include "server/errors.h"
+#include "server/http/admission.h"
 #include "server/log_thread.h"
 #include "server/monitor.h"
 #include "server/watchdog.h"
@@ -262,6 +263,8 @@ struct raft_server {
     struct raft_discovery *discovery;           /* discovery.h */
     struct raft_server_control *control;
     struct raft_http *http;
+    struct raft_admission
+        admission; /* not in http: the node ends its commands after http is freed */
     struct raft_server_mailbox *mailbox; /* mailbox.h */
     struct raft_server_users {
         pthread_mutex_t lock;
@@ -270,8 +273,9 @@ struct raft_server {
     } users;                /* threads, see raft_server_acquire() */
     struct raft_shm *table; /* owned; NULL: options.shm is borrowed */
     int signal_fd;
-    bool has_requests; /* of HTTP or the control socket, since the last round */
-    uint32_t backlog;  /* rounds in a row that left datagrams unread */
+    uint64_t slice_began_ns; /* by the coarse clock, see raft_server_must_yield() */
+    bool has_requests;       /* of HTTP or the control socket, since the last round */
+    uint32_t backlog;        /* rounds in a row that left datagrams unread */
     struct {
         raft_id to;        /* the next leader, before this process ends; 0 = none */
         uint64_t deadline; /* raft_clock_ns() */
@@ -287,6 +291,8 @@ struct raft_server {
  * turn. That turn sends and writes the results of all such uses together. */
 void raft_server_turn_begin(struct raft_server *server);
 void raft_server_turn_end(struct raft_server *server);
+/* Whether the callbacks of the program have used up the time of this round. */
+bool raft_server_must_yield(void *server);
 
 /* handover.c */
 /* Starts to transfer leadership before the process ends. Returns true if the server must run on,

@@ -329,6 +329,9 @@ bool raft_mailbox_deliver(struct raft_server_mailbox *mailbox)
         } else {
             (void)raft_gate_give(mailbox->server->gate, &message->input);
         }
+        if (raft_server_must_yield(mailbox->server)) {
+            break;
+        }
     }
     return count > 0;
 }

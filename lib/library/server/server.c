@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/process.h"
@@ -26,7 +27,8 @@
 enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
 enum { BACKLOG_MAX = 16 }; /* rounds in a row with unread datagrams; then the timers run anyway */
 enum { WAKE_RETRY_NS = 1000000 }; /* the longest sleep while readers of the table must be woken */
-enum { LATE_NS = 10000000 };      /* the longest sleep while the table shows an outdated timer */
+enum { SLICE_NS = 5000000 }; /* for callbacks in one round; a third of the heartbeat of "fast" */
+enum { LATE_NS = 10000000 }; /* the longest sleep while the table shows an outdated timer */
 
 /* -- the turn -----------------------------------------------------------------------------------*/
 
@@ -35,11 +37,26 @@ static void read_faults(struct raft_server *server)
     (void)raft_shm_faults_read(server->options.shm, &server->faults_epoch, &server->faults);
 }
 
+/* The coarse clock is cheap enough for each entry. Its steps have at most 10 ms. */
+static void begin_slice(struct raft_server *server)
+{
+    server->slice_began_ns = raft_clock_read(CLOCK_MONOTONIC_COARSE);
+}
+
+/* What a step or a breakpoint shows must not depend on the speed of the machine. */
+bool raft_server_must_yield(void *context)
+{
+    struct raft_server *server = context;
+    return raft_clock_read(CLOCK_MONOTONIC_COARSE) - server->slice_began_ns >= SLICE_NS &&
+           server->parking.breaks.points == 0 && !raft_gate_is_closed(server->gate);
+}
+
 /* Updates the time and the faults. After *_gather(), the node and the log collect new entries and
  * writes until *_release(), so that they can be sent and synced together. */
 void raft_server_turn_begin(struct raft_server *server)
 {
     raft_time now = raft_shm_now(server->options.shm);
+    begin_slice(server);
     read_faults(server);
     server->now = MAX(server->now, now);
     raft_comms_fault_run(server->comms);
@@ -92,6 +109,7 @@ static bool run_round(struct raft_server *server, bool was_empty)
     bool has_unread = must_read && raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
     raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
+    begin_slice(server); /* New requests must not wait until a slow app has caught up. */
     bool had_mailbox_requests = raft_mailbox_deliver(server->mailbox);
     server->backlog = has_unread ? server->backlog + 1 : 0;
     if (server->backlog == 0 || server->backlog >= BACKLOG_MAX) {
@@ -105,6 +123,7 @@ static bool run_round(struct raft_server *server, bool was_empty)
     if (has_requests || !raft_server_log_write(server->log_thread)) {
         return had_mailbox_requests;
     }
+    begin_slice(server);
     raft_node_gather(server->node);
     raft_server_log_deliver(server->log_thread, server->gate); /* reports this write at once */
     return true;
@@ -112,13 +131,15 @@ static bool run_round(struct raft_server *server, bool was_empty)
 
 static void run_turn(struct raft_server *server, bool was_empty)
 {
-    uint32_t rounds = 1;
     raft_mailbox_begin_polling(server->mailbox);
-    while (run_round(server, was_empty) && !server->stopping && rounds < ROUNDS_MAX) {
-        rounds++;
-        was_empty = false;
+    bool is_work_left = run_round(server, was_empty);
+    for (uint32_t rounds = 1; is_work_left && rounds < ROUNDS_MAX; rounds++) {
+        if (server->stopping || raft_server_must_yield(server)) {
+            break;
+        }
+        is_work_left = run_round(server, false);
     }
-    finish_turn(server, rounds >= ROUNDS_MAX);
+    finish_turn(server, is_work_left);
     raft_mailbox_end_polling(server->mailbox);
 }
 
@@ -282,6 +303,8 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     struct raft_node_options node = options->node;
     node.clock = read_clock;
     node.clock_context = options->shm;
+    node.must_yield = raft_server_must_yield;
+    node.must_yield_context = server;
     node.compares = true;
     raft_server_gate_create(server, &ports);
     server->node = raft_node_make(maker, &node, &ports);

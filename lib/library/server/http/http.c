@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -44,6 +45,18 @@ static char *copy_token(const char *token)
     return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : NULL;
 }
 
+/* The limit grows with the election timeout, from that of the timing "lan" to that of "wan". An
+ * embedding program sets it by itself. */
+static uint32_t choose_answer_ms(const struct raft_server_options *options)
+{
+    enum { LAN_US = 500000, WAN_US = 2000000 };
+    raft_time timeout = MIN(options->node.core.election_timeout, WAN_US);
+    if (options->embedded || timeout <= LAN_US) {
+        return ANSWER_MS;
+    }
+    return (uint32_t)(ANSWER_MS * timeout / LAN_US);
+}
+
 /* Copies the texts of the options: an embedding program may free them once the server is open. */
 struct raft_http *raft_http_create(struct raft_server *server)
 {
@@ -61,7 +74,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     options->token = http->token = copy_token(options->token);
     options->app = http->app = options->app != NULL ? raft_strdup(options->app) : NULL;
     if (options->answer_ms == 0) {
-        options->answer_ms = ANSWER_MS;
+        options->answer_ms = choose_answer_ms(&server->options);
     }
     if (options->request_ms == 0) {
         options->request_ms = REQUEST_MS;
@@ -72,6 +85,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     if (options->take_ms == 0) {
         options->take_ms = TAKE_MS;
     }
+    server->admission.target_ms = options->answer_ms - options->answer_ms / 4;
     return http;
 }
 

@@ -8,9 +8,10 @@
  * per group (http_node.c, http_kv.c, ...): they read the call's path and body, send a command to
  * the cluster (http_command.c) or query the app, and answer with the functions of http_answer.c.
  *
- * Every call gets exactly one answer. A call that waits for the cluster is answered within
- * options.answer_ms, with 503 if there is no outcome by then; a later outcome is dropped. When a
- * client disconnects, its call is dropped too.
+ * Every call gets exactly one answer. A call that waits for the cluster gets 503 if it has no
+ * outcome after options.answer_ms, unless this node leads and a majority still answers
+ * (http_deadlines.c). A later outcome is dropped. When a client disconnects, its call is dropped
+ * too. Updates that cannot be committed in time are refused (admission.h).
  *
  * While the node is frozen, calls that would give it an input wait at its gate (http_held.c), and
  * their time limits are suspended.
@@ -37,6 +38,8 @@ struct raft_http_call;
 struct raft_http_connection;
 
 enum { RAFT_HTTP_INPUT_BYTES = 64 * 1024 }; /* read at once */
+
+#define RAFT_HTTP_RETRY_AFTER "1" /* seconds, for a client of a busy node */
 
 /* A callback of libevent; context is the struct raft_http. */
 typedef void raft_http_callback(int fd, short what, void *context);
@@ -104,6 +107,8 @@ struct raft_http_call {
     bool is_read;                     /* the command changes nothing */
     bool is_pending;                  /* the node will call back */
     uint64_t deadline;                /* for the answer; 0 = the call does not wait */
+    raft_time waits_since;            /* cluster time when the deadline was set */
+    struct raft_admitted admitted;    /* an update that the node has got */
     struct raft_gate_input input;     /* the command */
     struct raft_span command;         /* owned while it is held */
     struct raft_span ran;             /* in on_result: the update that gave it; empty = unknown */
@@ -174,6 +179,11 @@ void raft_http_call_free(struct raft_http_call *call);
 /* Gets the outcome of a command from the node. */
 void raft_http_outcome(void *context, enum raft_reply_status status, raft_index index,
                        struct raft_span result);
+
+/* -- http_deadlines.c ---------------------------------------------------------------------------*/
+
+/* Starts the time limit of a call. */
+void raft_http_begin_waiting(struct raft_http_call *call);
 /* Ends the time limit of a call, if it has one. */
 void raft_http_end_waiting(struct raft_http_call *call);
 /* Suspends or resumes the time limits of all waiting calls. */
@@ -259,10 +269,12 @@ struct raft_http {
     struct event *expire; /* timer for the deadline of the first waiting call */
     LIST_HEAD(, raft_http_connection) connections; /* newest first */
     uint32_t connections_count;
-    uint32_t large_count;                 /* connections with is_large */
-    TAILQ_HEAD(, raft_http_call) waiting; /* sorted by deadline */
-    uint64_t frozen_since;                /* monotonic milliseconds; 0 = the node is not frozen */
-    uint32_t held_count;                  /* calls with is_held, and the size of their commands */
+    uint32_t large_count;                                /* connections with is_large */
+    TAILQ_HEAD(raft_http_calls, raft_http_call) waiting; /* sorted by deadline */
+    raft_index applied;                                  /* when a deadline passed last */
+    uint64_t applied_since; /* when it was first seen, in monotonic milliseconds */
+    uint64_t frozen_since;  /* monotonic milliseconds; 0 = the node is not frozen */
+    uint32_t held_count;    /* calls with is_held, and the size of their commands */
     size_t held_bytes;
     const struct raft_http_call *delivered; /* the node is getting its command; NULL = none */
     uint64_t requests;                      /* since start */

@@ -312,6 +312,10 @@ void raft_http_answer_malformed(struct raft_http_connection *connection)
     bytes = evbuffer_add_printf(connection->out, "X-Raft-Reason: %s\r\nContent-Length: %d\r\n",
                                 refusal->reason, bytes);
     ASSERT(bytes > 0);
+    if (refusal->code == 503) {
+        bytes = evbuffer_add_printf(connection->out, "Retry-After: %s\r\n", RAFT_HTTP_RETRY_AFTER);
+        ASSERT(bytes > 0);
+    }
     end_head(connection, true);
     add_body(connection, body);
     evbuffer_free(body);

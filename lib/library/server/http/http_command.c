@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends the command of an HTTP request (a "call") to the node, and answers with its outcome, a
- * redirect to the leader or a timeout.
- *
- * Three kinds of calls wait in the list http->waiting, which is sorted by deadline:
- * - A command or query waits for raft_http_outcome(). At its deadline it gets the status 503.
- * - A "probe", the test read of a health check, waits too. At its deadline call->probed gets false.
- * - A paused call waits only for its deadline. It keeps its callback in call->probed too.
+ * redirect to the leader or a refusal.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <event2/event.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -20,8 +13,7 @@
 #include "node/native.h"
 #include "server/http/http.h"
 
-static void begin_waiting(struct raft_http_call *call);
-
+enum { ADMISSION_RETRY_MS = 5 };
 enum { CLIENT_DIGITS = 32 };
 
 /* Returns false if the header is repeated, because then its value is ambiguous. */
@@ -105,6 +97,43 @@ static void find_command_that_ran(struct raft_http_call *call, raft_index index)
     }
 }
 
+static void retry_update(struct raft_http_call *call, bool can_read);
+
+/* Returns whether the node takes this update now; if not, pauses or refuses the call. A frozen node
+ * has limits of its own (http_held.c). */
+static bool admit(struct raft_http_call *call)
+{
+    const struct raft_server *server = call->http->server;
+    if (raft_gate_is_closed(server->gate)) {
+        return true;
+    }
+    switch (raft_admission_judge(&server->admission, raft_clock_ms() - call->connection->since)) {
+    case RAFT_ADMISSION_TAKE:
+        return true;
+    case RAFT_ADMISSION_WAIT:
+        raft_http_pause(call, ADMISSION_RETRY_MS, retry_update);
+        break;
+    case RAFT_ADMISSION_REFUSE:
+        raft_http_header(call, "Retry-After", RAFT_HTTP_RETRY_AFTER);
+        raft_http_refuse(call, 503, "busy: not done, because earlier writes are not committed yet");
+        break;
+    }
+    return false;
+}
+
+/* The command was only borrowed, so the handler makes it again from the request. */
+static void retry_update(struct raft_http_call *call, bool can_read)
+{
+    (void)can_read;
+    call->probed = NULL;
+    call->is_read = false;
+    if (admit(call)) {
+        free(call->context);
+        call->context = NULL;
+        call->route->handle(call);
+    }
+}
+
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
                      void (*on_result)(struct raft_http_call *call, struct raft_span result))
 {
@@ -120,9 +149,12 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
         raft_http_refuse(call, 400, "X-Raft-Client, X-Raft-Seq or X-Raft-Known is malformed");
         return;
     }
+    if (!call->is_read && !admit(call)) {
+        return;
+    }
     call->on_result = on_result;
     call->command = command;
-    begin_waiting(call);
+    raft_http_begin_waiting(call);
     raft_server_turn_begin(server);
     call->input = raft_http_input();
     /* If the gate passes the command to the node, the call may be freed at once. */
@@ -145,7 +177,7 @@ void raft_http_probe(struct raft_http_call *call,
         call->probed = probed;
         call->is_read = true;
         call->is_pending = true;
-        begin_waiting(call);
+        raft_http_begin_waiting(call);
         raft_node_probe(server->node, raft_http_outcome, call);
     }
     raft_server_turn_end(server);
@@ -156,6 +188,11 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
 {
     struct raft_http_call *call = context;
     call->is_pending = false;
+    if (call->admitted.admission != NULL) {
+        /* An outcome during the delivery is that of an earlier request. */
+        bool was_committed = status == RAFT_REPLY_OK && call != call->http->delivered;
+        raft_admission_end(&call->admitted, was_committed, raft_clock_ms());
+    }
     if (call->connection == NULL) { /* It was answered at its deadline, or the client has left. */
         raft_http_call_free(call);
         return;
@@ -247,6 +284,20 @@ static bool try_redirect(struct raft_http_call *call)
     return true;
 }
 
+/* Adds the header that a refused client needs to go on. */
+static void add_advice(struct raft_http_call *call, enum raft_reply_status status)
+{
+    if (status == RAFT_REPLY_BUSY) {
+        raft_http_header(call, "Retry-After", RAFT_HTTP_RETRY_AFTER);
+    } else if (status == RAFT_REPLY_EXPIRED) {
+        struct raft_node_status node;
+        char known[24];
+        raft_node_status(call->http->server->node, &node);
+        (void)snprintf(known, sizeof known, "%llu", (unsigned long long)node.core.commit);
+        raft_http_header(call, "X-Raft-Known", known);
+    }
+}
+
 void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status status)
 {
     static const struct {
@@ -261,9 +312,12 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
         [RAFT_REPLY_TRANSFERRING] = {503, "leadership is being handed over"},
         [RAFT_REPLY_UNKNOWN] = {503, "outcome unknown: this node no longer leads"},
         [RAFT_REPLY_EXPIRED] = {503,
-                                "outcome unknown: the session has newer commands or was removed"},
+                                "outcome unknown: the session has newer commands or was removed. "
+                                "This attempt did not run. Go on with a higher X-Raft-Seq and "
+                                "the X-Raft-Known of this answer"},
     };
     ASSERT(status != RAFT_REPLY_OK && (size_t)status < sizeof table / sizeof table[0]);
+    add_advice(call, status);
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
     if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         /* This is the style of the queue's routes. Their contract (raftctl-rest(7)) demands 400
@@ -275,115 +329,4 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
     } else if (!is_follower || !try_redirect(call)) {
         raft_http_refuse(call, table[status].code, table[status].reason);
     }
-}
-
-/* -- deadlines ----------------------------------------------------------------------------------*/
-
-static void arm_timer(struct raft_http *http)
-{
-    const struct raft_http_call *first = TAILQ_FIRST(&http->waiting);
-    if (first == NULL || http->frozen_since != 0) {
-        (void)event_del(http->expire); /* If that fails, the timer finds nothing to do. */
-        return;
-    }
-    uint64_t now = raft_clock_ms();
-    uint64_t ms = first->deadline > now ? first->deadline - now : 0;
-    const struct timeval delay = {.tv_sec = (time_t)(ms / 1000),
-                                  .tv_usec = (suseconds_t)(ms % 1000 * 1000)};
-    int failed = event_add(http->expire, &delay);
-    ASSERT(failed == 0);
-}
-
-static void begin_waiting(struct raft_http_call *call)
-{
-    struct raft_http *http = call->http;
-    call->deadline = raft_clock_ms() + http->options.answer_ms;
-    TAILQ_INSERT_TAIL(&http->waiting, call, link);
-    if (TAILQ_FIRST(&http->waiting) == call) {
-        arm_timer(http);
-    }
-}
-
-void raft_http_pause(struct raft_http_call *call, uint32_t ms,
-                     void (*again)(struct raft_http_call *call, bool can_read))
-{
-    struct raft_http *http = call->http;
-    struct raft_http_call *later = TAILQ_FIRST(&http->waiting);
-    call->probed = again;
-    call->is_read = true;
-    call->deadline = raft_clock_ms() + ms;
-    while (later != NULL && later->deadline <= call->deadline) {
-        later = TAILQ_NEXT(later, link);
-    }
-    if (later != NULL) {
-        TAILQ_INSERT_BEFORE(later, call, link);
-    } else {
-        TAILQ_INSERT_TAIL(&http->waiting, call, link);
-    }
-    arm_timer(http);
-}
-
-void raft_http_end_waiting(struct raft_http_call *call)
-{
-    struct raft_http *http = call->http;
-    if (call->deadline == 0) { /* It does not wait. */
-        return;
-    }
-    bool was_first = TAILQ_FIRST(&http->waiting) == call;
-    TAILQ_REMOVE(&http->waiting, call, link);
-    call->deadline = 0;
-    if (was_first) {
-        arm_timer(http);
-    }
-}
-
-/* Ends the waits whose deadline is `until` or earlier; UINT64_MAX ends all, because the node stops.
- * A command that the node has got may still be committed, so its outcome is unknown. */
-static void end_waits(struct raft_http *http, uint64_t until, const char *reason)
-{
-    char text[64];
-    while (!TAILQ_EMPTY(&http->waiting) && TAILQ_FIRST(&http->waiting)->deadline <= until) {
-        struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
-        raft_http_end_waiting(call);
-        if (call->probed != NULL && until != UINT64_MAX) { /* A probe fails, or a pause ends. */
-            call->probed(call, false);
-            continue;
-        }
-        bool has_no_effect = call->is_read || call->is_held;
-        (void)snprintf(text, sizeof text, "%s%s", has_no_effect ? "" : "outcome unknown: ", reason);
-        raft_http_refuse(call, 503, text);
-    }
-    arm_timer(http);
-}
-
-void raft_http_call_expire(evutil_socket_t fd, short what, void *context)
-{
-    (void)fd;
-    (void)what;
-    end_waits(context, raft_clock_ms(), "no majority in time");
-}
-
-/* Frozen time does not count: a thaw moves each deadline by the time that its call was frozen. */
-void raft_http_freeze(struct raft_http *http, bool is_frozen)
-{
-    uint64_t now = raft_clock_ms();
-    if (is_frozen) {
-        http->frozen_since = now;
-    } else {
-        for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != NULL;
-             call = TAILQ_NEXT(call, link)) {
-            uint64_t arrived = call->deadline - http->options.answer_ms;
-            uint64_t frozen_since = arrived > http->frozen_since ? arrived : http->frozen_since;
-            call->deadline += now - frozen_since;
-        }
-        http->frozen_since = 0;
-    }
-    if (http->listener != NULL) {
-        arm_timer(http);
-    }
-}
-
-void raft_http_call_stop(struct raft_http *http)
-{
-    end_waits(http, UINT64_MAX, "this node is stopping");
 }

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "node/clients.h"
 #include "server/http/account.h"
@@ -83,6 +84,10 @@ static void deliver(struct raft_gate_input *input)
     void *copy = end_holding(call);
     call->is_pending = true;
     http->delivered = call;
+    if (!call->is_read) {
+        call->admitted =
+            raft_admission_begin(&http->server->admission, command.bytes, raft_clock_ms());
+    }
     if (call->is_read) {
         raft_node_query(node, command, raft_http_outcome, call);
     } else if (call->name.seq != 0) {

@@ -458,9 +458,102 @@ static void each_counter_has_its_own_metric(void **state)
     }
 }
 
+static void a_forgotten_client_is_told_how_to_go_on(void **state)
+{
+    (void)state;
+    stub.reply = RAFT_REPLY_EXPIRED;
+    stub.status.core.commit = 77;
+    finish(begin("PUT /kv/a", CLIENT "X-Raft-Seq: 2\r\nX-Raft-Known: 5\r\n", ""), "503 outcome");
+    assert_string_equal(header("X-Raft-Known"), "77");
+    assert_string_equal(header("Retry-After"), "");
+}
+
+static void an_update_beyond_the_window_is_refused_or_waits(void **state)
+{
+    struct raft_admission *admission = &world.server->admission;
+    struct raft_admitted open[2];
+    (void)state;
+    world.server->http->options.app = "bank";
+    stub.reply = RAFT_REPLY_NO_LEADER;
+    for (size_t i = 0; i < COUNT(open); i++) {
+        open[i] = raft_admission_begin(admission, 1 << 20, raft_clock_ms());
+    }
+    admission->is_saturated = true;
+    check("POST /bank/credit", "{'amount':1}", "503 busy: not done");
+    assert_string_equal(header("Retry-After"), "1");
+    check("GET /bank", "", "503 there is no leader");
+    admission->is_saturated = false;
+    int fd = begin("POST /bank/credit", "", "{'amount':1}");
+    while (TAILQ_EMPTY(&world.server->http->waiting)) {
+        run_loop();
+    }
+    check_calls("query; ");
+    raft_admission_end(&open[0], false, raft_clock_ms());
+    finish(fd, "503 there is no leader");
+    check_calls("submit; ");
+    assert_int_equal(admission->open_count, 1);
+}
+
+/* Lets the deadline of a call pass, after an answer of n9 or without one. */
+static void pass_deadline(struct raft_http_call *call, bool has_answer)
+{
+    raft_time now = raft_shm_now(world.shm) + 1;
+    set_clock(now);
+    if (has_answer) {
+        stub.status.core.peers[0].heard = now;
+    }
+    call->deadline = 1;
+    raft_http_call_expire(-1, 0, world.server->http);
+}
+
+static void an_update_waits_as_long_as_it_makes_progress(void **state)
+{
+    enum { SILENT, FULL, STALLED, ENDINGS };
+    struct raft_http *server = world.server->http;
+    (void)state;
+    stub.status.core.role = RAFT_ROLE_LEADER;
+    stub.status.core.peers_count = 1;
+    for (int ending = 0; ending < ENDINGS; ending++) {
+        int fd;
+        stub.status.core.peers[0] = (struct raft_peer_status){.id = 9, .flags = VOTER};
+        struct raft_http_call *call = begin_waiting("PUT /kv/a", &fd);
+        for (int i = 0; i < 3; i++) {
+            pass_deadline(call, true);
+            assert_non_null(call->connection);
+        }
+        stub.status.core.peers[0].full = ending == FULL;
+        if (ending == STALLED) {
+            server->options.answer_ms = 1;
+            call->connection->since -= 10;
+        }
+        pass_deadline(call, ending != SILENT);
+        assert_null(call->connection);
+        finish(fd, "503 outcome unknown: no majority in time");
+        stub.done(call, RAFT_REPLY_UNKNOWN, 0, (struct raft_span){0});
+    }
+}
+
+static void the_time_limit_grows_with_the_election_timeout(void **state)
+{
+    static const uint32_t rows[][2] = {
+        {150, 800}, {500, 800}, {1000, 1600}, {2000, 3200}, {60000, 3200}};
+    static struct raft_server server;
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        server.options.node.core.election_timeout = rows[i][0] * UINT64_C(1000);
+        struct raft_http *made = raft_http_create(&server);
+        assert_int_equal(made->options.answer_ms, rows[i][1]);
+        raft_http_free(&made);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        STARTED(a_forgotten_client_is_told_how_to_go_on),
+        STARTED(an_update_beyond_the_window_is_refused_or_waits),
+        STARTED(an_update_waits_as_long_as_it_makes_progress),
+        STARTED(the_time_limit_grows_with_the_election_timeout),
         STARTED(each_outcome_has_its_code_and_reason),
         STARTED(a_redirect_keeps_the_key_and_the_query),
         STARTED(the_leader_is_found_in_the_log_then_the_options_then_the_table),

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/* Limits the open updates of HTTP clients by the measured speed of commits. */
+#include "server/http/admission.h"
+
+#include <stddef.h>
+#include <sys/param.h>
+
+enum {
+    WINDOW_BYTES_MIN = 256 * 1024, /* as much as a leader has in flight to one peer */
+    OPEN_MIN = 2,                  /* one update is sent while the other one is written */
+    GROWTH_MAX = 4 /* A short burst can be far faster than the link is in the long run. */
+};
+
+static void measure(struct raft_admission *admission, uint64_t bytes, uint64_t ms);
+
+enum raft_admission_verdict raft_admission_judge(const struct raft_admission *admission,
+                                                 uint64_t waited_ms)
+{
+    if (admission->open_count < OPEN_MIN ||
+        admission->open_bytes < MAX(admission->window_bytes, WINDOW_BYTES_MIN)) {
+        return RAFT_ADMISSION_TAKE;
+    }
+    if (admission->is_saturated || waited_ms >= admission->target_ms) {
+        return RAFT_ADMISSION_REFUSE;
+    }
+    return RAFT_ADMISSION_WAIT;
+}
+
+struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint64_t bytes,
+                                          uint64_t now_ms)
+{
+    if (admission->open_count == 0 && now_ms - admission->ended_ms > admission->target_ms) {
+        admission->window_bytes = 0;
+        admission->is_saturated = false;
+    }
+    admission->open_count++;
+    admission->open_bytes += bytes;
+    return (struct raft_admitted){.admission = admission,
+                                  .bytes = bytes,
+                                  .open_bytes = admission->open_bytes,
+                                  .began_ms = now_ms};
+}
+
+void raft_admission_end(struct raft_admitted *update, bool was_committed, uint64_t now_ms)
+{
+    struct raft_admission *admission = update->admission;
+    update->admission = NULL;
+    admission->open_count--;
+    admission->open_bytes -= update->bytes;
+    admission->ended_ms = now_ms;
+    if (was_committed) {
+        measure(admission, update->open_bytes, now_ms - update->began_ms);
+    }
+}
+
+static void measure(struct raft_admission *admission, uint64_t bytes, uint64_t ms)
+{
+    uint64_t in_time = bytes * admission->target_ms / MAX(ms, 1);
+    admission->window_bytes = MIN(in_time, MAX(admission->window_bytes, GROWTH_MAX * bytes));
+    admission->is_saturated = ms > admission->target_ms / 2;
+}
