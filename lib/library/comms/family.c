@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "base/file.h"
+#include "base/forks.h"
 
 bool raft_family_is_both(const union raft_socket_address *address)
 {
@@ -21,6 +22,7 @@ bool raft_family_is_any(const union raft_socket_address *address)
 bool raft_family_bind(int fd, const union raft_socket_address *address)
 {
     int is_v6_only = !raft_family_is_both(address);
+    raft_forks_add(fd);
     return (address->any.sa_family == AF_INET ||
             setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_v6_only, sizeof is_v6_only) == 0) &&
            bind(fd, &address->any, raft_endpoint_bytes(address)) == 0;

@@ -48,6 +48,7 @@ static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(POINTER, snapshot_piece),
                                       FIELD(POINTER, freeze),
                                       FIELD(POINTER, load_piece),
+                                      FIELD(POINTER, state_bytes),
                                       FIELD(TEXT, copies),
                                       FIELD(NUMBER, fast_failover)};
 

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/hash.h"
 #include "embed/internal.h"
 
@@ -23,6 +24,8 @@ enum { CALL_COST_BYTES = 64 }; /* added for each call, so that tiny pieces reach
 /* So many calls without progress end a slice. The node counts such slices, and abandons a snapshot
  * that never ends (node/snapshot/snapshot.c). */
 enum { IDLE_CALLS = 64 };
+
+enum { SLICE_NS = 5000000 }; /* Slow pieces end a slice before bytes_max. */
 
 struct machine {
     struct raft_app app;  /* first, so that a pointer to it can be cast to the machine */
@@ -101,6 +104,15 @@ static uint64_t read_digest(const struct raft_app *app)
     return ((const struct machine *)app)->digest;
 }
 
+static uint64_t measure_state(const struct raft_app *app)
+{
+    const struct raftctl_config *config = &((const struct machine *)app)->config;
+    if (config->state_bytes == NULL) {
+        return RAFT_APP_BYTES_UNKNOWN;
+    }
+    return config->state_bytes(config->context);
+}
+
 /* Called before each snapshot. Returns whether commands may run while it is written. */
 static bool freeze(struct raft_app *app)
 {
@@ -111,6 +123,11 @@ static bool freeze(struct raft_app *app)
         machine->config.freeze(machine->config.context);
     }
     return machine->config.freeze != NULL;
+}
+
+static uint64_t read_clock(void)
+{
+    return raft_clock_read(CLOCK_MONOTONIC_COARSE);
 }
 
 /* Writes the next pieces, or the whole state. Returns whether more follows. */
@@ -129,12 +146,16 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
         return false;
     }
     const uint64_t first = *cursor;
+    const uint64_t end_ns = read_clock() + SLICE_NS;
     for (size_t calls = 0; output.bytes + calls * CALL_COST_BYTES < bytes_max; calls++) {
         if (calls == IDLE_CALLS && output.bytes == 0 && *cursor == first) {
             break;
         }
         if (config->snapshot_piece(config->context, cursor, &output) == 0) {
             return false;
+        }
+        if (read_clock() >= end_ns) {
+            break;
         }
     }
     return true;
@@ -153,6 +174,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     const char *state = has_state ? (const char *)image.data + DIGEST_BYTES : "";
     size_t bytes = has_state ? image.bytes - DIGEST_BYTES : 0;
     size_t work = 0;
+    const uint64_t end_ns = read_clock() + SLICE_NS;
     do {
         size_t rest = bytes - *cursor;
         size_t read_bytes = config->load_piece(config->context, state + *cursor, rest, *cursor);
@@ -162,7 +184,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
         }
         *cursor += read_bytes;
         work += read_bytes + CALL_COST_BYTES;
-    } while (*cursor < bytes && work < bytes_max);
+    } while (*cursor < bytes && work < bytes_max && read_clock() < end_ns);
     return *cursor < bytes;
 }
 
@@ -218,7 +240,7 @@ static void note_stored(struct raft_app *app, raft_index index)
 #define MACHINE_OPS                                                                                \
     .version = RAFT_APP_VERSION, .apply = apply, .query = query, .digest = read_digest,            \
     .snapshot = write_snapshot, .restore = restore, .unrecoverable = report_failure,               \
-    .destroy = destroy, .freeze = freeze, .load = load
+    .destroy = destroy, .freeze = freeze, .load = load, .state_bytes = measure_state
 
 struct raft_app *raft_embed_machine(const struct raftctl_config *config)
 {

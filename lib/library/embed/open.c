@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/forks.h"
 #include "base/lock.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
@@ -176,6 +177,7 @@ struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why
     struct member_list *member_list = raft_calloc(1, sizeof *member_list);
     node->answers = (struct raft_embed_answers){
         .lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node->answers.first};
+    raft_forks_watch();
     bool is_open = raft_embed_take(config, &node->config, why, why_bytes) &&
                    read_members(&node->config, member_list, why, why_bytes) &&
                    start_node(node, member_list, why, why_bytes);

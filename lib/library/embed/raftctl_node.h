@@ -113,6 +113,10 @@ struct raftctl_config {
     /* 1: when the leader's process has ended and its host says so, elect another one at once. */
     uint32_t fast_failover;
     uint32_t reserved; /* must be 0 */
+
+    /* Returns about how many bytes a snapshot of the present state has. It is called often, so
+     * keep a count. With it, the data on disk shrinks soon after the state. Optional. */
+    uint64_t (*state_bytes)(void *context);
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

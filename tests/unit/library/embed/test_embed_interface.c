@@ -19,9 +19,10 @@ static void each_name_sets_its_own_field(void **state)
         size_t offset;
     } texts[] = {ROW(cluster), ROW(directory),  ROW(members),  ROW(transport), ROW(key_file),
                  ROW(http),    ROW(http_token), ROW(founding), ROW(copies)},
-      pointers[] = {ROW(context), ROW(apply),  ROW(query),     ROW(snapshot), ROW(restore),
-                    ROW(applied), ROW(recall), ROW(stored),    ROW(failed),   ROW(snapshot_piece),
-                    ROW(log),     ROW(freeze), ROW(load_piece)},
+      pointers[] = {ROW(context),    ROW(apply),          ROW(query),  ROW(snapshot),
+                    ROW(restore),    ROW(applied),        ROW(recall), ROW(stored),
+                    ROW(failed),     ROW(snapshot_piece), ROW(log),    ROW(freeze),
+                    ROW(load_piece), ROW(state_bytes)},
       numbers[] = {ROW(id), ROW(joins), ROW(election_ms), ROW(heartbeat_ms)};
 #undef ROW
     struct raftctl_config *config = raftctl_config_new();
