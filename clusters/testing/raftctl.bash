@@ -127,7 +127,11 @@ _raftctl_keep() {
     return
   fi
   for name in $names; do _raftctl_keep_cluster "$name" "$folder/$name"; done
-  echo "The logs and a report are in $folder"
+  if [[ -n ${BATS_TEARDOWN_STARTED:-} ]]; then
+    echo "The logs and a report are in $folder"
+  else
+    echo "# The logs and a report are in $folder" >&3 # bats hides other output of teardown_file.
+  fi
 }
 
 # Is this the teardown of a failed test, or the teardown_file after one?
