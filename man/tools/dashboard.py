@@ -184,7 +184,7 @@ def main():
         frames, small = record(raftctl, folder)
         subprocess.run(['chromium', '--headless', '--disable-gpu', '--disable-lcd-text', '--hide-scrollbars',
                         '--disable-background-networking', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND',
-                        *['--no-sandbox'] * (os.geteuid() == 0), f'--user-data-dir={folder}/browser', '--window-size=1120,790',
+                        *['--no-sandbox'] * (os.geteuid() == 0), f'--user-data-dir={folder}/browser', '--window-size=1120,865',
                         f'--screenshot={PICTURES}/report.png', f'file://{folder}/report.html'], check=True, capture_output=True)
     subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{PICTURES}/report.png'], check=True)
     for name, picture in ('dashboard', draw(frames, COLUMNS, STILL)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
