@@ -92,7 +92,7 @@ static bool read_fault(struct raft_story *story, struct raft_fault_line *line,
     return true;
 }
 
-/* Adds the fault. Its target is its nodes and links as they were written. */
+/* Adds the fault. Its links are shown as they were written. */
 static bool add_fault(struct raft_story *story, struct raft_fault *fault)
 {
     struct raft_sim *sim = raft_story_world(story);
@@ -105,8 +105,12 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault)
     }
     fault->made = raft_sim_now(sim);
     fault->until = duration > 0 ? fault->made + duration : 0;
-    fault->rule[0] = fault->target[0] = '\0';
-    for (unsigned i = first; i < story->words_count; i++) {
+    fault->rule[0] = '\0';
+    bool has_links = strcmp(story->words[0], "disk") != 0;
+    if (has_links) {
+        fault->target[0] = '\0';
+    }
+    for (unsigned i = first; has_links && i < story->words_count; i++) {
         if (strchr(story->words[i], '=') == NULL) {
             raft_text_append(fault->target, sizeof fault->target, "%s%s",
                              fault->target[0] != 0 ? " " : "", story->words[i]);

@@ -12,6 +12,8 @@
 
 typedef void node_action(struct raft_sim *sim, raft_id id);
 
+static bool kill_set(struct raft_story *story, raft_story_set set);
+
 static void apply_to_set(struct raft_story *story, raft_story_set set, node_action *action)
 {
     for (raft_id id = 1; id <= story->options.nodes; id++) {
@@ -83,7 +85,7 @@ bool raft_story_restart(struct raft_story *story)
     bool cuts_power = raft_story_has(story, "power=1");
     if (!any_down && !is_killed && !cuts_power) {
         apply_to_set(story, set, stop_node);
-    } else if ((!any_down || cuts_power) && !raft_story_kill(story)) {
+    } else if ((!any_down || cuts_power) && !kill_set(story, set)) {
         return false;
     }
     /* Uses the set from before the stop, after which `leader` and `up` name other nodes. */
@@ -91,13 +93,18 @@ bool raft_story_restart(struct raft_story *story)
     return true;
 }
 
-/* "kill n1 keep=2": the first two unfinished writes reach its disk. "kill -TERM n1": all do. */
 bool raft_story_kill(struct raft_story *story)
 {
-    const char *signal = raft_story_value(story, "signal");
     raft_story_set set;
+    return raft_story_sets(story, 1, &set) && kill_set(story, set);
+}
+
+/* "kill n1 keep=2": the first two unfinished writes reach its disk. "kill -TERM n1": all do. */
+static bool kill_set(struct raft_story *story, raft_story_set set)
+{
+    const char *signal = raft_story_value(story, "signal");
     uint64_t keep = 0;
-    if (!raft_story_sets(story, 1, &set) || !raft_story_number_option(story, "keep", &keep)) {
+    if (!raft_story_number_option(story, "keep", &keep)) {
         return false;
     }
     if (signal != NULL && strncasecmp(signal, "SIG", 3) == 0) {
