@@ -251,7 +251,7 @@ static bool has_majority(const struct raft_sides *sides, uint32_t voters)
     return is_found;
 }
 
-/* Names the faults of the network in the gap. voters: 0 = unknown. */
+/* Names the faults of links and disks in the gap. voters: 0 = unknown. */
 static void explain_faults(const struct raft_leaderless_run *run, uint32_t voters,
                            struct raft_leaderless *gap)
 {
@@ -281,7 +281,7 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         char more[24] = "";
         raft_text_append_more(more, sizeof more, "; ",
                               count > FAULTS_NAMED ? count - FAULTS_NAMED : 0);
-        add_reason(gap, "The network had faults: %s%s.", list, more);
+        add_reason(gap, "The cluster had faults: %s%s.", list, more);
     }
 }
 

@@ -413,7 +413,7 @@ static void a_gap_names_its_faults_and_the_voters_that_ran(void **state)
            "reached 2 of 3 nodes, as a leader must. The sides were n2 | n4 | n6.','Then n2 went on "
            "as the leader of term 1.']");
     expect("leaderless/1/reasons", "['n2 had led term 1. Why that ended: it went down.','1 of 3 "
-                                   "voters were up, a quorum is 2.','The network had faults: cut "
+                                   "voters were up, a quorum is 2.','The cluster had faults: cut "
                                    "x; cut x; cut x; and 1 more.','This lasted until the end.']");
 }
 
