@@ -159,13 +159,29 @@ static void break_tie(struct experiment *run)
     }
 }
 
+/* Returns a running node whose role is not known; 0 = none. */
+static raft_id find_unknown_role(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
 /* `node` does not follow the leader; NULL = there is no such node. */
 static void report_unsettled(struct experiment *run, const struct raft_view_node *node)
 {
     char why[FAILOVER_TEXT] = "the cluster does not settle: no leader stays";
     int code = EXIT_NOT_LIVE;
-    if (node != NULL && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
-        snprintf(why, sizeof why, "the role of n%u is not known, so no round can begin", node->id);
+    raft_id unknown = find_unknown_role(run->call->view);
+    if (unknown != 0 && (node == NULL || raft_view_is_up(node))) {
+        snprintf(why, sizeof why, "the role of n%u is not known, so no round can begin", unknown);
+        code = EXIT_REFUSED;
+    } else if (run->subject.may_hide_followers && run->call->view->leader == 0) {
+        snprintf(why, sizeof why, "the nodes do not show who leads, so no round can begin");
         code = EXIT_REFUSED;
     } else if (node != NULL && run->call->view->leader != 0) {
         snprintf(why, sizeof why, "the cluster does not settle: n%u does not follow the leader",

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the page of `bench failover`: the findings, the plots, the figures and what ran. */
+#include <math.h>
+#include <string.h>
+
 #include "common_style.h"
 #include "failover/plot.h"
 
@@ -14,7 +17,7 @@ static const char style[] =
     "table, details { margin-bottom: 12px } td.number { white-space: nowrap }\n"
     "tbody + tbody th { padding-top: 18px } summary { cursor: pointer; color: var(--soft) }\n"
     "@media (max-width: 640px) { table { font-size: 13px; width: 100% }\n"
-    "  th, td { min-width: 0; padding-right: 6px } }\n";
+    "  th, td { min-width: 0; padding-right: 6px } td.number { white-space: normal } }\n";
 
 static void write_between(FILE *file, const char *before, const char *text, const char *after)
 {
@@ -47,8 +50,12 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
         const struct failover_result *result = &all->results[i];
         struct failover_figures figures = failover_figures(result, phase);
         write_between(file, "<p><span class=figure>", result->name, ": ");
-        fprintf(file, "median %s</span> in %u round%s", failover_time_text(figures.median, text),
-                figures.count, figures.count == 1 ? "" : "s");
+        failover_time_text(figures.median, text);
+        if (isinf(figures.median)) {
+            append(text, sizeof text, " %g s", (double)result->timeout_ms / 1000);
+        }
+        fprintf(file, "median %s</span> in %u round%s", text, figures.count,
+                figures.count == 1 ? "" : "s");
         if (i > 0) {
             write_between(file, "; ", failover_compare_text(all, i, text), "");
         }
@@ -132,7 +139,8 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
 {
     char title[FAILOVER_TEXT] = "Failover times";
     if (all->field[0] != 0) {
-        append(title, sizeof title, " for each value of \"%s\"", all->field);
+        append(title, sizeof title, " by %s",
+               strcmp(all->field, "like") == 0 ? "server" : all->field);
     }
     fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
           "<meta name=viewport content='width=device-width, initial-scale=1'>\n"
@@ -146,11 +154,12 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
     fputs("<div class=charts>\n", file);
     failover_write_plot(file, all, FAILOVER_LEADER, PLOT_WIDTH);
     failover_write_plot(file, all, FAILOVER_WRITE, PLOT_WIDTH);
-    fputs("</div>\n<h2>What ran</h2>\n", file);
+    fputs("</div>\n", file);
+    write_differing(file, all);
+    fputs("<h2>What ran</h2>\n", file);
     for (uint32_t i = 0; i < all->count; i++) {
         write_run(file, &all->results[i]);
     }
-    write_differing(file, all);
     write_times(file, all);
     fputs("</main></html>\n", file);
 }

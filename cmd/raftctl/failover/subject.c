@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds out whether a cluster is fit for `bench failover`, what it shows, and its settings. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -8,11 +7,12 @@
 #include "common/print.h"
 #include "failover/experiment.h"
 #include "spec/recipe.h"
-#include "spec/timing.h"
+#include "spec/summary.h"
 #include "spec/variant.h"
 
-static int check_cluster(const struct call *call)
+static int check_cluster(const struct failover_subject *subject)
 {
+    const struct call *call = subject->call;
     const struct raft_view *view = call->view;
     if (!raft_view_can(view, RAFT_CAN_CONTROL)) {
         return complain(
@@ -21,7 +21,10 @@ static int check_cluster(const struct call *call)
             "chooses a cluster of this machine)",
             call->paths.name);
     }
-    if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
+    /* The traffic of new servers shows roles only after their first election. */
+    bool may_show_soon =
+        subject->scratch_guard != NULL && raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
+    if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE) && !may_show_soon) {
         return complain(call, EXIT_REFUSED,
                         "the recipe has no probe that shows the leader (man raftctl-servers)");
     }
@@ -41,24 +44,22 @@ static int check_cluster(const struct call *call)
 }
 
 /* Writes "5 nodes, election timeout 150-155 ms, heartbeat 75 ms, no pre-vote". */
-static void describe_setting(const struct raft_view *view, const struct raft_spec *spec,
+static void describe_setting(const struct call *call, const struct raft_spec *spec,
                              char text[FAILOVER_TEXT])
 {
-    char words[RAFT_LINK_TEXT];
+    const struct raft_view *view = call->view;
+    struct raft_summary summary = raft_summary_read(&call->paths);
+    char words[RAFT_SUMMARY_TEXT];
     snprintf(text, FAILOVER_TEXT, "%u nodes", view->nodes_count);
     if (view->up < view->nodes_count) {
         append(text, FAILOVER_TEXT, " (%u up)", view->up);
     }
-    if (spec->program[0] != 0) { /* The arguments of a server may contain a secret. */
-        size_t bytes = strcspn(spec->program, spec->recipe[0] != 0 ? " " : "");
-        raft_text_escape((struct raft_span){spec->program, bytes}, words, sizeof words);
+    if (raft_spec_is_foreign(spec)) {
+        raft_text_escape((struct raft_span){summary.program, strlen(summary.program)}, words,
+                         sizeof words);
         append(text, FAILOVER_TEXT, " of %s", words);
     } else {
-        append(text, FAILOVER_TEXT,
-               ", election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64
-               " ms, %spre-vote",
-               spec->election_timeout / 1000, raft_timing_longest(spec) / 1000,
-               spec->heartbeat_interval / 1000, spec->pre_vote ? "" : "no ");
+        append(text, FAILOVER_TEXT, ", %s", summary.timing);
     }
 }
 
@@ -85,7 +86,7 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     char text[FAILOVER_TEXT];
     snprintf(result->cluster, sizeof result->cluster, "%s", call->paths.name);
     print_timestamp(raft_clock_read(CLOCK_REALTIME), result->began, sizeof result->began);
-    describe_setting(view, spec, result->setting);
+    describe_setting(call, spec, result->setting);
     result->settings = raft_variant_settings(spec);
     snprintf(text, sizeof text, "%u", view->nodes_count);
     if (view->voters_up < view->nodes_count) {
@@ -134,7 +135,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
     char why[512];
     int code = call_open(call, false);
     if (code == EXIT_DONE) {
-        code = check_cluster(call);
+        code = check_cluster(subject);
     }
     if (code != EXIT_DONE) {
         return code;
