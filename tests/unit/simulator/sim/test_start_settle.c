@@ -144,13 +144,13 @@ static void play(uint64_t seed, const char *text)
     }
     for (int i = 0; i < 20; i++) {
         for (raft_id id = 1; id <= NODES; id++) {
-            const char *text = "three";
+            const char *command = "three";
             if (id == 1) {
-                text = "one";
+                command = "one";
             } else if (id == 2) {
-                text = "two";
+                command = "two";
             }
-            raft_sim_propose(sim, id, text);
+            raft_sim_propose(sim, id, command);
         }
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 20);
     }
