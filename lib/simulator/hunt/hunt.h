@@ -14,7 +14,7 @@
 
 #include "sim/workload.h"
 
-/* The generators. Later ones need more kinds of faults. */
+/* The generators. Later ones need more kinds of faults. The rounds of situations.c follow each. */
 enum raft_hunt_kind {
     RAFT_HUNT_MIXED,   /* the seed chooses one of the others */
     RAFT_HUNT_BLIND,   /* faults at random times, with requests */
@@ -41,12 +41,13 @@ struct raft_hunt_plan {
     raft_time election_timeout; /* the shortest one of the nodes: T= of the story */
     raft_time heartbeat;        /* beat= of the story */
     uint32_t snapshot_every;    /* snapshot= of the story; 0 = none */
+    uint32_t snapshot_stagger;  /* stagger= of the story; 0 = all nodes have one interval */
     char without[256];          /* without= of the story; "" = all checkers run */
     bool is_builtin_raft;       /* not a user's program: the seed also chooses its options */
     bool cuts_power;            /* restarts also lose what was not synced */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */
     bool draws_nodes;           /* some seeds have RAFT_HUNT_MORE_NODES */
-    bool draws_snapshots;       /* the seed chooses snapshot_every */
+    bool draws_snapshots;       /* the seed chooses snapshot_every and snapshot_stagger */
     bool draws_faults;          /* some seeds leave out faults */
 };
 

@@ -14,26 +14,31 @@
 
 enum {
     ROUNDS = 12,
-    ONE_OTHER = 0,       /* see write_replication(): the leader reaches one other node */
-    ELECTION_EVENTS = 4, /* the first ones of `awaited` in write_aimed_faults() */
-    BURST = 130          /* more entries than most nodes put into one message */
+    RARE_SNAPSHOTS = 1000, /* an interval that few stories fill */
+    ONE_OTHER = 0,         /* see write_replication(): the leader reaches one other node */
+    ELECTION_EVENTS = 4,   /* the first ones of `awaited` in write_aimed_faults() */
+    BURST = 130            /* more entries than most nodes put into one message */
 };
 
 static void write_random_faults(struct story_writer *writer);
 static void write_aimed_faults(struct story_writer *writer);
 static void write_short_terms(struct story_writer *writer);
 static void write_alternating_leaders(struct story_writer *writer);
-static void write_final_reads(struct story_writer *writer);
+static void write_checks(struct story_writer *writer);
+
 /* Writes the first two lines: the settings of the cluster, and `start all`. */
 static void write_head(struct story_writer *writer)
 {
     const struct raft_hunt_plan *plan = writer->plan;
     bool lacks_pre_vote = plan->is_builtin_raft && raft_hunt_chance(writer, 75);
     bool sends_singly = plan->is_builtin_raft && raft_hunt_chance(writer, 50);
-    char more[48] = "";
+    char more[80] = "";
     if (plan->snapshot_every != 0) {
         raft_text_append(more, sizeof more, " snapshot=%u%s", plan->snapshot_every,
                          plan->is_builtin_raft ? " trailing=1" : "");
+    }
+    if (plan->snapshot_stagger != 0) {
+        raft_text_append(more, sizeof more, " stagger=%u", plan->snapshot_stagger);
     }
     if (!plan->is_builtin_raft) { /* A race of threads may show with only 1 of 20 seeds. */
         raft_text_append(more, sizeof more, " tries=200");
@@ -48,7 +53,7 @@ static void write_head(struct story_writer *writer)
 
 struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t seed)
 {
-    static const uint32_t intervals[] = {0, 0, 3, 5, 20, 1000};
+    static const uint32_t intervals[] = {0, 0, 3, 5, 20, RARE_SNAPSHOTS};
     struct raft_hunt_plan drawn = *plan;
     struct story_writer writer = {.plan = plan};
     raft_random_seed(&writer.random, ~seed); /* The story draws other numbers. */
@@ -63,6 +68,9 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
     drawn.seed = seed;
     drawn.nodes = plan->draws_nodes && has_five ? RAFT_HUNT_MORE_NODES : plan->nodes;
     drawn.snapshot_every = plan->draws_snapshots ? interval : plan->snapshot_every;
+    if (plan->draws_snapshots && interval != 0 && interval != RARE_SNAPSHOTS) {
+        drawn.snapshot_stagger = raft_hunt_below(&writer, 3);
+    }
     return drawn;
 }
 
@@ -96,13 +104,10 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
         kind = RAFT_HUNT_BLIND + raft_hunt_below(&writer, last);
     }
     generators[kind](&writer);
-    if (writer.can_elect && (writer.has_backlog || raft_hunt_chance(&writer, 30))) {
-        write_final_reads(&writer);
-    } else if (plan->nodes >= 3 && raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH) &&
-               raft_hunt_chance(&writer, 30)) {
-        raft_hunt_step(&writer, "heal\nrun for %" PRIu64 "ms\nkill leader?", 3 * writer.beat_ms);
+    write_checks(&writer);
+    if (writer.can_elect) {
+        raft_hunt_situations(&writer);
     }
-    raft_hunt_step(&writer, "verify all");
     int closed = fclose(writer.out);
     ASSERT(closed == 0);
     return story;
@@ -306,4 +311,17 @@ static void write_final_reads(struct story_writer *writer)
         raft_hunt_step(writer, "elect n%u%s", writer->order[i],
                        i + 1 < writer->plan->nodes ? "\nverify all" : "");
     }
+}
+
+/* Checks the cluster after the faults of a generator. Afterwards all nodes have caught up. */
+static void write_checks(struct story_writer *writer)
+{
+    if (writer->can_elect && (writer->has_backlog || raft_hunt_chance(writer, 30))) {
+        write_final_reads(writer);
+    } else if (writer->plan->nodes >= 3 && raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH) &&
+               raft_hunt_chance(writer, 30)) {
+        raft_hunt_step(writer, "heal\nrun for %" PRIu64 "ms", 3 * writer->beat_ms);
+        raft_hunt_step(writer, "kill leader?\nverify all\nstart all");
+    }
+    raft_hunt_step(writer, "verify all");
 }

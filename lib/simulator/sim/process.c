@@ -413,7 +413,7 @@ static void build_node(struct raft_sim_process *process)
         .tail_bytes_max = from->tail_bytes_max,
         .sessions_max = from->sessions_max,
         .clients_max = from->clients_max,
-        .snapshot_every = from->snapshot_every,
+        .snapshot_every = from->snapshot_every + (process->id - 1) * from->snapshot_stagger,
         .snapshot_trailing = from->snapshot_trailing,
         .check = true,
         .compares = from->compares || from->forwards,

@@ -86,7 +86,8 @@ struct raft_sim_options {
     bool fast_failover;   /* needs pre_vote; the port of a crashed node refuses packets */
     bool has_connections; /* with fast_failover: a crash ends connections, as with TCP */
     uint32_t
-        false_hint_permille; /* with fast_failover: packets that a running node's port refuses */
+        false_hint_permille;   /* with fast_failover: packets that a running node's port refuses */
+    uint32_t snapshot_stagger; /* node i adds i - 1 times this to snapshot_every */
 };
 
 /* T 100 ms, heartbeats each 10 ms, pre-vote and check-quorum on, 1 ms network and disk. */

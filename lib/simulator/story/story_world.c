@@ -95,6 +95,7 @@ static bool read_number_options(struct raft_story *story)
         {"sessions", &options->sessions_max, 1, RAFT_SESSIONS_MAX},
         {"snapshot", &options->snapshot_every, 1, UINT32_MAX},
         {"trailing", &options->snapshot_trailing, 1, UINT32_MAX},
+        {"stagger", &options->snapshot_stagger, 0, 1000},
         {"tries", &story->tries, 1, 100000},
         {"tail", &tail, 1, UINT32_MAX},
         {"loss", &options->loss_permille, 0, 1000},
@@ -115,6 +116,10 @@ static bool read_number_options(struct raft_story *story)
             return raft_story_fail(story, "%s is at most %u", numbers[i].key, numbers[i].most);
         }
         *numbers[i].to = (uint32_t)number;
+    }
+    if (options->snapshot_stagger != 0 &&
+        (options->snapshot_every == 0 || options->snapshot_every > INT32_MAX)) {
+        return raft_story_fail(story, "stagger= needs snapshot=K, with K up to %d", INT32_MAX);
     }
     options->tail_bytes_max = tail;
     bool good = raft_story_number_option(story, "seed", &options->seed);

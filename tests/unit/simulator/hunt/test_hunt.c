@@ -33,7 +33,7 @@ static uint64_t play_well(const char *text)
     raft_story_init(&story);
     story.options.topics = 0;
     if (!raft_story_play_lines(&story, text)) {
-        fail_msg("%s\nline %u: %s", text, story.line, story.why);
+        fail_msg("line %u: %s\n%s", story.line, story.why, text);
     }
     uint64_t hash = raft_sim_hash(story.sim);
     raft_story_finish(&story);
@@ -173,7 +173,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0xd322b3f7e867391b));
+    assert_int_equal(hash, UINT64_C(0x1a89541d7f5eb9e));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */

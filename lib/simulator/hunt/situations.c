@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The last rounds of a story. Each builds one situation that random faults seldom reach.
+ *
+ * A round begins without faults and with equal logs, and order[0] leads. `verify all` follows it.
+ * tests/own/situations has an example of each round, which finds a planted mistake.
+ */
+#include <inttypes.h>
+
+#include "hunt/steps.h"
+
+enum { HANDOVER_KEY = 4 }; /* It has few requests, so the history check does not give up. */
+
+struct situation {
+    void (*write)(struct story_writer *writer);
+    enum raft_sim_fault needs; /* besides the faults of `elect` */
+};
+
+static void run_beats(struct story_writer *writer, uint32_t beats)
+{
+    raft_hunt_run(writer, beats * writer->beat_ms + 10);
+}
+
+static void wait_for_event(struct story_writer *writer, const char *event)
+{
+    raft_hunt_step(writer, "until %s within=%" PRIu64 "ms", event, 2 * writer->beat_ms + 10);
+}
+
+static void write_entries(struct story_writer *writer, raft_id leader, uint32_t most)
+{
+    uint32_t count = 1 + raft_hunt_below(writer, most);
+    raft_hunt_step(writer, "ask n%u write key=%s count=%u", leader,
+                   writer->plan->is_sequel ? "2" : "new", count);
+}
+
+/* The leader is cut off and gets entries that no other node has. Then order[1] leads the others. */
+static void leave_stale_tail(struct story_writer *writer)
+{
+    raft_id old = writer->order[0];
+    raft_hunt_step(writer, "partition isolate n%u", old);
+    write_entries(writer, old, 8);
+    raft_hunt_run(writer, 5);
+    raft_hunt_step(writer, "elect n%u voters=!n%u", writer->order[1], old);
+}
+
+/* Demands progress while the largest minority is down, from this place of the order on. */
+static void verify_without_minority(struct story_writer *writer, uint32_t first)
+{
+    uint32_t minority = (writer->plan->nodes - 1) / 2;
+    raft_hunt_step(writer, "kill %s\nverify\nstart all",
+                   raft_hunt_names(writer, first, first + minority).text);
+}
+
+/* A bare majority must elect a leader and commit. One of its logs ends with an older term, and is
+ * often the longest. */
+static void write_bare_majority(struct story_writer *writer)
+{
+    leave_stale_tail(writer);
+    write_entries(writer, writer->order[1], 3);
+    run_beats(writer, 2);
+    verify_without_minority(writer, 1);
+}
+
+/* The leader answers a write, but cannot tell its commit index. The next leader is asked for that
+ * key at once. After a newer write, the old leader is asked too. */
+static void write_read_at_handover(struct story_writer *writer)
+{
+    raft_id old = writer->order[0];
+    raft_id next = writer->order[1];
+    raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
+    wait_for_event(writer, "confirm");
+    raft_hunt_step(writer, "cut n%u>*", old);
+    run_beats(writer, raft_hunt_below(writer, 2));
+    raft_hunt_step(writer, "elect n%u voters=!n%u\nask all read key=%d", next, old, HANDOVER_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
+    wait_for_event(writer, "commit");
+    raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
+    raft_hunt_run(writer, 10);
+}
+
+/* A follower gets an append after longer ones of the same term, and then no further one. Its
+ * request for votes shows what is left of its log. */
+static void write_overtaken_append(struct story_writer *writer)
+{
+    enum { BEATS = 3 }; /* The follower may refuse the first append that overtakes. */
+    raft_id leader = writer->order[0];
+    raft_id follower = writer->order[1];
+    raft_hunt_step(writer, "link n%u>n%u delay=%" PRIu64 "ms", leader, follower,
+                   BEATS * writer->beat_ms + 20);
+    write_entries(writer, leader, 1);
+    wait_for_event(writer, "confirm");
+    raft_hunt_step(writer, "heal");
+    write_entries(writer, leader, 2);
+    run_beats(writer, BEATS);
+    raft_hunt_step(writer, "partition isolate n%u", leader);
+    raft_hunt_run(writer, 20);
+    raft_hunt_step(writer, "elect n%u voters=!n%u", follower, leader);
+}
+
+static void start_campaign(struct story_writer *writer, raft_id id)
+{
+    raft_hunt_step(writer, "clock n%u +%" PRIu64 "ms", id, 3 * writer->timeout_ms);
+    wait_for_event(writer, "campaign");
+    raft_hunt_run(writer, 5);
+}
+
+/* Two candidates of one term have logs that differ in their length or in their last term. Each
+ * voter gets both requests before a candidate gets any message. */
+static void write_unequal_rivals(struct story_writer *writer)
+{
+    raft_id leader = writer->order[0];
+    if (raft_hunt_chance(writer, 50)) {
+        leave_stale_tail(writer);
+        leader = writer->order[1];
+    }
+    raft_hunt_step(writer, "partition isolate n%u", leader);
+    write_entries(writer, leader, 3);
+    raft_hunt_run(writer, 5);
+    /* A third node gives all nodes the same term. It hears nothing, so it cannot win. */
+    raft_hunt_step(writer, "partition one-way !n%u:all", writer->order[2]);
+    start_campaign(writer, writer->order[2]);
+    raft_hunt_step(writer, "heal\nhold *>%s", raft_hunt_names(writer, 0, 2).text);
+    uint32_t first = raft_hunt_below(writer, 2);
+    start_campaign(writer, writer->order[first]);
+    start_campaign(writer, writer->order[1 - first]);
+    raft_hunt_step(writer, "release *>*");
+    run_beats(writer, 1);
+}
+
+/* A follower with a stale tail gets heartbeats with a higher commit index, while the entries that
+ * replace its tail are lost. Later it leads, so that reads show what it has applied. */
+static void write_commit_before_entries(struct story_writer *writer)
+{
+    raft_id stale = writer->order[0];
+    leave_stale_tail(writer);
+    write_entries(writer, writer->order[1], 3);
+    run_beats(writer, 2);
+    raft_hunt_step(writer, "break add before-process type=append node=n%u then=drop\nheal", stale);
+    run_beats(writer, 4);
+    raft_hunt_step(writer, "verify all\nelect n%u voters=!leader?", stale);
+}
+
+/* The answers of a follower are lost while the nodes take snapshots at different indexes. So the
+ * leader sends it entries or a snapshot from before its own snapshot, and then needs it for a
+ * majority. */
+static void write_unequal_snapshots(struct story_writer *writer)
+{
+    const struct raft_hunt_plan *plan = writer->plan;
+    raft_id leader = writer->order[0];
+    raft_id follower = writer->order[1];
+    uint32_t interval = plan->snapshot_every + (follower - 1) * plan->snapshot_stagger;
+    raft_hunt_step(writer, "cut n%u>*", follower);
+    for (uint32_t half = 0; half < 2; half++) {
+        raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
+                       (interval + 1) / 2);
+        run_beats(writer, 2);
+    }
+    if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
+        verify_without_minority(writer, 2);
+    }
+}
+
+static void write_round(struct story_writer *writer, void (*write)(struct story_writer *))
+{
+    raft_hunt_shuffle(writer);
+    /* Nodes with pre-vote give no vote while they hear their leader. */
+    raft_hunt_step(writer, "elect n%u voters=!leader?\nheal", writer->order[0]);
+    run_beats(writer, 2);
+    write(writer);
+    raft_hunt_step(writer, "verify all");
+}
+
+void raft_hunt_situations(struct story_writer *writer)
+{
+    static const struct situation situations[] = {
+        {write_bare_majority, RAFT_SIM_FAULT_CRASH},
+        {write_read_at_handover, RAFT_SIM_FAULT_PARTITION},
+        {write_overtaken_append, RAFT_SIM_FAULT_REORDER},
+        {write_unequal_rivals, RAFT_SIM_FAULT_REORDER},
+        {write_commit_before_entries, RAFT_SIM_FAULT_LOSS},
+    };
+    /* The seeds take them in turn, so that a short search has each of them. */
+    uint64_t seed = writer->plan->seed;
+    const struct situation *chosen = &situations[seed % (sizeof situations / sizeof situations[0])];
+    if (raft_hunt_allows(writer, chosen->needs)) {
+        write_round(writer, chosen->write);
+    }
+    if (writer->plan->snapshot_stagger != 0) {
+        write_round(writer, write_unequal_snapshots);
+    }
+}
