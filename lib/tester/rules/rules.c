@@ -29,6 +29,7 @@
 typedef unsigned long long ull;
 
 enum { PHRASE_BYTES = 96 };
+enum { REFUSALS_MIN = 10, REFUSING_US = 3000000 }; /* A busy program refuses less than both. */
 
 /* Reports a rule once for each term: a wrong program repeats its mistake. rules.reported has the
  * term + 1, so that 0 can mean "never". */
@@ -345,6 +346,34 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
     return is_next && facts->rules.appends_term <= had->term && facts->term <= had->term;
 }
 
+/* Counts a refusal. Returns whether a restarted program keeps refusing what directly follows the
+ * last entry that it has acknowledged to this leader. */
+static bool keeps_refusing(struct raft_facts *facts, const struct raft_program_message *message,
+                           const struct raft_program_request *request)
+{
+    struct raft_program_rules *rules = &facts->rules;
+    const struct raft_program_had *had = &rules->had;
+    raft_index last = had->last.index;
+    bool is_same_term = had->term == request->term && rules->appends_term <= had->term &&
+                        facts->term <= had->term && rules->asked_term <= had->term;
+    bool follows_entry = last > 0 && request->prev.index == last &&
+                         (had->leader == 0 || had->last.term == request->prev.term);
+    /* It may also refuse because it has later entries, perhaps in a snapshot. Then the leader has
+     * such entries too, and the reply names no lower index. */
+    bool is_heartbeat = request->last.index == last;
+    bool has_no_more = (is_heartbeat && request->commit <= last) ||
+                       (message->claimed > 0 && message->claimed <= last);
+    if (had->process == rules->process || !is_same_term || !follows_entry || !has_no_more ||
+        (is_heartbeat && facts->refuses_heartbeats)) {
+        return false;
+    }
+    if (rules->refusals.count++ == 0) {
+        rules->refusals.since = facts->now;
+    }
+    return rules->refusals.count >= REFUSALS_MIN &&
+           facts->now >= rules->refusals.since + REFUSING_US;
+}
+
 /* Records a reply with "success", and returns whether it is certainly an acknowledgement. One of
  * these is enough: it has no unread field; the request fits the program's log, so there is no
  * reason to refuse; its unread fields were the same in acknowledgements of different indexes
@@ -384,13 +413,15 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
     }
     struct raft_program_had *had = &facts->rules.had;
     if (!reply->ok) {
-        if (refuses_next_entries(facts, &message->meaning, request)) {
+        if (refuses_next_entries(facts, &message->meaning, request) ||
+            keeps_refusing(facts, message, request)) {
             (void)snprintf(proof, sizeof proof, "it refuses message %s of n%u, which follows it",
                            ID_TEXT(request->id), message->meaning.to);
             report_lost(facts, proof, message->meaning.to, request->id, 0);
         }
         return;
     }
+    facts->rules.refusals.count = 0;
     const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
     /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
      * only if that entry is known to match. */
@@ -480,6 +511,7 @@ void raft_rules_restart(struct raft_facts *facts)
     rules->higher = (struct raft_program_higher){.led = 0};
     /* The program may ask again in that term, without the entries that it had not stored. */
     rules->campaign_last = 0;
+    rules->refusals.count = 0;
     rules->success.index = 0; /* The certain acknowledgements stay in `had` and `promised`. */
     if (rules->had.leader == facts->options.self) {
         /* A leader may send an entry before it has stored it. */

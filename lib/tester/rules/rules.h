@@ -74,6 +74,12 @@ struct raft_program_higher {
     uint32_t repeats; /* messages to nodes that had refused the one before */
 };
 
+/* Refusals by this process of appends that follow the entry `had` of an earlier one. */
+struct raft_program_refusals {
+    uint32_t count;  /* since its last reply with "success" */
+    raft_time since; /* the time of the first one */
+};
+
 struct raft_program_rules {
     uint32_t process;       /* the number of the present process; 1 = the first one that was seen */
     raft_term restart_term; /* an earlier process has promised something in this term */
@@ -81,6 +87,7 @@ struct raft_program_rules {
     struct raft_program_had had;
     struct raft_program_success success;
     struct raft_program_higher higher;
+    struct raft_program_refusals refusals;
     raft_term appends_term;   /* the highest one of the appends that were delivered */
     uint64_t appends_seq;     /* of the newest of them */
     raft_index bound;         /* the highest commit index that a message has allowed or shown */

@@ -169,6 +169,51 @@ static void log_forgotten_in_a_restart(void **state)
     assert_int_equal(p.verdict.rule, RAFT_PROGRAM_RULE_LOG_KEPT);
 }
 
+static void refusals_after_a_restart(void **state)
+{
+    static const struct {
+        int prev;
+        const char *entries;
+        const char *hint;
+        raft_time gap;
+        bool refuses_heartbeats;
+        bool is_accused;
+    } rows[] = {
+        {3, "", "", 500000, .is_accused = true},
+        {3, "{'term': 3}", ", 'go_on_at': 3", 500000, .is_accused = true},
+        {3, "{'term': 3}", ", 'go_on_at': 5", .gap = 500000}, /* It has more. */
+        {3, "", "", .gap = 1000},                             /* It is busy. */
+        {4, "", "", .gap = 500000},
+        {3, "", "", 500000, .refuses_heartbeats = true},
+    };
+    struct program p;
+    char body[256];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        follow(&p, 3);
+        offer(&p, 11, 3, "", !rows[i].refuses_heartbeats);
+        offer(&p, 12, 3, "", !rows[i].refuses_heartbeats);
+        raft_facts_restart(p.facts, &(struct raft_program_promise){.term = 3, .last = 3}, p.now);
+        for (int id = 20; id < 32; id++) {
+            p.now += rows[i].gap;
+            snprintf(body, sizeof body,
+                     "'type': 'append_entries', 'msg_id': %d, 'term': 3, 'prev_log_index': %d, "
+                     "'prev_log_term': 3, 'entries': [%s], 'leader_commit': 3",
+                     id, rows[i].prev, rows[i].entries);
+            program_gets(&p, 2, body);
+            snprintf(
+                body, sizeof body,
+                "'type': 'append_entries_res', 'in_reply_to': %d, 'term': 3, 'success': false%s",
+                id, rows[i].hint);
+            program_sends(&p, 2, body);
+        }
+        if ((strstr(p.broken, "n1 forgot entry 3") != NULL) != rows[i].is_accused) {
+            fail_msg("row %zu: %s", i, p.broken);
+        }
+        raft_facts_destroy(&p.facts);
+    }
+}
+
 static void acknowledged_entries_cut_off(void **state)
 {
     (void)state;
@@ -477,6 +522,7 @@ int main(void)
         cmocka_unit_test(vote_forgotten_in_a_restart),
         cmocka_unit_test(term_forgotten_in_a_restart),
         cmocka_unit_test(log_forgotten_in_a_restart),
+        cmocka_unit_test(refusals_after_a_restart),
         cmocka_unit_test(acknowledged_entries_cut_off),
         cmocka_unit_test(new_leader_removes_entries),
         cmocka_unit_test(committed_entry_replaced),
