@@ -10,7 +10,8 @@
 #include "base/text.h"
 
 enum { CAUSE_BYTES = 150 }; /* of a cause: the advice after it must fit into RAFT_SHM_FAILURE */
-enum { SPARE_BYTES = 4 };   /* the status table cuts so many bytes off a full text */
+enum { SHUTDOWN_LINES = 5 };
+enum { SPARE_BYTES = 4 }; /* the status table cuts so many bytes off a full text */
 
 /* Does the line tell why a program of Go, Rust or Java has ended? The stack follows it. */
 static bool is_cause(const char *line)
@@ -23,6 +24,40 @@ static bool is_cause(const char *line)
         }
     }
     return false;
+}
+
+/* Does the line have one of these levels of a log, as in "[INFO]", " INFO " or "level=info"? */
+static bool has_level(const char *line, size_t length, const char *const *levels)
+{
+    for (; *levels != NULL; levels++) {
+        if (memmem(line, length, *levels, strlen(*levels)) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the last error in a log, if only a few lines of lower levels follow it; else NULL. A
+ * server often logs its shutdown after the cause, and Consul indents its whole log. */
+static const char *find_logged_error(const char *errors)
+{
+    static const char *const high[] = {"[ERROR]", "[ERR]",       "[FATAL]",     "[FTL]", " ERROR ",
+                                       " FATAL ", "level=error", "level=fatal", NULL};
+    static const char *const low[] = {"[INFO]", "[INF]",  "[WARN]",     "[WRN]",      "[DEBUG]",
+                                      " INFO ", " WARN ", "level=info", "level=warn", NULL};
+    const char *found = NULL;
+    int later = 0;
+    for (const char *line = errors; *line != 0; line += strspn(line, "\n")) {
+        size_t length = strcspn(line, "\n");
+        if (has_level(line, length, high)) {
+            found = line + strspn(line, " \t");
+            later = 0;
+        } else if (!has_level(line, length, low) || ++later > SHUTDOWN_LINES) {
+            found = NULL;
+        }
+        line += length;
+    }
+    return found;
 }
 
 const char *raft_adapter_main_error(const char *errors)
@@ -41,8 +76,9 @@ const char *raft_adapter_main_error(const char *errors)
 }
 
 /* Appends `before` and one line of `errors` to the text, if there is such a line. It is the first
- * line that names a cause. Otherwise it is the last one that is no part of a stack trace, or of the
- * help text that follows a wrong option. Python's other threads may fail after its main thread. */
+ * line that names a cause, or the error at the end of a log. Otherwise it is the last one that is
+ * no part of a stack trace, or of the help text that follows a wrong option. Python's other threads
+ * may fail after its main thread. */
 void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes)
 {
     char cause[CAUSE_BYTES];
@@ -66,6 +102,10 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
             previous_error = line;
         }
         line += length + (line[length] != 0);
+    }
+    const char *logged = find_logged_error(errors);
+    if (logged != NULL && previous_error == NULL && !is_cause(found)) {
+        found = logged;
     }
     const char *main_error = raft_adapter_main_error(errors);
     if (main_error != NULL && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != NULL) {
