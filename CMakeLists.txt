@@ -175,6 +175,7 @@ raft_module(tester/guest raft_adapter raft_virtual raft_sim)
 raft_module(tester/probe raft_process raft_node raft_spec PkgConfig::CURL PkgConfig::PCRE2)
 raft_module(tester/relay raft_process raft_gate raft_shm Threads::Threads)
 raft_module(tester/etcd raft_rules raft_http)
+raft_module(tester/traffic raft_rules raft_http PkgConfig::NGHTTP2)
 # Its code is copied into other programs: it must call nothing and have no data.
 set_source_files_properties(lib/tester/process/inside.c PROPERTIES COMPILE_OPTIONS
     "-O2;-fno-sanitize=all;-fno-stack-protector;-fno-profile-generate;-fno-lto;-fno-jump-tables;-fcf-protection=none;-mgeneral-regs-only")
@@ -194,8 +195,8 @@ endfunction()
 
 raft_program(raftnode raft_server raft_supervisor)
 raft_program(raftadapter raftnode_parts raft_adapter raft_process)
-raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd raft_view)
-raft_program(raftctl raft_supervisor raft_http raft_recorder raft_client raft_hunt raft_guest raft_player PkgConfig::NCURSES Threads::Threads m)
+raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd raft_traffic raft_view)
+raft_program(raftctl raft_supervisor raft_http raft_recorder raft_client raft_hunt raft_guest raft_traffic raft_player PkgConfig::NCURSES Threads::Threads m)
 
 # raftshim shares its process with a user's program, so it has no C library, no sanitizer and an address that is free.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_SIZEOF_VOID_P EQUAL 8)

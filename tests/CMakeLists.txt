@@ -9,7 +9,7 @@ foreach(module ${modules} raftctl_parts)
     set_target_properties(${module} PROPERTIES POSITION_INDEPENDENT_CODE ON)
 endforeach()
 target_link_libraries(raft_all PUBLIC raft_flags PkgConfig::EVENT PkgConfig::JANSSON PkgConfig::LMDB PkgConfig::MSGPACK
-    PkgConfig::CURL PkgConfig::PCRE2 PkgConfig::NCURSES PkgConfig::SODIUM PkgConfig::YAML Threads::Threads m)
+    PkgConfig::CURL PkgConfig::PCRE2 PkgConfig::NGHTTP2 PkgConfig::NCURSES PkgConfig::SODIUM PkgConfig::YAML Threads::Threads m)
 list(TRANSFORM groups PREPEND ${PROJECT_SOURCE_DIR}/lib/ OUTPUT_VARIABLE roots)
 target_include_directories(raft_all INTERFACE ${roots} ${PROJECT_SOURCE_DIR}/cmd/raftctl ${PROJECT_BINARY_DIR}
     ${CMAKE_CURRENT_SOURCE_DIR})

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "adapter.h"
+#include "adapter/internal.h"
 #include "dialect/keys.h"
 #include "live/live.h"
 #include "rules/rules.h"
@@ -23,6 +24,7 @@
 
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
+static bool is_published[RAFT_PROGRAM_RULE_COUNT];
 static bool has_compared; /* an applied command was compared with that of another node */
 static char first_append[2 * LINE_BYTES]; /* as text; of the last term that this node has led */
 
@@ -93,28 +95,25 @@ static void add_cause_if_nothing_stored(struct raft_json *note)
     }
 }
 
-/* Publishes the first verdict of each rule, as a note and as an event. `other` is a message that
- * another adapter has seen, to be quoted too; NULL = none. After an edit by hand, a correct
- * program can break a rule, so there is no verdict. */
-static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
-                    const char *other)
+/* Only the first verdict of each rule is published. After an edit by hand, a correct program can
+ * break a rule, so there is no verdict. */
+static bool may_publish(enum raft_program_rule rule)
 {
-    static bool is_published[RAFT_PROGRAM_RULE_COUNT];
+    return !is_published[rule] && !raft_shm_is_edited(adapter.shm);
+}
+
+/* Writes a verdict as an event, and its note unless the check has one. Frees the note. */
+static void write_verdict(const struct raft_program_verdict *verdict, raft_id node,
+                          const char *text, struct raft_json *note)
+{
     char earlier[RAFT_SHM_NOTE_BYTES];
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
-    if (is_published[verdict->rule] || raft_shm_is_edited(adapter.shm)) {
-        return;
-    }
     is_published[verdict->rule] = true;
-    bool is_first_proof =
-        raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, check, earlier) == 0;
-    if (is_first_proof) {
-        struct raft_json *note = raft_adapter_describe(&adapter.common, verdict, node, text, other);
-        if (check == RAFT_LIVE_PROMISES && verdict->rule != RAFT_PROGRAM_RULE_LOG_CUT) {
-            add_cause_if_nothing_stored(note);
-        }
+    if (raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, check, earlier) == 0) {
         /* Without the note, the event still has the text. */
         (void)adapter_write_note(RAFT_SHM_NOTE_PROVED, check, note);
+    } else {
+        raft_json_free(&note);
     }
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                    .node = node,
@@ -127,6 +126,54 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     (void)fprintf(stderr, "%s\n", text);
     raft_shm_event_set_text(&event, text);
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
+}
+
+/* `other` is a message that another adapter has seen, to be quoted too; NULL = none. */
+static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
+                    const char *other)
+{
+    if (!may_publish(verdict->rule)) {
+        return;
+    }
+    struct raft_json *note = raft_adapter_describe(&adapter.common, verdict, node, text, other);
+    if (raft_adapter_rule(verdict->rule)->check == RAFT_LIVE_PROMISES &&
+        verdict->rule != RAFT_PROGRAM_RULE_LOG_CUT) {
+        add_cause_if_nothing_stored(note);
+    }
+    write_verdict(verdict, node, text, note);
+}
+
+void adapter_tell_two_leaders(raft_id other, raft_term term, const char *const lines[2],
+                              bool has_restarts)
+{
+    const struct raft_program_verdict verdict = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER,
+                                                 .term = term};
+    char text[128];
+    char causes[512] = "";
+    if (!may_publish(verdict.rule)) {
+        return;
+    }
+    (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", other, adapter.common.id,
+                   (unsigned long long)term);
+    if (has_restarts) {
+        (void)snprintf(
+            causes, sizeof causes,
+            "a node does not store its term and vote, and uses a term again after a restart; ");
+    }
+    raft_adapter_causes(verdict.rule, 0, causes, sizeof causes);
+    struct raft_json *note = raft_json_object();
+    raft_json_add_string(note, "text", text);
+    raft_json_add_string(note, "rule", raft_adapter_rule(verdict.rule)->rule);
+    raft_json_add_id(note, "node", 'n', adapter.common.id);
+    raft_json_add_count(note, "cluster_time_ms", adapter.common.now / 1000);
+    struct raft_json *messages = raft_json_add_array(note, "messages");
+    raft_json_add_string(messages, NULL, lines[0]);
+    raft_json_add_string(messages, NULL, lines[1]);
+    raft_json_add_string(note, "causes", causes);
+    if (has_restarts) {
+        add_cause_if_nothing_stored(note);
+    }
+    write_verdict(&verdict, adapter.common.id, text, note);
 }
 
 void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,

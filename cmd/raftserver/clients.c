@@ -192,13 +192,23 @@ void clients_set_up(void)
 
 /* -- answers ----------------------------------------------------------------------------------- */
 
+/* A state from the traffic may be old, so it must not keep a request from a server. */
+static void read_sure_status(struct raft_node_status *status)
+{
+    raft_node_status(&adapter.common.base, status);
+    if (probes.recipe.reads_traffic) {
+        status->core.leader = 0;
+        status->unknown = RAFT_KNOWN_ALL;
+    }
+}
+
 /* Answers the client. NO_LEADER becomes NOT_LEADER if this node knows another leader. */
 static void finish(struct kv_request *request, enum raft_reply_status status,
                    struct raft_span result)
 {
     struct raft_node_status now;
     struct raft_reply *reply = &request->reply.reply;
-    raft_node_status(&adapter.common.base, &now);
+    read_sure_status(&now);
     bool follows = now.core.leader != 0 && now.core.leader != now.core.id;
     reply->status = status == RAFT_REPLY_NO_LEADER && follows ? RAFT_REPLY_NOT_LEADER : status;
     if (status == RAFT_REPLY_OK) {
@@ -297,7 +307,7 @@ static void refuse_get(struct kv_request *request, const char *why, const char *
 static const char *find_lasting_failure(long status)
 {
     struct raft_node_status now;
-    raft_node_status(&adapter.common.base, &now);
+    read_sure_status(&now);
     bool leads = now.core.role == RAFT_ROLE_LEADER && (now.unknown & RAFT_KNOWN_ROLE) == 0;
     if (status / 100 == 2) {
         return leads ? "the rule for the value finds nothing: " : NULL;
@@ -500,7 +510,7 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
         .address = *from};
     memcpy(wanted.reply.reply.client, asked->client, sizeof asked->client);
     if (asked->seq == 0) { /* A hello. A node that knows of no leader lets the client wait. */
-        raft_node_status(&adapter.common.base, &now);
+        read_sure_status(&now);
         bool is_leaderless = now.core.leader == 0 && (now.unknown & RAFT_KNOWN_LEADER) == 0;
         finish(&wanted, is_leaderless ? RAFT_REPLY_NO_LEADER : RAFT_REPLY_OK,
                (struct raft_span){0});

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * Makes a server with ports, such as etcd, look like a node to the event loop. `server_kind` at the
- * end lists the callbacks (node/kind.h). They connect four parts:
+ * end lists the callbacks (node/kind.h). They connect five parts:
  *
  *     program  the server's own process; adapter.lines.program is NULL if none runs here
  *     relay    carries its traffic and makes its socket calls; server.relay may be NULL too
  *     probes   ask it for its state, which becomes the status of the node
  *     wire     decodes the messages of etcd, if the recipe says so; they add to the status
+ *     traffic  reads the messages of a server without probes; they become the status
  *
  * A frozen program still runs, but its clock stands still. When the user lets one input pass (a
  * "step"), the node waits until the program has processed it.
@@ -30,6 +31,7 @@
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/limits.h"
+#include "traffic.h"
 #include "wire.h"
 
 enum { STEP_MS = 200 };     /* the longest wait for a frozen program to process one input */
@@ -208,6 +210,7 @@ static enum raft_error start(struct raft_node *node, raft_time now)
     }
     change_ready_watch(EPOLL_CTL_ADD);
     wire_start();
+    traffic_start();
     return raft_comms_start(adapter.common.comms, raft_node_receive, node);
 }
 
@@ -218,6 +221,7 @@ static void destroy(struct raft_node *node)
     }
     (void)await_others_if_leader(node); /* The program is stopped in any role. */
     wire_stop();
+    traffic_stop();
     probes_close();
     raft_comms_stop(adapter.common.comms);
     if (adapter.lines.program != NULL) {
@@ -256,7 +260,8 @@ static void poll_parts(struct raft_node *node)
 static bool run_relay_only(struct raft_node *node)
 {
     (void)node;
-    return server.relay != NULL && !wire_is_used() && raft_relay_poll(server.relay) == 0;
+    return server.relay != NULL && !wire_is_used() && raft_relay_poll(server.relay) == 0 &&
+           !traffic_has_news();
 }
 
 static void run(struct raft_node *node)
@@ -321,6 +326,10 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
     *status = (struct raft_node_status){
         .core = {.id = adapter.common.id, .config = adapter.common.options.config},
         .unknown = RAFT_KNOWN_ALL};
+    if (probes.recipe.reads_traffic) {
+        traffic_status(status);
+        return;
+    }
     probes_status(status);
     hide_lower_commit(status);
     wire_status(status);
@@ -367,6 +376,7 @@ const struct raft_node_kind server_kind = {
     .receive = receive,
     .submit = submit,
     .status = read_status,
+    .timeout = traffic_find_timeout,
     .timer_name = adapter_name_timer,
     .is_unregistered = is_unregistered,
     .wait = find_wait,

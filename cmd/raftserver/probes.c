@@ -100,7 +100,8 @@ static void tell_observers(void)
 {
     static bool had_role; /* After an unknown role, an event names no former role. */
     struct raft_node_status now = {.unknown = 0};
-    if (adapter.common.base.observers == NULL) { /* The node has not started yet. */
+    bool has_started = adapter.common.base.observers != NULL;
+    if (!has_started || probes.recipe.reads_traffic) {
         return;
     }
     probes_status(&now);
@@ -510,7 +511,9 @@ enum raft_error probes_open(struct parts *parts)
     probes.is_set_up = probes.recipe.setup.source == RAFT_RECIPE_NONE ||
                        parts->spec.program[0] == 0 || access(path, F_OK) == 0;
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
-    probes_note_unchecked();
+    if (!probes.recipe.reads_traffic) {
+        probes_note_unchecked();
+    }
     lines_watch(server.ready, raft_probe_fd(probes.asker));
     raft_probe_wake(probes.asker, 0);
     return RAFT_OK;

@@ -19,6 +19,7 @@
 #include "process/family.h"
 #include "process/sockets.h"
 #include "traced.h"
+#include "traffic.h"
 #include "wire.h"
 
 /* A server has started if it still runs SETTLE_MS after it has opened a port. Without a port, it
@@ -89,7 +90,8 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .cluster = parts->spec.cluster,
                                          .seed = raft_random_system(),
                                          .shm = adapter.shm,
-                                         .decoder = wire_open(),
+                                         .decoder = probes.recipe.reads_traffic ? traffic_open()
+                                                                                : wire_open(),
                                          .report = report_missed,
                                          .stepped = server_rest};
     for (uint32_t i = 0; i < parts->spec.nodes_count; i++) {
@@ -104,7 +106,8 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
     return RAFT_OK;
 }
 
-/* Waits until the server has started (see SETTLE_MS), or until etcd needs the node to run. */
+/* Waits until the server has started (see SETTLE_MS), or until its messages need the node to run.
+ */
 static enum raft_error await_port(char *why, size_t why_bytes)
 {
     pid_t pid = (pid_t)raft_program_pid(adapter.lines.program);
@@ -113,7 +116,8 @@ static enum raft_error await_port(char *why, size_t why_bytes)
     uint64_t last_active = now;
     uint64_t checked = now;
     uint64_t work = 0;
-    for (; now < end && now < last_active + IDLE_MS && !wire_is_awaited(); now = raft_clock_ms()) {
+    for (; now < end && now < last_active + IDLE_MS && !wire_is_awaited() && !traffic_is_awaited();
+         now = raft_clock_ms()) {
         server_wait(CHECK_MS);
         lines_check_sigterm(&adapter.lines);
         adapter_follow_clock();

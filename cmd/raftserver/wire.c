@@ -309,8 +309,8 @@ static void close_link(void *state)
 
 const struct raft_relay_decoder *wire_open(void)
 {
-    static const struct raft_relay_decoder decoder = {open_link, take_sent, take_received,
-                                                      close_link};
+    static const struct raft_relay_decoder decoder = {
+        .open = open_link, .sent = take_sent, .received = take_received, .close = close_link};
     wire.id = (uint64_t)adapter.common.request_id; /* The ids differ from earlier ones. */
     probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.nodes_count > 1;
     return probes.recipe.is_etcd ? &decoder : NULL;

@@ -50,6 +50,7 @@ if(CMAKE_PROJECT_NAME STREQUAL "raftctl") # the library needs none of these
     raft_find(NCURSES ncurses ncursesw)
     raft_find(CURL libcurl libcurl)
     raft_find(PCRE2 PCRE2 libpcre2-8)
+    raft_find(NGHTTP2 libnghttp2 libnghttp2)
 endif()
 
 if(raft_missing)

@@ -33,7 +33,7 @@ configure() { cmake -S "$root" -B "$build" -G Ninja -DRAFT_TESTS=OFF "$@"; }
 @test "build: all missing libraries are named at once" {
   PKG_CONFIG_LIBDIR=/nowhere run ! configure
   message=$(tr -s ' \n' ' ' <<< "$output")
-  [[ $message == *"does not find: libevent, jansson, libsodium, msgpack-c, libyaml, ncurses, libcurl, PCRE2."* ]]
+  [[ $message == *"does not find: libevent, jansson, libsodium, msgpack-c, libyaml, ncurses, libcurl, PCRE2, libnghttp2."* ]]
   assert_output --partial "raftctl-install(7)"
 }
 

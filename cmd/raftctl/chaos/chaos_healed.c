@@ -18,6 +18,7 @@
 #include "chaos/chaos_foreign.h"
 #include "chaos/chaos_watch.h"
 #include "common/explain.h"
+#include "view/traffic.h"
 
 /* Limits of chaos_try_leaders(). A name with _TIMEOUTS counts election timeouts. */
 enum {
@@ -186,6 +187,13 @@ static int await_stable(struct chaos *chaos)
     while (works && can_continue(chaos, code) && has_several_leaders(chaos) &&
            chaos_now_ms(chaos) < end_ms) { /* A former leader may learn of its successor late. */
         code = chaos_watch(chaos);
+    }
+    if (code == EXIT_DONE && raft_view_reads_traffic(chaos->call->view) &&
+        (!works || has_several_leaders(chaos))) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: the traffic of the %s does not show one stable leader "
+                        "(raftctl timeline and logs say more)",
+                        chaos_name_cluster(chaos));
     }
     if (code == EXIT_DONE && has_several_leaders(chaos) &&
         (works || has_roles_from_log(chaos->recipe))) {

@@ -9,6 +9,7 @@
 
 #include "chaos/chaos_foreign.h"
 #include "chaos/chaos_watch.h"
+#include "view/traffic.h"
 
 enum { UNKNOWN_MS = 2500 }; /* how long to wait for a position that is not known */
 
@@ -125,6 +126,10 @@ static int look_at_nodes(struct chaos *chaos, struct progress_check *check, bool
             progress->moved_ms = ms;
         }
         if (ms - progress->moved_ms > chaos_patience_ms(chaos)) {
+            if (raft_view_reads_traffic(chaos->call->view)) { /* The index is only inferred. */
+                chaos->unproven |= UINT64_C(1) << i;
+                continue;
+            }
             return explain_standstill(chaos, check, node);
         }
         chaos->unproven |= UINT64_C(1) << i;

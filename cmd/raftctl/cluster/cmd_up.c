@@ -63,6 +63,17 @@ static const struct option_row up_options[] = {
      .metavar = "TEXT",
      .since = 5,
      .help = "what separates these nodes (a comma); ' ' makes separate arguments"},
+    {.kind = OPTION_TEXT,
+     .name = "fields",
+     .metavar = "NAMES",
+     .since = 5,
+     .help = "unusual names in the messages of a PROGRAM, such as 'term=epoch'"},
+    {.kind = OPTION_TEXT,
+     .name = "proto",
+     .metavar = "FILE",
+     .since = 5,
+     .help = "the .proto file of a server with gRPC (the only one beside it)",
+     .completes = "files"},
     LIKE_OPTION,
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and run the solution of MIT's Raft lab in DIR"),
     FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
@@ -168,6 +179,7 @@ static int run_up(struct call *call)
     }
     read_file(&up);
     up_read_recipe(&up);
+    up_read_names(&up);
     if (!fresh) {
         refuse_watched(call);
     }

@@ -21,6 +21,7 @@ struct up {
     char program[RAFT_SPEC_PROGRAM_BYTES]; /* as in raft_spec; "" = none */
     char folder[PATH_MAX];                 /* where the program runs; "" = not given */
     char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
+    char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
     bool runs;                             /* the cluster ran when the command began */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
@@ -41,6 +42,13 @@ void up_read_recipe(struct up *up);
 /* Describes how such an option differs from the recipe of a stored cluster; false: none does. */
 bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char *text,
                        size_t bytes);
+
+/* Checks --fields and the .proto file. Call it after the cluster file is read. */
+void up_read_names(struct up *up);
+/* Returns why these options do not fit the cluster; NULL = they do. */
+const char *up_refuse_names(const struct up *up, const struct raft_spec *spec);
+/* Puts the names into a cluster; with is_file_new also those of the file. True: they are new. */
+bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new);
 
 /* For a program that did not start: says if its command line seems meant for a server. */
 void up_hint_at_recipes(const struct call *call);

@@ -95,7 +95,12 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         call_warn(call, "a program or server draws its own election timeouts: the end of the range "
                         "has no effect");
     }
+    if (error == RAFT_OK && up_refuse_names(up, &spec) != NULL) {
+        error =
+            raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", up_refuse_names(up, &spec));
+    }
     if (error == RAFT_OK) {
+        (void)up_change_names(up, &spec, false); /* It is written in any case. */
         spec.disk_faults |= options_given(given, "disk-faults");
         error = disk_faults_check(&spec, message, message_bytes);
     }
@@ -161,6 +166,16 @@ static bool is_like_stored(const struct up *up, const struct raft_spec *spec)
            raft_spec_program_is_same(program, spec->program);
 }
 
+/* update_names() takes care of program_fields and proto. */
+static bool file_differs(const struct up *up, const struct raft_spec *spec, char *text,
+                         size_t bytes)
+{
+    struct raft_spec named = *spec;
+    memcpy(named.program_fields, up->file->spec.program_fields, sizeof named.program_fields);
+    memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
+    return raft_spec_file_differs(up->file, &named, text, bytes);
+}
+
 /* Describes the first difference between the stored and the wanted cluster; false = none. */
 static bool find_difference(const struct up *up, const struct raft_spec *spec, char *text,
                             size_t bytes)
@@ -206,7 +221,7 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
                up_recipe_differs(up, spec, text, bytes)) {
         return true;
     } else if (up->file != NULL && !is_like_stored(up, spec) &&
-               raft_spec_file_differs(up->file, spec, text, bytes)) {
+               file_differs(up, spec, text, bytes)) {
         append(text, bytes, " as in %s", up->path);
     } else {
         return false;
@@ -239,6 +254,28 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
     write_spec(call, spec);
     say(call, "cluster %s uses the changed recipe of %s", call->paths.name, up->path);
     return true;
+}
+
+/* Stores changed names of fields. Running nodes would not use them. */
+static void update_names(const struct up *up, struct raft_spec *spec, bool is_file_new)
+{
+    const struct call *call = up->call;
+    if (up_refuse_names(up, spec) != NULL) {
+        fatal(call, EXIT_USAGE, "%s", up_refuse_names(up, spec));
+    }
+    if (!up_change_names(up, spec, is_file_new)) {
+        return;
+    }
+    if (up->runs) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s has other program_fields or another proto: end it first (raftctl -c %s "
+              "down), then repeat this command; the data stays",
+              call->paths.name, call->paths.name);
+    }
+    if (is_file_new) {
+        spec->file = up->file->digest;
+    }
+    write_spec(call, spec);
 }
 
 /* Stores a changed setting http_open. That is refused while the cluster runs. */
@@ -370,12 +407,15 @@ void up_prepare_data(struct up *up)
         make_cluster(up);
     }
     read_spec(call, &spec);
+    bool is_file_new = up->file != NULL && up->file->digest != spec.file &&
+                       (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
     if (find_difference(up, &spec, message, sizeof message) && !update_recipe(up, &spec)) {
         fatal(call, EXIT_USAGE,
               "cluster %s has %s (raftctl -c %s up %s it as it is; %sup --fresh begins "
               "anew; -c OTHER makes another cluster)",
               name, message, name, up->runs ? "takes" : "resumes", up->runs ? "down, then " : "");
     }
+    update_names(up, &spec, is_file_new);
     uint64_t seed = options_number(&call->options, "seed", 0);
     if (seed != 0 && seed != spec.seed) {
         call_warn(call,

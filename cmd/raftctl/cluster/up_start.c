@@ -5,13 +5,16 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "cluster/lab.h"
+#include "common/explain_traffic.h"
 #include "common/waiting.h"
 #include "dialect/names.h"
 #include "shm/event_text.h"
 #include "supervisor/supervisor.h"
 #include "view/fields.h"
+#include "view/traffic.h"
 
 enum { ANSWER_MS = 10000, START_MS = 30000, HANDSHAKE_HOPS = 4 };
 
@@ -152,6 +155,29 @@ static const char *describe_start(const struct raft_view *view)
                                                 : "a program of yours must read init from stdin";
 }
 
+/* Waits a few election timeouts for the traffic to show a leader, and twice as long if it shows an
+ * election. It may never show one, so that is no failure. */
+static void listen_for_leader(struct call *call, uint64_t limit_ms)
+{
+    enum { TIMEOUTS = 6, RECHECK_NS = 20000000 };
+    uint64_t began = raft_clock_ms();
+    uint64_t patience_ms = TIMEOUTS * call->view->cluster.election_timeout / 1000;
+    while (call->view->leader == 0 && call->view->up > 1 && !call->view->frozen) {
+        enum traffic_progress progress = explain_traffic_progress(call);
+        uint64_t ms = progress == TRAFFIC_UNDERSTOOD ? 2 * patience_ms : patience_ms;
+        if (progress == TRAFFIC_UNREADABLE || raft_clock_ms() >= began + MIN(ms, limit_ms)) {
+            return;
+        }
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
+        call_refresh(call);
+    }
+    for (began = raft_clock_ms(); call->view->health == RAFT_HEALTH_DEGRADED &&
+                                  raft_clock_ms() < began + patience_ms / TIMEOUTS;) {
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
+        call_refresh(call); /* The other followers show their roles a moment later. */
+    }
+}
+
 /* Waits for a leader. Waits only for running nodes if the cluster is frozen, shows no roles, or
  * needs an election that would take too long. Explains a failure, and returns the exit code.
  * start_seq is the number of the last event before the nodes were started. */
@@ -163,9 +189,15 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     call_refresh(call);
     bool is_timeout_long = call->view->cluster.election_timeout / 1000 >= START_MS &&
                            !call->view->frozen && !options_given(&call->options, "timeout");
-    bool has_roles = raft_view_can(call->view, RAFT_CAN_SHOW_ROLE);
+    bool reads_traffic = raft_view_reads_traffic(call->view);
+    bool has_roles = raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) && !reads_traffic;
     const char *goal = call->view->frozen || is_timeout_long ? "quorum" : "leader";
     int code = waiting_for(call, &waiting, has_roles ? goal : "up all");
+    if (code == EXIT_DONE && reads_traffic) {
+        listen_for_leader(call, waiting.timeout_ms);
+        explain_traffic(call);
+        return code;
+    }
     if (code == EXIT_DONE && !has_roles) {
         say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
     } else if (code == EXIT_DONE && is_timeout_long && needs_election(call->view)) {

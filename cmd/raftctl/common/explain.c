@@ -7,8 +7,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/explain_traffic.h"
 #include "common/status_table.h"
 #include "spec/recipe.h"
+#include "view/traffic.h"
 
 bool explain_find(const struct call *call, struct raft_reason *reason)
 {
@@ -106,6 +108,9 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "%s%s", is_failure ? "" : "  ", reason.more);
         }
     }
+    if (raft_view_reads_traffic(call->view) && call->view->health == RAFT_HEALTH_UNKNOWN) {
+        explain_traffic(call);
+    }
     if (call->view->nodes_count == 1 && call->view->leader != 0 &&
         raft_view_can(call->view, RAFT_CAN_SHOW_AT_ONCE) &&
         !raft_view_can(call->view, RAFT_CAN_REPORT)) {
@@ -142,6 +147,8 @@ const char *explain_unread_messages(const struct call *call)
         return "raftctl does not see the messages of a cluster that it only watches";
     }
     bool is_read = raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) ||
+                   (raft_view_reads_traffic(call->view) &&
+                    (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
                    (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec));
     return is_read ? NULL
                    : "raftctl cannot decode the messages of this server (man raftctl-servers)";

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "view/traffic.h"
 
 struct raft_archive_source run_present(const struct call *call)
 {
@@ -63,6 +64,9 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
     bool is_remote = !raft_view_can(view, RAFT_CAN_CONTROL);
     if (is_remote) {
         raft_live_set_remote(checks->live);
+    }
+    if (raft_view_reads_traffic(view)) {
+        raft_live_demand_proofs(checks->live);
     }
     while (raft_archive_next(archive, &item)) {
         if (item.kind == RAFT_ARCHIVE_EVENT) {

@@ -11,6 +11,7 @@
 #include "common/print.h"
 #include "faults/compare.h"
 #include "status/status_json.h"
+#include "view/traffic.h"
 
 static int run_break(struct call *call);
 
@@ -110,6 +111,9 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
 {
     const uint64_t of_clients = 1U << RAFT_BREAK_REQUEST | 1U << RAFT_BREAK_REPLY;
     const char *unread = explain_unread_messages(call);
+    if (unread == NULL && raft_view_reads_traffic(call->view)) {
+        unread = "raftctl reads the messages of this server, but cannot hold one of them";
+    }
     uint32_t point = breakpoint->point;
     /* Traffic that is not decoded has the type `other`, and only the point before-process. */
     uint64_t seen = of_clients | (point == RAFT_POINT_BEFORE_PROCESS ? 1U << RAFT_BREAK_OTHER : 0);
@@ -118,7 +122,8 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
     if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
         call_warn(call, "it never hits: only raftctl's own nodes report this point");
     } else if (point == RAFT_POINT_ROLE) {
-        if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+        if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) &&
+            !raft_view_reads_traffic(call->view)) {
             call_warn(call, "it never hits: the recipe has no probe (man raftctl-servers)");
         }
     } else if (unread != NULL && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {

@@ -53,6 +53,7 @@ struct raft_live {
     uint64_t lost;                          /* events that were overwritten */
     bool adapters_compare;                  /* the adapters compare the applied commands */
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
+    bool demands_proofs;
     bool is_remote; /* the nodes run elsewhere, and may be restored unseen */
 };
 
@@ -115,6 +116,12 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 void raft_live_set_remote(struct raft_live *live)
 {
     live->is_remote = true;
+}
+
+void raft_live_demand_proofs(struct raft_live *live)
+{
+    live->demands_proofs = true;
+    live->is_inferred = true;
 }
 
 void raft_live_forget_terms(struct raft_live *live)
@@ -330,6 +337,7 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
         live->results[check].judged++;
     }
     fail(live, check, "%s", text);
+    live->results[check].state = RAFT_LIVE_BROKEN;
 }
 
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why)
@@ -423,6 +431,12 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
     *result = live->results[check];
+    if (live->demands_proofs && result->state == RAFT_LIVE_UNCHECKED) {
+        const char *why = live->unchecked_reasons[check];
+        raft_text_format(result->text, sizeof result->text, "%s",
+                         why[0] != 0 ? why
+                                     : "the traffic raises a doubt, but does not prove a mistake");
+    }
     if ((live->edited >> check & 1) != 0) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
@@ -504,5 +518,5 @@ static void fail(struct raft_live *live, enum raft_live_check check, const char 
     (void)vsnprintf(result->text, sizeof result->text, format, arguments);
     va_end(arguments);
     raft_text_mark_cut(result->text, sizeof result->text);
-    result->state = RAFT_LIVE_BROKEN;
+    result->state = live->demands_proofs ? RAFT_LIVE_UNCHECKED : RAFT_LIVE_BROKEN;
 }

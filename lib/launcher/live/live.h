@@ -88,6 +88,9 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
 /* Says that the nodes may be restarted or restored without notice. Then their states are not
  * compared, and a second leader of a term makes that check "not checked" instead of broken. */
 void raft_live_set_remote(struct raft_live *live);
+/* Says that the states come from the traffic of servers, and may be those of several Raft groups.
+ * Then only raft_live_found() breaks a check; any other finding makes it "not checked". */
+void raft_live_demand_proofs(struct raft_live *live);
 /* The cluster may be another one from now on: forgets who led and voted in each term. */
 void raft_live_forget_terms(struct raft_live *live);
 /* A node has told a candidate of its vote. */

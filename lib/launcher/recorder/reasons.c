@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "view/contact.h"
+#include "view/traffic.h"
 
 /* A deadline at or above this value means that no timer runs. */
 #define NEVER (UINT64_MAX / 2)
@@ -106,6 +107,11 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     if (answering > 0 && answering < view->quorum && !lacks_voters) {
         SAY("It is not known who leads: only %u of %u nodes %s a usable answer.", answering,
             view->nodes_count, answering == 1 ? "gives" : "give");
+        return true;
+    }
+    if (raft_view_reads_traffic(view)) {
+        SAY("It is not known who leads: the traffic between the nodes does not show it.");
+        MORE("See YOUR OWN SERVER in raftctl-servers(7).");
         return true;
     }
     if (raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE)) { /* There are no probes. */

@@ -268,8 +268,8 @@ static void take_base_ports(struct raft_fields *fields, const struct raft_tree *
     }
 }
 
-/* The first word of each list sets its bool member to false, the second one to true. */
-static const char *const wires[] = {"bytes", "etcd", NULL};
+/* A member gets the position of its word; for a bool, the first word is false. */
+static const char *const wires[] = {"auto", "bytes", "etcd", NULL};
 static const char *const reads[] = {"stale", "linearizable", NULL};
 static const char *const radixes[] = {"10", "16", NULL};
 
@@ -279,7 +279,7 @@ static const struct raft_fields_row rows[] = {
     {"join", TEXT((raft_recipe, join)), .wanted = "a text of 1 to 255 bytes"},
     {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES},
     {"package", TEXT((raft_recipe, package)), .wanted = "a text of 1 to 255 bytes"},
-    {"wire", RAFT_FIELD_WORD, RECIPE(is_etcd), .words = wires, .wanted = "bytes or etcd"},
+    {"wire", RAFT_FIELD_WORD, RECIPE(wire), .words = wires, .wanted = "auto, bytes or etcd"},
     {"reads", RAFT_FIELD_WORD, RECIPE(is_linearizable), .words = reads,
      .wanted = "linearizable or stale"},
     {"radix", RAFT_FIELD_WORD, RECIPE(is_hexadecimal), .words = radixes, .wanted = "10 or 16"},
@@ -318,6 +318,9 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
         raft_recipe_check_value(&fields, raft_tree_find(root, "each"), 0);
         raft_recipe_check_value(&fields, raft_tree_find(root, "client"), 0);
     }
+    recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
+    recipe->reads_traffic =
+        recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 && spec->program[0] != 0;
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;
 }
@@ -346,6 +349,9 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         }
         if (recipe->probes_count > 0 || recipe->is_etcd) {
             abilities |= RAFT_CAN_SHOW_ROLE;
+        }
+        if (recipe->reads_traffic) { /* The view adds SHOW_ROLE when a leader was seen. */
+            abilities |= RAFT_CAN_SHOW_AT_ONCE;
         }
         if (recipe->has_rest) {
             abilities |= RAFT_CAN_ASK_LEADER;

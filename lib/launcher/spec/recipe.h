@@ -87,6 +87,8 @@ struct raft_recipe_pairs {
     } list[RAFT_RECIPE_PAIRS_MAX];
 };
 
+enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
+
 /* It is large, and owns no memory. */
 struct raft_recipe {
     char each[RAFT_RECIPE_TEXT_BYTES];    /* the text for one node in {all} and {peers} */
@@ -102,8 +104,10 @@ struct raft_recipe {
     struct raft_recipe_pairs files;
     struct raft_recipe_pairs roles;
     uint16_t base_ports[RAFT_SPEC_SERVER_PORTS]; /* of the first node; 0 = not given */
-    bool is_etcd;                                /* wire: etcd */
-    bool has_udp;                                /* udp: true */
+    enum raft_recipe_wire wire;
+    bool reads_traffic;   /* wire: auto, for servers that run here and have no probe */
+    bool is_etcd;         /* wire: etcd */
+    bool has_udp;         /* udp: true */
     bool has_rest;        /* the servers are raftnodes; only `connect` writes this key */
     bool is_linearizable; /* reads: linearizable */
     bool is_hexadecimal;  /* radix: 16 */

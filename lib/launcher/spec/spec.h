@@ -92,6 +92,7 @@ struct raft_spec {
     /* The command line of a user's program or of a recipe's server; "" = none. */
     char program[RAFT_SPEC_PROGRAM_BYTES];
     char program_fields[RAFT_SPEC_FIELDS_BYTES]; /* its names of fields: "term=currentTerm" */
+    char proto[PATH_MAX];                        /* the .proto file of a server; "" = not given */
     bool program_real_time;                      /* it uses the real clock; freeze is off */
     char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* the nodes are servers with ports; "" = they are not */

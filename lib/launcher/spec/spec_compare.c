@@ -111,6 +111,9 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
         const struct raft_spec_server *server = &spec->nodes[i].server;
         hash = raft_hash_bytes(hash_text(hash, server->host), server->ports, sizeof server->ports);
     }
+    if (spec->proto[0] != 0) {
+        hash = hash_text(hash, spec->proto);
+    }
     hash = hash_recipe(hash, spec);
     if (spec->election_timeout_max != 0) {
         hash = raft_hash_u64(hash, spec->election_timeout_max);

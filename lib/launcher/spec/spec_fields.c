@@ -150,6 +150,8 @@ static const struct raft_fields_row rows[] = {
     {"package", OF_RECIPE},
     {"udp", OF_RECIPE},
     {"wire", OF_RECIPE},
+    {"proto", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(proto),
+     .wanted = "a .proto file"},
     {"probe", OF_RECIPE},
     {"roles", OF_RECIPE},
     {"radix", OF_RECIPE},

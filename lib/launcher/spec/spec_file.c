@@ -78,6 +78,20 @@ static void resolve_program_folder(struct raft_fields *fields, const struct raft
     }
 }
 
+static void resolve_proto(struct raft_fields *fields, const struct raft_tree *root)
+{
+    struct raft_spec *spec = fields->into;
+    const struct raft_tree *value = raft_tree_find(root, "proto");
+    char folder[PATH_MAX];
+    if (spec->proto[0] == 0 || fields->failed) {
+        return;
+    }
+    raft_spec_find_folder(fields->file, folder);
+    if (!raft_spec_find_file(folder, value->text, spec->proto)) {
+        raft_fields_expect(fields, value, "a .proto file that exists, relative to this one");
+    }
+}
+
 /* Resolves the program and its folder relative to the cluster file. */
 static void resolve_program(struct raft_fields *fields, const struct raft_tree *root,
                             const struct raft_recipe *recipe)
@@ -87,6 +101,7 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     const struct raft_tree *program = raft_tree_find(root, "program");
     char folder[PATH_MAX];
     char why[256];
+    resolve_proto(fields, root);
     if (run != NULL && program != NULL) {
         raft_fields_complain(fields, program, "give run or program, not both");
     }

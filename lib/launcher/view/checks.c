@@ -19,6 +19,7 @@
 #include "shm/event_text.h"
 #include "shm/marks.h"
 #include "shm/notes.h"
+#include "view/traffic.h"
 
 /* The number of the note that raft_view_checks_keep() writes. It follows those of the verdicts. */
 enum { PASSED_COUNTS_NOTE = RAFT_LIVE_COUNT };
@@ -180,6 +181,12 @@ static bool is_remote(const struct raft_shm *shm)
     return raft_shm_cluster_read(shm, &cluster) && (cluster.lacks & RAFT_CAN_CONTROL) != 0;
 }
 
+static bool reads_traffic(const struct raft_shm *shm)
+{
+    struct raft_shm_cluster cluster;
+    return raft_shm_cluster_read(shm, &cluster) && raft_view_is_of_traffic(cluster.lacks);
+}
+
 /* Returns the term that the node in this slot is known to lead, or 0. */
 static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_id *id)
 {
@@ -257,6 +264,9 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     uint32_t passes = is_first_read ? 2 : 1;
     if (is_remote(shm)) {
         raft_live_set_remote(checks->live);
+    }
+    if (reads_traffic(shm)) {
+        raft_live_demand_proofs(checks->live);
     }
     if (is_first_read) {
         exchange_notes(checks, shm); /* They tell whether the nodes are programs. */

@@ -20,6 +20,7 @@
 #include "shm/event_text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
+#include "view/traffic.h"
 
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view);
@@ -277,7 +278,7 @@ static bool is_converged(const struct raft_view *view)
         if (!raft_view_is_voter(node) || !raft_view_is_up(node)) {
             continue;
         }
-        if (raft_view_is_polled(leader)) {
+        if (raft_view_hides_log(view, leader)) {
             if (!agrees_by_probe(node, leader)) {
                 return false;
             }
@@ -299,7 +300,7 @@ static bool is_converged(const struct raft_view *view)
         }
     }
     /* An entry that is not committed could still be removed. */
-    return raft_view_is_polled(leader) || leader->node.last == leader->node.commit;
+    return raft_view_hides_log(view, leader) || leader->node.last == leader->node.commit;
 }
 
 /* Has the leader led for the hold time? If not yet, sets the deadline to the end of that time. */
@@ -420,7 +421,7 @@ static bool is_known(const struct raft_condition_term *term, const struct raft_v
     uint32_t fields = needs[term->kind].nodes;
     bool is_converged_term = term->kind == RAFT_CONDITION_CONVERGED;
     bool is_last = term->kind == RAFT_CONDITION_LAST; /* A node that is down has a log too. */
-    if (is_converged_term && leader != NULL && raft_view_is_polled(leader)) {
+    if (is_converged_term && leader != NULL && raft_view_hides_log(view, leader)) {
         fields = RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
     }
     bool names_nodes = term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER;

@@ -8,6 +8,7 @@
 #include "view/condition_term.h"
 #include "view/fields.h"
 #include "view/target.h"
+#include "view/traffic.h"
 
 /* Prints the leader. If there is none, prints the paused nodes, stale leaders and candidates. */
 static void print_leader(const struct raft_view *view, FILE *file)
@@ -43,7 +44,7 @@ static void print_leader(const struct raft_view *view, FILE *file)
 static void print_unknown_voter(const struct raft_view *view, const struct raft_view_node *leader,
                                 FILE *file)
 {
-    bool is_polled = raft_view_is_polled(leader);
+    bool is_polled = raft_view_hides_log(view, leader);
     bool needs_commit = !is_polled || raft_view_knows(leader, RAFT_KNOWN_COMMIT);
     fputs("; it is not known whether the nodes have converged", file);
     for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
@@ -78,7 +79,7 @@ static void print_converged(const struct raft_condition_term *term, const struct
     if (leader != NULL && term->is_unknown) {
         print_unknown_voter(view, leader, file);
     }
-    bool knows_indexes = leader != NULL && !raft_view_is_polled(leader) &&
+    bool knows_indexes = leader != NULL && !raft_view_hides_log(view, leader) &&
                          raft_view_knows(leader, RAFT_KNOWN_LOG) &&
                          raft_view_knows(leader, RAFT_KNOWN_COMMIT);
     if (knows_indexes && leader->node.last > leader->node.commit) {

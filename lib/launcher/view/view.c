@@ -23,8 +23,10 @@
 
 #include "base/process.h"
 #include "raft/config.h"
+#include "view/checks.h"
 #include "view/contact.h"
 #include "view/members.h"
+#include "view/traffic.h"
 
 /* Until its heartbeats are measured, a leader may be silent for so many configured timeouts. */
 enum { UNMEASURED_TIMEOUTS = 4 };
@@ -40,6 +42,21 @@ static enum raft_health judge_health(const struct raft_view *view);
 static void read_causes(const struct raft_shm *shm, struct raft_view *view);
 static void expect_change_at(struct raft_view *view, raft_time at);
 
+/* Whether the traffic has ever shown a leader. The notes keep that across restarts. */
+static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view *view)
+{
+    bool has_shown = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        has_shown |= view->nodes[i].has_record && view->nodes[i].node.leader != 0;
+    }
+    for (uint32_t i = 0; i < view->nodes_count && !has_shown; i++) {
+        struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, view->nodes[i].slot);
+        has_shown = raft_json_key(raft_json_get(note, "claims"), 0) != NULL;
+        raft_json_free(&note);
+    }
+    return has_shown;
+}
+
 void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
 {
     memset(view, 0, sizeof *view);
@@ -51,6 +68,9 @@ void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
     view->supervised =
         raft_process_state(view->cluster.supervisor_pid, view->cluster.supervisor_start_ticks) != 0;
     read_nodes(shm, view);
+    if (raft_view_reads_traffic(view) && has_shown_leader(shm, view)) {
+        view->cluster.lacks &= ~(uint32_t)RAFT_CAN_SHOW_ROLE;
+    }
     read_time(shm, view);
     read_faults(shm, view);
     read_causes(shm, view);

@@ -70,6 +70,11 @@ size_t raft_program_find_term_place(const struct raft_json *list,
  * decides: the result is true, unless that pattern begins with "!". */
 bool raft_program_matches(const char *patterns, const char *simple);
 
+/* meaning.c. Reads success or vote_granted; `given` is its list of program_fields. If that has
+ * values for the key ("status:ok"), only those mean yes. Otherwise true and 1 mean yes, and false
+ * and 0 mean no. Returns false for any other value. */
+bool raft_program_read_result(const struct raft_program_key *key, const char *given, bool *is_yes);
+
 /* -- types.c ----------------------------------------------------------------------------------- */
 
 /* Lists the keys of the body. Rust writes an enum as {"payload": {"VoteRequest": {..}}}, often with
@@ -80,5 +85,8 @@ void raft_program_list_body(struct raft_program_message *message,
 /* Returns RAFT_PROGRAM_FIELD_COUNT if it is no message of Raft. */
 enum raft_program_field raft_program_find_type(const struct raft_program_message *message,
                                                const struct raft_program_keys *keys);
+/* The same from the name of its type alone. */
+enum raft_program_field raft_program_find_named_type(const struct raft_program_message *message,
+                                                     const struct raft_program_keys *keys);
 
 #endif

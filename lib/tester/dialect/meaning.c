@@ -104,35 +104,42 @@ static void format_value(const struct raft_program_key *key, char *text, size_t 
     free(json);
 }
 
-/* Reads success or vote_granted. If program_fields gives values for the key ("status:ok"), only
- * those mean yes. Otherwise true and 1 mean yes, false and 0 mean no, and any other value makes the
- * field missing. */
-static bool read_result(struct reader *reader, enum raft_program_field field)
+bool raft_program_read_result(const struct raft_program_key *key, const char *given, bool *is_yes)
 {
-    const struct raft_program_key *key = find_key(reader, field);
     char name[RAFT_PROGRAM_TYPE_BYTES];
     char yes[RAFT_PROGRAM_LIST_BYTES];
     char value[RAFT_PROGRAM_LIST_BYTES];
     bool has_values = false;
-    if (key == NULL) {
-        return false;
+    if (key->kind == RAFT_JSON_BOOL && given[0] == '\0') { /* the usual case, without a text */
+        *is_yes = raft_json_bool(key->object, key->name, false);
+        return true;
     }
+    *is_yes = false;
     format_value(key, value, sizeof value);
-    for (const char *list = reader->names->list[field];
-         raft_program_names_next(&list, name, yes);) {
+    while (raft_program_names_next(&given, name, yes)) {
         if (yes[0] != '\0' && (strcmp(name, key->simple) == 0 || strcmp(name, key->path) == 0)) {
             has_values = true;
-            if (strcmp(value, yes) == 0) {
-                return true;
-            }
+            *is_yes |= strcmp(value, yes) == 0;
         }
     }
-    if (!has_values && !raft_program_matches("true false 0 1", value)) {
+    if (has_values) {
+        return true;
+    }
+    *is_yes = raft_program_matches("true 1", value);
+    return raft_program_matches("true false 0 1", value);
+}
+
+/* A value that is neither yes nor no makes the field missing. */
+static bool read_result(struct reader *reader, enum raft_program_field field)
+{
+    const struct raft_program_key *key = find_key(reader, field);
+    bool is_yes = false;
+    if (key != NULL && !raft_program_read_result(key, reader->names->list[field], &is_yes)) {
         reader->keys.list[key - reader->keys.list].is_read = false; /* `key` itself is const. */
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
     }
-    return !has_values && raft_program_matches("true 1", value);
+    return is_yes;
 }
 
 /* Lists in message->others the unread keys that may be fields of Raft. Adds their values if the

@@ -129,6 +129,12 @@ enum raft_program_field raft_program_find_type(const struct raft_program_message
     return type == TYPE_UNKNOWN ? find_type_by_keys(&listed) : type;
 }
 
+enum raft_program_field raft_program_find_named_type(const struct raft_program_message *message,
+                                                     const struct raft_program_keys *keys)
+{
+    return find_type_by_name(&(struct listed_message){message, keys->names, keys});
+}
+
 /* Lists the keys of the body. A "tag" is the only key of a nested object, and names the type: Rust
  * writes {"payload": {"VoteRequest": {..}}}. It replaces message->type if that is no usual name. */
 void raft_program_list_body(struct raft_program_message *message,

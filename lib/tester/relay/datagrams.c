@@ -27,6 +27,7 @@ struct raft_relay_datagram {
     struct raft_relay_target to;
     int fd;
     uint64_t id;
+    uint64_t shown_id; /* for decoders; a duplicate has the same one */
     raft_time sent;
     uint64_t jitter_draw; /* a random number that chooses its jitter */
     bool is_reordered;
@@ -58,6 +59,7 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                                    .msg_iovlen = 1,
                                    .msg_control = datagram->data + datagram->bytes,
                                    .msg_controllen = datagram->control_bytes};
+    raft_relay_send_copy(relay, &datagram->to, datagram->shown_id, *message.msg_iov);
     /* After any error it is lost. ENETUNREACH is permanent: ::1 cannot reach 127.0.0.1. */
     if (!raft_relay_has_moved(relay, &datagram->to) &&
         send_to(datagram->fd, &datagram->to.port, message) == -ENETUNREACH) {
@@ -83,7 +85,7 @@ static bool draw_fault(struct raft_relay *relay, const struct raft_link *link,
 }
 
 static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
-                       const struct msghdr *message, bool is_reordered)
+                       const struct msghdr *message, uint64_t shown_id, bool is_reordered)
 {
     struct raft_relay_datagram **end = &relay->datagrams;
     uint32_t count = 0;
@@ -103,6 +105,7 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
     **end = (struct raft_relay_datagram){.to = *to,
                                          .fd = copy,
                                          .id = ++relay->id,
+                                         .shown_id = shown_id,
                                          .sent = relay->now,
                                          .jitter_draw = raft_random_next(&relay->random),
                                          .is_reordered = is_reordered,
@@ -119,6 +122,9 @@ static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_rel
                          const struct msghdr *message)
 {
     struct raft_link link;
+    uint64_t id = ++relay->id;
+    raft_relay_show_datagram(
+        relay, to, id, (struct raft_span){message->msg_iov->iov_base, message->msg_iov->iov_len});
     bool is_cut = raft_relay_is_cut(relay, relay->options.self, to->node);
     raft_faults_link(&relay->faults, relay->now, relay->options.self, to->node, &link);
     if (is_cut || draw_fault(relay, &link, RAFT_LINK_LOSS) ||
@@ -126,7 +132,7 @@ static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_rel
         return;
     }
     for (int copies = draw_fault(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
-        queue_copy(relay, fd, to, message, draw_fault(relay, &link, RAFT_LINK_REORDER));
+        queue_copy(relay, fd, to, message, id, draw_fault(relay, &link, RAFT_LINK_REORDER));
     }
     raft_relay_run_datagrams(relay); /* at once: the program may close its socket next */
 }

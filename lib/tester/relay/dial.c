@@ -56,7 +56,7 @@ static void set_remote(struct raft_relay_connection *connection, int remote, boo
     connection->remote.watch.fd = remote;
     raft_relay_watch(connection->relay, &connection->remote.watch,
                      (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET);
-    if (decoder != NULL) {
+    if (decoder != NULL && connection->decoding == NULL) {
         connection->decoding =
             decoder->open(connection, connection->peer.node, connection->peer.port.port, is_opener);
     }
@@ -173,6 +173,10 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
     }
     struct raft_relay_connection *connection = add_connection(relay, ++relay->id, to, near);
     connection->source = source;
+    if (raft_relay_only_reads(relay)) {
+        connection->decoding =
+            relay->options.decoder->open(connection, to->node, to->port.port, true);
+    }
     if (!must_wait) {
         hand_over(connection, far);
     } else if ((connection->opener = epoll_create1(EPOLL_CLOEXEC)) >= 0) {

@@ -16,6 +16,9 @@
 
 enum { RAFT_RELAY_DATAGRAM_BYTES = 65536, RAFT_RELAY_PREVIEW_BYTES = 64 };
 
+/* Each peer has two sockets to a relay, and so may its former process. */
+enum { RAFT_RELAY_FROM_MAX = 4 * RAFT_NODES_MAX };
+
 /* No signal says that a fault has ended. While data waits for that, the relay polls this often. */
 enum { RAFT_RELAY_HEAL_NS = 10000000 };
 
@@ -84,7 +87,8 @@ struct raft_relay_note {
         RAFT_RELAY_CONNECTION, /* with two descriptors: `local` and `remote` of streams.c */
         RAFT_RELAY_OFFER,      /* a datagram waits for a frozen node */
         RAFT_RELAY_TAKE,       /* answer to an offer: send the datagram */
-        RAFT_RELAY_DROP        /* answer to an offer: drop the datagram */
+        RAFT_RELAY_DROP,       /* answer to an offer: drop the datagram */
+        RAFT_RELAY_COPY        /* the bytes of a datagram follow, for the decoder */
     } kind;
     struct raft_relay_target from; /* port: the one that was dialled */
     uint64_t id;
@@ -111,12 +115,14 @@ struct raft_relay {
     int listeners[2]; /* for the program's connections: [0] IPv6, [1] IPv4; -1 = not open yet */
     struct raft_relay_watch calls, timer, acceptor;
     struct raft_relay_watch to[RAFT_NODES_MAX]; /* sockets to other relays, by slot */
-    struct raft_relay_watch from[2 * RAFT_NODES_MAX];
+    int copies[RAFT_NODES_MAX];                 /* the same for copies.c; -1 = not open */
+    struct raft_relay_watch from[RAFT_RELAY_FROM_MAX];
     uint64_t newest_sent[RAFT_NODES_MAX]; /* id of a datagram, by slot */
     struct raft_relay_port *ports;
     struct raft_relay_connection *connections;
     struct raft_relay_datagram *datagrams; /* that wait, oldest first */
     char buffer[RAFT_RELAY_DATAGRAM_BYTES];
+    char copy[RAFT_RELAY_DATAGRAM_BYTES]; /* the bytes after a note */
 };
 
 /* relay.c */
@@ -196,6 +202,8 @@ void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *wa
 
 /* peers.c */
 bool raft_relay_listen(struct raft_relay *relay);
+/* Returns a socket to the relay of this node, or -1. */
+int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node);
 /* Sends a note, with two descriptors or none (NULL). Returns false if it is lost. */
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
                           struct raft_relay_note note, const int *fds);
@@ -204,6 +212,14 @@ bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay
 void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer);
 /* Reads the notes that wait. */
 void raft_relay_read_notes(struct raft_relay *relay);
+
+/* copies.c. They have no effect unless the decoder reads datagrams. */
+void raft_relay_show_datagram(struct raft_relay *relay, const struct raft_relay_target *to,
+                              uint64_t id, struct raft_span bytes);
+void raft_relay_send_copy(struct raft_relay *relay, const struct raft_relay_target *to, uint64_t id,
+                          struct iovec bytes);
+void raft_relay_take_copy(struct raft_relay *relay, const struct raft_relay_note *note,
+                          struct raft_span bytes);
 
 /* dial.c. Connects a socket of the program to another node, as raft_relay_connect() does. */
 int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to);

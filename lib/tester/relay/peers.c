@@ -52,12 +52,13 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
     struct raft_relay_note note;
     struct control control;
     int fds[2] = {-1, -1};
-    struct msghdr message = {.msg_iov = &(struct iovec){&note, sizeof note},
-                             .msg_iovlen = 1,
+    struct iovec parts[] = {{&note, sizeof note}, {relay->copy, sizeof relay->copy}};
+    struct msghdr message = {.msg_iov = parts,
+                             .msg_iovlen = 2,
                              .msg_control = &control,
                              .msg_controllen = sizeof control};
     ssize_t got = recvmsg(from->fd, &message, MSG_CMSG_CLOEXEC);
-    if (got != (ssize_t)sizeof note || note.from.slot >= RAFT_NODES_MAX) {
+    if (got < (ssize_t)sizeof note || note.from.slot >= RAFT_NODES_MAX) {
         if (got >= 0 || errno != EAGAIN) {
             raft_relay_unwatch(relay, from);
         }
@@ -72,6 +73,9 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
     } else if (note.kind == RAFT_RELAY_CONNECTION) {
         raft_file_close(&fds[0]);
         raft_relay_report_too_many(relay, note.from.node);
+    } else if (note.kind == RAFT_RELAY_COPY) {
+        raft_relay_take_copy(relay, &note,
+                             (struct raft_span){relay->copy, (size_t)got - sizeof note});
     } else if (note.kind == RAFT_RELAY_OFFER) {
         raft_relay_take_offer(relay, &note);
     } else {
@@ -93,10 +97,10 @@ static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acce
     (void)events;
     for (int fd; (fd = accept4(acceptor->fd, NULL, NULL, FD_FLAGS)) >= 0;) {
         uint32_t i = 0;
-        while (i < 2 * RAFT_NODES_MAX && relay->from[i].fd >= 0) {
+        while (i < RAFT_RELAY_FROM_MAX && relay->from[i].fd >= 0) {
             i++;
         }
-        if (i < 2 * RAFT_NODES_MAX && has_our_user(fd)) {
+        if (i < RAFT_RELAY_FROM_MAX && has_our_user(fd)) {
             relay->from[i] = (struct raft_relay_watch){read_all_notes, fd};
             raft_relay_watch(relay, &relay->from[i], EPOLLIN);
         } else {
@@ -120,7 +124,7 @@ bool raft_relay_listen(struct raft_relay *relay)
 void raft_relay_read_notes(struct raft_relay *relay)
 {
     accept_peers(relay, &relay->acceptor, 0);
-    for (uint32_t i = 0; i < 2 * RAFT_NODES_MAX; i++) {
+    for (uint32_t i = 0; i < RAFT_RELAY_FROM_MAX; i++) {
         read_all_notes(relay, &relay->from[i], 0);
     }
 }
@@ -139,6 +143,16 @@ bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay
     return peer.fd < 0 || poll(&peer, 1, 0) != 0;
 }
 
+int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node)
+{
+    const struct raft_relay_name name = make_relay_address(relay, node);
+    int fd = socket(AF_UNIX, SOCK_SEQPACKET | FD_FLAGS, 0);
+    if (fd >= 0 && (connect(fd, &name.any, name.bytes) != 0 || !has_our_user(fd))) {
+        raft_file_close(&fd);
+    }
+    return fd;
+}
+
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
                           struct raft_relay_note note, const int *fds)
 {
@@ -146,12 +160,8 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
     struct control control = {{0}};
     struct msghdr message = {.msg_iov = &(struct iovec){&note, sizeof note}, .msg_iovlen = 1};
     if (peer->fd < 0) {
-        const struct raft_relay_name name = make_relay_address(relay, to->node);
-        *peer =
-            (struct raft_relay_watch){close_peer, socket(AF_UNIX, SOCK_SEQPACKET | FD_FLAGS, 0)};
-        if (peer->fd < 0 || connect(peer->fd, &name.any, name.bytes) != 0 ||
-            !has_our_user(peer->fd)) {
-            raft_file_close(&peer->fd);
+        *peer = (struct raft_relay_watch){close_peer, raft_relay_connect_peer(relay, to->node)};
+        if (peer->fd < 0) {
             return false;
         }
         raft_relay_watch(relay, peer, EPOLLRDHUP);

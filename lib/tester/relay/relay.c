@@ -36,7 +36,10 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     relay->timer_at = UINT64_MAX;
     relay->listeners[0] = relay->listeners[1] = -1;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        relay->to[i].fd = relay->from[i].fd = relay->from[RAFT_NODES_MAX + i].fd = -1;
+        relay->to[i].fd = relay->copies[i] = -1;
+    }
+    for (uint32_t i = 0; i < RAFT_RELAY_FROM_MAX; i++) {
+        relay->from[i].fd = -1;
     }
     raft_faults_init(&relay->faults);
     raft_random_seed(&relay->random, options->seed);
@@ -71,8 +74,10 @@ void raft_relay_close(struct raft_relay **closed)
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_relay_drop_datagrams(relay, i);
         raft_file_close(&relay->to[i].fd);
+        raft_file_close(&relay->copies[i]);
+    }
+    for (uint32_t i = 0; i < RAFT_RELAY_FROM_MAX; i++) {
         raft_file_close(&relay->from[i].fd);
-        raft_file_close(&relay->from[RAFT_NODES_MAX + i].fd);
     }
     int *fds[] = {&relay->listeners[0], &relay->listeners[1], &relay->calls.fd,
                   &relay->timer.fd,     &relay->acceptor.fd,  &relay->epoll};

@@ -23,6 +23,15 @@
 struct raft_relay;
 struct raft_relay_connection; /* this node's end of a connection between two programs */
 
+/* A datagram between the program and a peer. */
+struct raft_relay_copy {
+    uint64_t id; /* the same at both ends */
+    raft_id peer;
+    uint16_t port; /* of its receiver */
+    bool is_sent;
+    struct raft_span bytes;
+};
+
 /* Reads the connections of a program. All nodes of a cluster have a decoder, or none has. */
 struct raft_relay_decoder {
     /* port: the one that was dialled; is_opener: by this node. Returns the state for the other
@@ -34,6 +43,11 @@ struct raft_relay_decoder {
     /* These bytes of the peer have passed the faults and the gate, and go to the program. */
     void (*received)(void *state, struct raft_span bytes);
     void (*close)(void *state);
+    /* Gets a sent datagram before the faults, and a received one after them. May be NULL. */
+    void (*datagram)(const struct raft_relay_copy *copy);
+    /* The relay forwards all bytes itself. `sent` also gets those of a connection that a cut keeps
+     * from being dialled. */
+    bool only_reads;
 };
 
 struct raft_relay_options {

@@ -51,6 +51,9 @@ static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
 /* Sends waiting output, and then shuts the socket down if must_end. An error drops the output. */
 static void flush(struct stream_socket *end)
 {
+    if (end->watch.fd < 0) { /* The peer is not dialled yet. */
+        return;
+    }
     ssize_t sent = end->output_bytes == 0 ? 0
                                           : send(end->watch.fd, end->output, end->output_bytes,
                                                  MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -157,7 +160,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
         raft_faults_link(&relay->faults, relay->now, peer, relay->options.self, &link);
         if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
              link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
-            connection->decoding == NULL) {
+            (connection->decoding == NULL || raft_relay_only_reads(relay))) {
             raft_relay_report(relay, RAFT_RELAY_RELIABLE,
                               "loss, dup, reorder and corrupt have no effect on the TCP "
                               "connections from n%u; delays and cuts have",
@@ -189,9 +192,11 @@ static void read_from_program(struct raft_relay *relay, struct raft_relay_connec
         }
         const struct raft_span bytes = {relay->buffer, (size_t)got};
         connection->remote.must_end = got == 0;
-        if (connection->decoding != NULL && got > 0) {
+        bool is_decoded = connection->decoding != NULL && got > 0;
+        if (is_decoded) {
             relay->options.decoder->sent(connection->decoding, bytes);
-        } else {
+        }
+        if (!is_decoded || raft_relay_only_reads(relay)) {
             raft_relay_forward(connection, bytes);
         }
     }
@@ -249,6 +254,9 @@ struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t
 static bool run_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {
+        if (raft_relay_only_reads(relay)) {
+            read_from_program(relay, connection);
+        }
         raft_relay_dial_late(connection);
     }
     if (connection->is_reset || connection->remote.watch.fd < 0) {

@@ -34,6 +34,11 @@ struct raft_relay_connection {
     bool is_reset;
 };
 
+static inline bool raft_relay_only_reads(const struct raft_relay *relay)
+{
+    return relay->options.decoder != NULL && relay->options.decoder->only_reads;
+}
+
 /* Dials the peer of a connection that had to wait, if that is possible. May set is_reset. */
 void raft_relay_dial_late(struct raft_relay_connection *connection);
 

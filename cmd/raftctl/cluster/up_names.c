@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* `up --fields` and `--proto`: the names by which messages are read. They can change, because no
+ * stored data depends on them. */
+#include "cluster/up.h"
+
+#include <string.h>
+
+#include "dialect/names.h"
+#include "spec/program.h"
+#include "traffic/proto.h"
+#include "view/traffic.h"
+
+void up_read_names(struct up *up)
+{
+    const struct call *call = up->call;
+    const char *fields = options_text(&call->options, "fields", "");
+    const char *proto = options_text(&call->options, "proto", NULL);
+    struct raft_program_names names = {0};
+    char why[PATH_MAX + 256];
+    if (strlen(fields) >= RAFT_SPEC_FIELDS_BYTES) {
+        fatal(call, EXIT_USAGE, "--fields has more than %d bytes", RAFT_SPEC_FIELDS_BYTES - 1);
+    }
+    if (!raft_program_names_add(&names, fields, why, sizeof why)) {
+        fatal(call, EXIT_USAGE, "--fields: %s", why);
+    }
+    if (proto != NULL && !raft_spec_find_file(".", proto, up->proto)) {
+        fatal(call, EXIT_USAGE, "--proto: there is no file %s", proto);
+    }
+    const char *path = proto == NULL && up->file != NULL ? up->file->spec.proto : up->proto;
+    if (path[0] != 0) {
+        struct raft_proto *parsed = raft_proto_load(path, why, sizeof why);
+        if (parsed == NULL) {
+            fatal(call, EXIT_USAGE, "%s", why);
+        }
+        raft_proto_free(&parsed);
+    }
+}
+
+const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
+{
+    if (options_given(&up->call->options, "fields") && spec->program[0] == 0) {
+        return "--fields needs a PROGRAM";
+    }
+    if (up->proto[0] != 0 && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {
+        return "--proto needs a server whose traffic is read: one with {port}, and without a probe";
+    }
+    return NULL;
+}
+
+/* Precedence: the option, a value in the file, the stored value. */
+static bool change_text(char *stored, const char *option, const char *in_file)
+{
+    const char *wanted = option != NULL ? option : in_file;
+    if (wanted == NULL || strcmp(stored, wanted) == 0) {
+        return false;
+    }
+    memcpy(stored, wanted, strlen(wanted) + 1);
+    return true;
+}
+
+bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new)
+{
+    bool is_changed =
+        change_text(spec->program_fields, options_text(&up->call->options, "fields", NULL),
+                    is_file_new ? up->file->spec.program_fields : NULL);
+    is_changed |= change_text(spec->proto, up->proto[0] != 0 ? up->proto : NULL,
+                              is_file_new ? up->file->spec.proto : NULL);
+    return is_changed;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * For a cluster whose state is read from the traffic of its servers.
+ */
+#ifndef RAFTCTL_EXPLAIN_TRAFFIC_H
+#define RAFTCTL_EXPLAIN_TRAFFIC_H
+
+#include "common/command.h"
+
+enum traffic_progress { TRAFFIC_NOT_SEEN, TRAFFIC_UNREADABLE, TRAFFIC_UNDERSTOOD };
+
+/* Returns the best that any node has reached. */
+enum traffic_progress explain_traffic_progress(const struct call *call);
+/* Prints what is understood, or else what is not and what to add. */
+void explain_traffic(const struct call *call);
+
+#endif

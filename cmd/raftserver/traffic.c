@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Connects the relay with the readers of traffic, and these with the state of the node (traffic.h).
+ * A "tap" reads one connection or datagram between our server and a peer.
+ */
+#include "traffic.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "probes.h"
+#include "raft/known.h"
+#include "traffic/claims.h"
+#include "traffic/state.h"
+#include "traffic_note.h"
+
+enum { EARLY_MAX = 16 };
+
+struct tap {
+    struct raft_traffic_connection *reader;
+    uint64_t id;
+    raft_id peer;
+    uint16_t port; /* the one that was dialled */
+    enum raft_traffic_side own_side;
+    bool has_messages;          /* of Raft */
+    bool is_lost;               /* it has had such messages, and cannot be read any more */
+    struct raft_json *greeting; /* the unread keys of a first message that is none of Raft */
+};
+
+/* A message that has come before the node runs. */
+struct early_message {
+    struct tap tap;
+    struct raft_traffic_value value;
+    char path[RAFT_TRAFFIC_NAME_BYTES];
+    char *body; /* as a text */
+};
+
+static struct {
+    bool is_open;
+    struct raft_proto *proto;
+    struct raft_traffic_layouts layouts;
+    struct raft_traffic_state *state; /* NULL while the node does not run */
+    struct raft_json *ports;          /* see traffic/claims.h */
+    raft_term claimed;                /* the term of the newest claim */
+    uint32_t lost_taps;               /* the state is unknown while there are any */
+    bool has_news;
+    struct early_message early[EARLY_MAX];
+    uint32_t early_count;
+} traffic;
+
+/* -- messages ---------------------------------------------------------------------------------- */
+
+static uint32_t find_port_kind(const struct tap *tap)
+{
+    raft_id owner = tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id;
+    const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, owner);
+    for (uint32_t i = 0; node != NULL && i < RAFT_SPEC_SERVER_PORTS; i++) {
+        if (node->server.ports[i] == tap->port) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+static void note_port(const struct tap *tap)
+{
+    char node[16];
+    raft_text_format(node, sizeof node, "n%u",
+                     tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id);
+    bool is_same = raft_json_integer(traffic.ports, node, tap->port) == tap->port;
+    raft_json_add_integer(traffic.ports, node, is_same ? tap->port : 0);
+}
+
+static void claim_term(const struct tap *tap, const struct raft_traffic_reading *reading,
+                       const struct raft_traffic_message *append)
+{
+    const struct raft_traffic_claim_options options = {
+        .append = append,
+        .has_campaigned = raft_traffic_has_campaigned(traffic.state, append->meaning.term),
+        .port_kind = find_port_kind(tap),
+        .ports = traffic.ports,
+        .greeting = tap->greeting};
+    traffic.claimed = append->meaning.term;
+    traffic_note_claim(raft_traffic_claim(reading, &options));
+}
+
+static void keep_early(const struct tap *tap, const struct raft_traffic_value *value)
+{
+    if (traffic.early_count == EARLY_MAX || tap->greeting != NULL) {
+        return;
+    }
+    struct early_message *early = &traffic.early[traffic.early_count++];
+    *early = (struct early_message){.tap = *tap, .value = *value};
+    raft_text_format(early->path, sizeof early->path, "%s", value->path);
+    early->value.path = early->path;
+    early->body = raft_json_text(value->body);
+}
+
+static void take_message(struct tap *tap, const struct raft_traffic_reading *reading)
+{
+    bool is_sent = reading->value->side == tap->own_side;
+    const struct raft_traffic_route route = {.from = is_sent ? adapter.common.id : tap->peer,
+                                             .to = is_sent ? tap->peer : adapter.common.id,
+                                             .connection = tap->id};
+    adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
+    const struct raft_traffic_message message =
+        raft_traffic_state_take(traffic.state, reading, route, adapter.common.now);
+    if (is_sent || message.meaning.type != 0) {
+        traffic_note_message(reading, &message);
+    }
+    if (message.meaning.type == 0) {
+        return;
+    }
+    if (!tap->has_messages) {
+        tap->has_messages = true;
+        note_port(tap);
+    }
+    if (is_sent && message.meaning.type == RAFT_MESSAGE_APPEND &&
+        message.meaning.term > traffic.claimed) {
+        claim_term(tap, reading, &message);
+    }
+    if (raft_traffic_is_mixed(traffic.state)) {
+        traffic_note_mixed();
+    }
+    traffic.has_news = true;
+}
+
+static void take_value(void *context, const struct raft_traffic_value *value)
+{
+    struct tap *tap = context;
+    struct raft_traffic_reading reading;
+    char group[RAFT_TRAFFIC_NAME_BYTES];
+    if (!traffic.is_open) {
+        return;
+    }
+    raft_traffic_list_keys(&reading, value, &adapter.names, &traffic.layouts);
+    bool has_type = reading.layout->type != RAFT_TRAFFIC_NO_TYPE || reading.layout->may_answer_any;
+    raft_traffic_find_group(&reading, group);
+    if (has_type && group[0] != 0 && !traffic_note_shows_group(group)) {
+        return;
+    }
+    if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
+        tap->greeting == NULL) {
+        tap->greeting = raft_json_object();
+        raft_traffic_add_unread(&reading, tap->greeting);
+    }
+    if (traffic.state != NULL) {
+        take_message(tap, &reading);
+    } else if (has_type) {
+        keep_early(tap, value);
+    }
+}
+
+static void skip_bytes(void *context, const char *why, bool is_final)
+{
+    struct tap *tap = context;
+    if (!traffic.is_open) {
+        return;
+    }
+    tap->is_lost = is_final && tap->has_messages;
+    if (tap->is_lost) {
+        traffic.lost_taps++;
+        traffic.has_news = true;
+    }
+    traffic_note_unread(tap->peer, why, tap->is_lost);
+}
+
+/* -- the decoder ------------------------------------------------------------------------------- */
+
+static struct tap *create_tap(uint64_t id, raft_id peer, uint16_t port, bool is_opener)
+{
+    struct tap *tap = raft_malloc(sizeof *tap);
+    const struct raft_traffic_sink sink = {take_value, skip_bytes, tap, traffic.proto};
+    *tap = (struct tap){.reader = raft_traffic_open(&sink),
+                        .id = id,
+                        .peer = peer,
+                        .port = port,
+                        .own_side = is_opener ? RAFT_TRAFFIC_OPENER : RAFT_TRAFFIC_ACCEPTOR};
+    return tap;
+}
+
+static void *open_tap(struct raft_relay_connection *connection, raft_id peer, uint16_t port,
+                      bool is_opener)
+{
+    return create_tap(raft_relay_id(connection), peer, port, is_opener);
+}
+
+static void read_sent(void *state, struct raft_span bytes)
+{
+    struct tap *tap = state;
+    raft_traffic_feed(tap->reader, tap->own_side, bytes);
+}
+
+static void read_received(void *state, struct raft_span bytes)
+{
+    struct tap *tap = state;
+    bool is_opener = tap->own_side == RAFT_TRAFFIC_OPENER;
+    raft_traffic_feed(tap->reader, is_opener ? RAFT_TRAFFIC_ACCEPTOR : RAFT_TRAFFIC_OPENER, bytes);
+}
+
+static void close_tap(void *state)
+{
+    struct tap *tap = state;
+    raft_traffic_close(&tap->reader);
+    if (tap->is_lost) {
+        traffic.lost_taps--;
+    }
+    raft_json_free(&tap->greeting);
+    free(tap);
+}
+
+static void read_datagram(const struct raft_relay_copy *copy)
+{
+    struct tap *tap = create_tap(copy->id, copy->peer, copy->port, copy->is_sent);
+    raft_traffic_feed(tap->reader, RAFT_TRAFFIC_OPENER, copy->bytes);
+    close_tap(tap);
+}
+
+/* Counts the .proto files of a folder that are not `path`, and writes the last one there. */
+static uint32_t count_protos(const char *folder, char path[PATH_MAX])
+{
+    DIR *files = opendir(folder);
+    uint32_t count = 0;
+    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
+        char found[PATH_MAX];
+        raft_text_format(found, sizeof found, "%s/%s", folder, name);
+        if (fnmatch("*.proto", name, FNM_PERIOD) == 0 && !raft_file_is_same(found, path)) {
+            memcpy(path, found, sizeof found);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Looks in the program's working folder, and beside each file of its command line. */
+static bool find_only_proto(const struct raft_spec *spec, char path[PATH_MAX])
+{
+    struct raft_words words;
+    char why[128];
+    uint32_t count = count_protos(spec->program_folder, path);
+    bool is_split =
+        raft_words_split(spec->program, &(struct raft_words_rules){0}, &words, why, sizeof why);
+    for (size_t i = 0; is_split && i < words.count; i++) {
+        if (words.words[i][0] == '/') {
+            *strrchr(words.words[i], '/') = 0;
+            count += count_protos(words.words[i], path);
+        }
+    }
+    raft_words_finish(&words);
+    return count == 1;
+}
+
+const struct raft_relay_decoder *traffic_open(void)
+{
+    static const struct raft_relay_decoder decoder = {.open = open_tap,
+                                                      .sent = read_sent,
+                                                      .received = read_received,
+                                                      .close = close_tap,
+                                                      .datagram = read_datagram,
+                                                      .only_reads = true};
+    const struct raft_spec *spec = &server.parts->spec;
+    char path[PATH_MAX] = "";
+    char why[RAFT_SHM_DETAIL];
+    if (!raft_program_names_add(&adapter.names, spec->program_fields, why, sizeof why)) {
+        adapter_tell(&adapter.common, 0, why);
+    }
+    if (spec->proto[0] != 0) {
+        traffic.proto = raft_proto_load(spec->proto, why, sizeof why);
+        if (traffic.proto == NULL) {
+            adapter_tell(&adapter.common, 0, why);
+        }
+    } else if (find_only_proto(spec, path)) {
+        traffic.proto = raft_proto_load(path, why, sizeof why);
+    }
+    traffic.ports = raft_json_object();
+    traffic.is_open = true;
+    traffic_note_open();
+    return &decoder;
+}
+
+/* -- the node ---------------------------------------------------------------------------------- */
+
+bool traffic_is_awaited(void)
+{
+    return traffic.early_count > 0 && raft_relay_count_ports(server.relay) > 0;
+}
+
+void traffic_start(void)
+{
+    const struct raft_facts_options options = {.self = adapter.common.id,
+                                               .config = adapter.common.options.config,
+                                               .election_timeout =
+                                                   adapter.common.options.core.election_timeout,
+                                               .observer = adapter.common.base.observers};
+    if (!traffic.is_open) {
+        return;
+    }
+    traffic.state = raft_traffic_state_create(&options);
+    for (uint32_t i = 0; i < traffic.early_count; i++) {
+        struct early_message *early = &traffic.early[i];
+        char why[128];
+        if (raft_json_parse(early->body, strlen(early->body), &early->value.body, why,
+                            sizeof why) == RAFT_OK) {
+            take_value(&early->tap, &early->value);
+            raft_json_free(&early->value.body);
+        }
+        free(early->body);
+    }
+}
+
+/* The .proto stays, because the relay reads on until the server has ended. */
+void traffic_stop(void)
+{
+    traffic.is_open = false;
+    raft_traffic_state_destroy(&traffic.state);
+    raft_json_free(&traffic.ports);
+    traffic_note_close();
+}
+
+bool traffic_has_news(void)
+{
+    bool has_news = traffic.has_news;
+    traffic.has_news = false;
+    return has_news;
+}
+
+void traffic_status(struct raft_node_status *status)
+{
+    if (traffic.state != NULL && traffic.lost_taps == 0) {
+        raft_traffic_status(traffic.state, status);
+    }
+}
+
+raft_time traffic_find_timeout(const struct raft_node *node)
+{
+    (void)node;
+    return traffic.state != NULL ? raft_traffic_timeout(traffic.state)
+                                 : adapter.common.options.core.election_timeout;
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Chooses the reader of a flow, keeps the bytes that it cannot use yet, and takes messages out of
+ * the envelopes of net/rpc and JSON-RPC.
+ */
+#include "traffic/flow.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "dialect/keys.h"
+#include "traffic/readers.h"
+
+enum { CHOICE_BYTES = 8 }; /* are needed to choose a reader; no message of Raft is shorter */
+
+struct raft_traffic_connection *raft_traffic_open(const struct raft_traffic_sink *sink)
+{
+    struct raft_traffic_connection *connection = raft_calloc(1, sizeof *connection);
+    connection->sink = *sink;
+    for (enum raft_traffic_side side = 0; side <= RAFT_TRAFFIC_ACCEPTOR; side++) {
+        connection->flows[side].connection = connection;
+        connection->flows[side].side = side;
+    }
+    return connection;
+}
+
+static bool is_http1(const void *first)
+{
+    static const char *const starts[] = {"POST /", "PUT /",    "GET /",   "PATCH /",
+                                         "HEAD /", "DELETE /", "CONNECT", "HTTP/1."};
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (memcmp(first, starts[i], strlen(starts[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
+{
+    const char *first = bytes.data;
+    if (flow->read != NULL) {
+        return flow->read(flow, bytes);
+    }
+    if (bytes.bytes < CHOICE_BYTES) {
+        return 0;
+    }
+    if (memcmp(first, "\x16\x03", 2) == 0 && first[2] != 0) {
+        return raft_traffic_stop(flow, "it is encrypted with TLS");
+    }
+    bool is_settings = flow->side == RAFT_TRAFFIC_ACCEPTOR && memcmp(first, "\0\0", 2) == 0 &&
+                       memcmp(first + 3, "\4\0\0\0\0", 5) == 0; /* RFC 9113, 3.4 */
+    if (is_settings || memcmp(first, "PRI * HT", CHOICE_BYTES) == 0) {
+        flow->read = raft_traffic_read_grpc;
+    } else if (is_http1(first)) {
+        flow->read = raft_traffic_read_http1;
+    } else if (raft_traffic_is_gob((struct raft_span){first, CHOICE_BYTES})) {
+        flow->read = raft_traffic_read_gob;
+    } else {
+        flow->read = raft_traffic_read_values;
+    }
+    return flow->read(flow, bytes);
+}
+
+static void free_flows(struct raft_traffic_connection *connection)
+{
+    for (enum raft_traffic_side side = 0; side <= RAFT_TRAFFIC_ACCEPTOR; side++) {
+        struct raft_traffic_flow *flow = &connection->flows[side];
+        free(flow->input.data);
+        raft_json_free(&flow->header);
+        raft_http_reader_next(&flow->http);
+        raft_traffic_free_gob(flow->gob);
+        raft_traffic_free_grpc(flow->grpc);
+        *flow = (struct raft_traffic_flow){.read = NULL};
+    }
+}
+
+void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_traffic_side side,
+                       struct raft_span bytes)
+{
+    struct raft_traffic_flow *flow = &connection->flows[side];
+    struct raft_http_text *input = &flow->input;
+    if (connection->is_stopped || bytes.bytes == 0) {
+        return;
+    }
+    size_t kept = MIN(bytes.bytes, sizeof flow->first - flow->first_bytes);
+    memcpy(flow->first + flow->first_bytes, bytes.data, kept);
+    flow->first_bytes += kept;
+    raft_http_text_add(input, bytes.data, bytes.bytes);
+    size_t done = 0;
+    while (done < input->bytes && !connection->is_stopped) {
+        size_t used = read_next(flow, (struct raft_span){input->data + done, input->bytes - done});
+        if (used == 0) {
+            break;
+        }
+        done += used;
+    }
+    if (done > 0) {
+        input->bytes -= done;
+        memmove(input->data, input->data + done, input->bytes);
+    }
+    if (input->bytes > RAFT_TRAFFIC_BYTES_MAX) {
+        raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
+    }
+    if (connection->is_stopped) {
+        free_flows(connection);
+    }
+}
+
+void raft_traffic_close(struct raft_traffic_connection **connection)
+{
+    struct raft_traffic_flow *flow = &(*connection)->flows[RAFT_TRAFFIC_OPENER];
+    bool has_format =
+        flow->read != NULL && (flow->read != raft_traffic_read_values || flow->scan.offset > 0);
+    if (flow->count == 0 && flow->input.bytes > 0 && !has_format) {
+        raft_traffic_stop(flow, "its format is not known");
+    }
+    free_flows(*connection);
+    free(*connection);
+    *connection = NULL;
+}
+
+/* Turns {"method": M, "params": [P], "id": 7} into the call number 7, and an object with "result"
+ * into its return. HTTP has paired them already. */
+static void open_json_rpc(struct raft_traffic_value *value)
+{
+    struct raft_json *params = raft_json_get(value->body, "params");
+    struct raft_json *result = raft_json_get(value->body, "result");
+    bool is_call = params != NULL && raft_json_get(value->body, "method") != NULL;
+    if ((!is_call && raft_json_kind(result) != RAFT_JSON_OBJECT) ||
+        raft_json_get(value->body, "id") == NULL) {
+        return;
+    }
+    struct raft_json *id = raft_json_take(value->body, "id");
+    if (value->part == RAFT_TRAFFIC_SINGLE) {
+        char *text = raft_json_text(id);
+        value->part = is_call ? RAFT_TRAFFIC_CALL : RAFT_TRAFFIC_RETURN;
+        value->number = raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
+        free(text);
+    }
+    raft_json_free(&id);
+    struct raft_json *only = raft_json_count(params) == 1 ? raft_json_at(params, 0) : NULL;
+    if (raft_json_kind(only) == RAFT_JSON_OBJECT) {
+        struct raft_json *fields = raft_json_object();
+        for (const char *key; (key = raft_json_key(only, 0)) != NULL;) {
+            char *name = raft_strdup(key); /* The key is freed with its place. */
+            raft_json_add(fields, name, raft_json_take(only, name));
+            free(name);
+        }
+        raft_json_add(value->body, "params", fields);
+    }
+}
+
+void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value value)
+{
+    const struct raft_traffic_sink *sink = &flow->connection->sink;
+    char method[RAFT_TRAFFIC_NAME_BYTES];
+    flow->count++;
+    value.side = flow->side;
+    if (flow->header != NULL) {
+        const char *name = raft_json_string(flow->header, "ServiceMethod", "");
+        bool is_return = raft_json_get(flow->header, "Error") != NULL;
+        raft_text_escape((struct raft_span){name, strlen(name)}, method, sizeof method);
+        value.path = method;
+        value.format = "Go's net/rpc";
+        value.part = is_return ? RAFT_TRAFFIC_RETURN : RAFT_TRAFFIC_CALL;
+        value.number = (uint64_t)raft_json_integer(flow->header, "Seq", 0);
+        raft_json_free(&flow->header);
+    } else if (raft_json_get(value.body, "ServiceMethod") != NULL) {
+        flow->header = value.body;
+        return;
+    }
+    open_json_rpc(&value);
+    sink->take(sink->context, &value);
+    raft_json_free(&value.body);
+}
+
+void raft_traffic_skip(struct raft_traffic_flow *flow, const char *why, struct raft_span bytes)
+{
+    const struct raft_traffic_sink *sink = &flow->connection->sink;
+    char first[64];
+    char text[RAFT_TRAFFIC_TEXT_BYTES];
+    raft_text_escape(bytes, first, sizeof first);
+    raft_text_format(text, sizeof text, "%s; it begins with \"%s\"", why, first);
+    sink->skip(sink->context, text, flow->connection->is_stopped);
+}
+
+size_t raft_traffic_stop(struct raft_traffic_flow *flow, const char *why)
+{
+    if (!flow->connection->is_stopped) {
+        flow->connection->is_stopped = true;
+        raft_traffic_skip(flow, why, (struct raft_span){flow->first, flow->first_bytes});
+    }
+    return 0;
+}
+
+void raft_traffic_add_text(struct raft_json *to, const char *key, struct raft_span bytes)
+{
+    char text[RAFT_TRAFFIC_NAME_BYTES];
+    raft_text_escape(bytes, text, sizeof text);
+    raft_json_add_string(to, key, text);
+}
+
+void raft_traffic_add_header(struct raft_json *to, struct raft_span name, struct raft_span value)
+{
+    static const char standard[] =
+        "content* accept* useragent date server te grpc* sec* etag keepalive vary cachecontrol "
+        "xpoweredby trace* auth* cookie *token* *secret* *key";
+    char simple[RAFT_PROGRAM_TYPE_BYTES];
+    raft_program_simplify(name.data, name.bytes, simple);
+    if (!raft_program_matches(standard, simple) && raft_json_get(to, simple) == NULL &&
+        raft_json_key(to, RAFT_PROGRAM_KEYS_MAX) == NULL) {
+        raft_traffic_add_text(to, simple, value);
+    }
+}

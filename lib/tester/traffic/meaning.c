@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the values of a message, from the keys that its layout names.
+ */
+#include "traffic/meaning.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+
+#define BIT RAFT_PROGRAM_BIT
+
+void raft_traffic_list_keys(struct raft_traffic_reading *reading,
+                            const struct raft_traffic_value *value,
+                            const struct raft_program_names *names,
+                            struct raft_traffic_layouts *layouts)
+{
+    enum { DEPTH = 2 };
+    reading->value = value;
+    raft_program_keys_list(&reading->keys, value->body, names, DEPTH);
+    reading->layout = raft_traffic_find_layout(layouts, value, &reading->keys);
+}
+
+static const struct raft_program_key *find_key(const struct raft_traffic_reading *reading,
+                                               enum raft_program_field field)
+{
+    const int8_t *place = &reading->layout->places[field];
+    return *place >= 0 ? &reading->keys.list[*place] : NULL;
+}
+
+/* Also reads "7" and 7.0. The -1 of an empty log becomes 0. */
+static uint64_t read_number(const struct raft_traffic_reading *reading,
+                            enum raft_program_field field, uint32_t *missing)
+{
+    const struct raft_program_key *key = find_key(reading, field);
+    uint64_t number = UINT64_MAX;
+    if (key != NULL && key->kind == RAFT_JSON_STRING) {
+        if (!raft_text_number(raft_json_string(key->object, key->name, ""), &number)) {
+            number = UINT64_MAX;
+        }
+    } else if (key != NULL && raft_json_integer(key->object, key->name, 0) == -1) {
+        number = 0;
+    } else if (key != NULL) {
+        number = (uint64_t)raft_program_read_number(key->object, key->name);
+    }
+    if (number >= RAFT_INDEX_MAX) {
+        *missing |= 1U << field;
+        return 0;
+    }
+    return number;
+}
+
+static void read_vote(const struct raft_traffic_reading *reading,
+                      struct raft_traffic_message *message)
+{
+    struct raft_vote *vote = &message->meaning.vote;
+    message->meaning.type = RAFT_MESSAGE_VOTE;
+    vote->last_index = read_number(reading, RAFT_PROGRAM_LAST_LOG_INDEX, &message->missing);
+    vote->last_term = read_number(reading, RAFT_PROGRAM_LAST_LOG_TERM, &message->missing);
+    vote->pre = reading->layout->is_pre_vote;
+    for (uint64_t left = reading->layout->pre_vote_keys; left != 0; left &= left - 1) {
+        const struct raft_program_key *key = &reading->keys.list[__builtin_ctzll(left)];
+        vote->pre |= raft_json_bool(key->object, key->name, false) ||
+                     raft_json_integer(key->object, key->name, 0) != 0;
+    }
+}
+
+static void read_append(const struct raft_traffic_reading *reading,
+                        struct raft_traffic_message *message)
+{
+    struct raft_append *append = &message->meaning.append;
+    const struct raft_program_key *entries = find_key(reading, RAFT_PROGRAM_ENTRIES);
+    message->meaning.type = RAFT_MESSAGE_APPEND;
+    append->prev_index = read_number(reading, RAFT_PROGRAM_PREV_LOG_INDEX, &message->missing);
+    append->prev_term = read_number(reading, RAFT_PROGRAM_PREV_LOG_TERM, &message->missing);
+    append->commit = read_number(reading, RAFT_PROGRAM_LEADER_COMMIT, &message->missing);
+    if (entries != NULL && (entries->kind == RAFT_JSON_ARRAY || entries->kind == RAFT_JSON_NULL)) {
+        append->count = (uint32_t)raft_json_count(raft_json_get(entries->object, entries->name));
+    } else {
+        message->missing |= BIT(ENTRIES);
+    }
+    bool has_log = (message->missing & BIT(PREV_LOG_INDEX)) == 0;
+    message->is_vague = !has_log || find_key(reading, RAFT_PROGRAM_SUCCESS) != NULL;
+}
+
+static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
+                       struct raft_traffic_message *message)
+{
+    enum raft_program_field field = is_vote ? RAFT_PROGRAM_VOTE_GRANTED : RAFT_PROGRAM_SUCCESS;
+    const struct raft_program_key *key = find_key(reading, field);
+    bool lacks_term = (message->missing & BIT(TERM)) != 0;
+    /* Without a term, {"ok": true} may only confirm that the message has arrived. */
+    bool is_receipt = lacks_term && key != NULL && reading->keys.names->list[field][0] == 0 &&
+                      raft_program_matches("ok ack status", key->simple);
+    /* A number under such a name may be a code, in which 0 means success. */
+    bool is_code = key != NULL && key->kind == RAFT_JSON_INTEGER &&
+                   reading->keys.names->list[field][0] == 0 &&
+                   raft_program_matches("status result response vote", key->simple);
+    if (key == NULL || is_receipt || is_code ||
+        !raft_program_read_result(key, reading->keys.names->list[field], &message->is_yes)) {
+        message->missing |= 1U << field;
+        if (lacks_term) {
+            return;
+        }
+    }
+    message->meaning.type = is_vote ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY;
+}
+
+struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading *reading,
+                                              enum raft_program_field type)
+{
+    struct raft_traffic_message message;
+    memset(&message, 0, sizeof message);
+    message.meaning.term = read_number(reading, RAFT_PROGRAM_TERM, &message.missing);
+    bool has_term = message.missing == 0;
+    if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY || type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY) {
+        read_reply(reading, type == RAFT_PROGRAM_REQUEST_VOTE_REPLY, &message);
+    } else if (type == RAFT_PROGRAM_REQUEST_VOTE && has_term) {
+        read_vote(reading, &message);
+    } else if (type == RAFT_PROGRAM_APPEND_ENTRIES && has_term) {
+        read_append(reading, &message);
+    }
+    return message;
+}
+
+void raft_traffic_find_group(const struct raft_traffic_reading *reading,
+                             char group[RAFT_TRAFFIC_NAME_BYTES])
+{
+    uint64_t keys = reading->layout->group_keys;
+    group[0] = 0;
+    if (keys != 0) {
+        const struct raft_program_key *key = &reading->keys.list[__builtin_ctzll(keys)];
+        char *text = raft_json_text(raft_json_get(key->object, key->name));
+        char safe[RAFT_TRAFFIC_NAME_BYTES / 2];
+        raft_text_escape((struct raft_span){text, strlen(text)}, safe, sizeof safe);
+        raft_text_format(group, RAFT_TRAFFIC_NAME_BYTES, "%s %s", key->simple, safe);
+        free(text);
+    }
+}
+
+static bool is_field_of_append(const struct raft_traffic_reading *reading,
+                               const struct raft_program_key *key)
+{
+    static const enum raft_program_field fields[] = {
+        RAFT_PROGRAM_TERM,          RAFT_PROGRAM_PREV_LOG_INDEX, RAFT_PROGRAM_PREV_LOG_TERM,
+        RAFT_PROGRAM_LEADER_COMMIT, RAFT_PROGRAM_ENTRIES,        RAFT_PROGRAM_LAST_LOG_INDEX,
+        RAFT_PROGRAM_LAST_LOG_TERM};
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        if (find_key(reading, fields[i]) == key) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_hash(struct raft_json *to, const char *key, const char *text)
+{
+    uint64_t hash = raft_hash_u64(RAFT_HASH_SEED, (uint64_t)raft_json_integer(to, key, 0));
+    raft_json_add_integer(to, key, (uint32_t)raft_hash_bytes(hash, text, strlen(text)));
+}
+
+void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to)
+{
+    static const char senders[] =
+        "leader leaderid leaderaddr* leadername leaderport leaderurl leaderip from fromid src "
+        "srcid "
+        "source sourceid sender senderid node nodeid serverid addr address";
+    static const char others[] = "to toid dst dstid dest destid destination target targetid "
+                                 "receiver receiverid followerid peerid msgid messageid *requestid "
+                                 "reqid rpcid seq timestamp";
+    const struct raft_program_keys *keys = &reading->keys;
+    bool names_sender = false;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        names_sender |= raft_program_matches(senders, keys->list[i].simple);
+    }
+    for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        bool is_harmless = raft_program_matches(senders, key->simple) ||
+                           raft_program_matches(others, key->simple) ||
+                           (!names_sender && strcmp(key->simple, "id") == 0);
+        /* An object counts as read if its own keys are in the list. */
+        if (!key->is_read && !is_harmless && !is_field_of_append(reading, key) &&
+            !raft_traffic_is_ignored(keys, key)) {
+            char *text = raft_json_text_sorted(raft_json_get(key->object, key->name));
+            add_hash(to, key->path, text);
+            free(text);
+        } else if (key->is_read && !raft_traffic_is_ignored(keys, key)) {
+            add_hash(to, key->path, ""); /* Its name may be that of a group. */
+        }
+    }
+    if (!raft_program_names_has(keys->names, RAFT_PROGRAM_IGNORE, "path")) {
+        add_hash(to, "path", reading->value->path);
+    }
+}
+
+void raft_traffic_quote(const struct raft_traffic_reading *reading,
+                        char text[RAFT_TRAFFIC_TEXT_BYTES])
+{
+    const struct raft_program_keys *keys = &reading->keys;
+    const char *path = reading->value->path;
+    const char *comma = "";
+    raft_text_format(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s{", path, path[0] != 0 ? " " : "");
+    for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        const struct raft_json *json = raft_json_get(key->object, key->name);
+        char name[RAFT_PROGRAM_TYPE_BYTES];
+        char shown[RAFT_PROGRAM_TYPE_BYTES];
+        if (key->is_read) {
+            continue;
+        }
+        raft_text_escape((struct raft_span){key->name, strlen(key->name)}, name, sizeof name);
+        if (raft_json_count(json) > 0) {
+            raft_text_format(shown, sizeof shown, "[list of %zu]", raft_json_count(json));
+        } else {
+            char *whole = raft_json_text(json);
+            raft_text_escape((struct raft_span){whole, strlen(whole)}, shown, sizeof shown);
+            free(whole);
+        }
+        raft_text_append(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s: %s", comma, name, shown);
+        comma = ", ";
+    }
+    raft_text_append(text, RAFT_TRAFFIC_TEXT_BYTES, "}");
+    raft_text_mark_cut(text, RAFT_TRAFFIC_TEXT_BYTES);
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads a decoded value (flow.h) as a message of Raft. Indexes stay as the server counts them, and
+ * entries are only counted.
+ */
+#ifndef RAFT_TRAFFIC_MEANING_H
+#define RAFT_TRAFFIC_MEANING_H
+
+#include "traffic/layout.h"
+
+/* A value with its keys. It borrows from the value. */
+struct raft_traffic_reading {
+    const struct raft_traffic_value *value;
+    const struct raft_traffic_layout *layout;
+    struct raft_program_keys keys;
+};
+
+struct raft_traffic_message {
+    /* Its type is 0 if it is none of Raft. Both kinds of reply have their result in is_yes. */
+    struct raft_message meaning;
+    uint32_t missing; /* mask of the fields that it lacks (RAFT_PROGRAM_BIT) */
+    bool is_yes;
+    bool
+        is_vague; /* an append without a previous entry, or with a result: a follower may send it */
+};
+
+void raft_traffic_list_keys(struct raft_traffic_reading *reading,
+                            const struct raft_traffic_value *value,
+                            const struct raft_program_names *names,
+                            struct raft_traffic_layouts *layouts);
+
+/* Reads it as this type, such as RAFT_PROGRAM_APPEND_ENTRIES_REPLY. Sets no nodes and no id. */
+struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading *reading,
+                                              enum raft_program_field type);
+
+/* Writes the Raft group that the message names, such as "shard 2"; "" = none. */
+void raft_traffic_find_group(const struct raft_traffic_reading *reading,
+                             char group[RAFT_TRAFFIC_NAME_BYTES]);
+
+/* Adds a hash for each key that may tell two Raft groups apart: all but the fields of an append,
+ * the names of nodes, and what program_fields ignores. */
+void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to);
+
+/* Writes the path and the keys with their values, printable and perhaps cut. */
+void raft_traffic_quote(const struct raft_traffic_reading *reading,
+                        char text[RAFT_TRAFFIC_TEXT_BYTES]);
+
+#endif

@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Derives the state of a server from its messages (state.h). Begin with raft_traffic_state_take().
+ */
+#include "traffic/state.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "rules/facts_state.h"
+
+#define BIT RAFT_PROGRAM_BIT
+
+enum { REQUESTS_MAX = 1024 };
+/* Messages count as mixed after so many returns to an earlier leader, until there has been none for
+ * MIXED_US. Late messages can explain a return, but not many. */
+enum { MIXED_RETURNS = 6, MIXED_US = 3000000 };
+
+struct open_request {
+    struct raft_traffic_message message;
+    uint64_t connection;
+    uint64_t number; /* of its call */
+    int64_t serial;  /* its id for the facts, which prefer rising ones */
+    bool is_answered;
+};
+
+struct raft_traffic_state {
+    struct raft_facts_options options;
+    struct raft_node_observer filter; /* passes on only what the facts can know without a log */
+    struct raft_facts *facts;
+    struct open_request requests[REQUESTS_MAX]; /* a ring, of both directions */
+    uint64_t count;
+    raft_term campaign;
+    bool has_votes; /* a request for votes was understood */
+    raft_index commit;
+    bool knows_commit;
+    raft_id leader;        /* of the newest append that the node has sent or accepted */
+    raft_term leader_term; /* the same */
+    uint32_t returns;
+    raft_time returned; /* the time of the last one */
+};
+
+static void pass_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
+{
+    const struct raft_traffic_state *state = context;
+    NOTIFY(state, role, from, to, term);
+}
+
+static void pass_leader(void *context, raft_id leader, raft_term term)
+{
+    const struct raft_traffic_state *state = context;
+    NOTIFY(state, leader, leader, term);
+}
+
+static void pass_term(void *context, raft_term from, raft_term to)
+{
+    const struct raft_traffic_state *state = context;
+    NOTIFY(state, term, from, to);
+}
+
+static void pass_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
+                       uint64_t b)
+{
+    const struct raft_traffic_state *state = context;
+    NOTIFY(state, trace, code, peer, a, b);
+}
+
+struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_options *options)
+{
+    struct raft_traffic_state *state = raft_calloc(1, sizeof *state);
+    struct raft_facts_options inner = *options;
+    state->options = *options;
+    state->filter = (struct raft_node_observer){.context = state,
+                                                .role = pass_role,
+                                                .leader = pass_leader,
+                                                .term = pass_term,
+                                                .trace = pass_trace};
+    inner.observer = &state->filter;
+    inner.broken = NULL;
+    state->facts = raft_facts_create(&inner);
+    /* A vote may be in a message that is not understood. */
+    state->facts->rules.has_unread_votes = true;
+    return state;
+}
+
+void raft_traffic_state_destroy(struct raft_traffic_state **state)
+{
+    if (*state != NULL) {
+        raft_facts_destroy(&(*state)->facts);
+        free(*state);
+        *state = NULL;
+    }
+}
+
+/* -- requests and replies ---------------------------------------------------------------------- */
+
+static enum raft_program_field find_reply_type(const struct open_request *request)
+{
+    return request->message.meaning.type == RAFT_MESSAGE_VOTE ? RAFT_PROGRAM_REQUEST_VOTE_REPLY
+                                                              : RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
+}
+
+/* For a reply that does not name its request. term: its own; 0 = it has none. */
+static bool may_answer(const struct raft_traffic_layout *layout, raft_term term,
+                       const struct open_request *request)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    bool is_pre = asked->type == RAFT_MESSAGE_VOTE && asked->vote.pre;
+    if (layout->type != RAFT_TRAFFIC_NO_TYPE && layout->type != find_reply_type(request)) {
+        return false;
+    }
+    /* Some voters answer with the term that they had before. */
+    bool is_too_new = asked->type == RAFT_MESSAGE_APPEND && term != 0 && asked->term > term;
+    return !is_too_new && (is_pre || !layout->is_pre_vote);
+}
+
+/* Returns the call of a return. Any other reply gets the newest open request that fits, if possible
+ * one of its own connection. */
+static struct open_request *find_request(struct raft_traffic_state *state,
+                                         const struct raft_traffic_reading *reading,
+                                         struct raft_traffic_route route)
+{
+    const struct raft_traffic_value *value = reading->value;
+    raft_term term = raft_traffic_read(reading, RAFT_TRAFFIC_NO_TYPE).meaning.term;
+    struct open_request *found = NULL;
+    for (uint64_t i = 1; i <= MIN(state->count, REQUESTS_MAX); i++) {
+        struct open_request *request = &state->requests[(state->count - i) % REQUESTS_MAX];
+        const struct raft_message *asked = &request->message.meaning;
+        bool is_same_connection = request->connection == route.connection;
+        if (request->is_answered || asked->from != route.to || asked->to != route.from) {
+            continue;
+        }
+        if (value->part == RAFT_TRAFFIC_RETURN) {
+            if (request->number == value->number &&
+                (is_same_connection || value->side == RAFT_TRAFFIC_OPENER)) {
+                return request;
+            }
+        } else if (may_answer(reading->layout, term, request)) {
+            if (is_same_connection || value->side == RAFT_TRAFFIC_OPENER) {
+                return request;
+            }
+            if (found == NULL && reading->layout->type != RAFT_TRAFFIC_NO_TYPE) {
+                found = request;
+            }
+        }
+    }
+    return found;
+}
+
+/* Fills in what a reply does not say itself. */
+static void complete_reply(struct raft_traffic_message *reply, const struct open_request *request)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    struct raft_message *meaning = &reply->meaning;
+    meaning->id = asked->id;
+    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
+        meaning->vote_reply = (struct raft_vote_reply){asked->vote.pre, reply->is_yes};
+        return;
+    }
+    meaning->append_reply.ok = reply->is_yes;
+    if (reply->is_yes && asked->append.count > 0 && asked->append.prev_index > 0) {
+        meaning->append_reply.index = asked->append.prev_index + asked->append.count;
+    }
+}
+
+/* -- what a message shows ---------------------------------------------------------------------- */
+
+/* Some followers send heartbeats too. */
+static bool may_be_from_follower(const struct raft_traffic_state *state,
+                                 const struct raft_traffic_message *append)
+{
+    const struct raft_message *meaning = &append->meaning;
+    const struct raft_facts *facts = state->facts;
+    if (!append->is_vague) {
+        return false;
+    }
+    if (meaning->from == state->options.self) {
+        bool leads = facts->role == RAFT_ROLE_LEADER && facts->term == meaning->term;
+        return !leads && (state->has_votes || meaning->term == 0) &&
+               !raft_traffic_has_campaigned(state, meaning->term);
+    }
+    return meaning->term == facts->term && facts->leader != 0 && facts->leader != meaning->from;
+}
+
+static void count_return(struct raft_traffic_state *state, const struct raft_message *append,
+                         raft_time now)
+{
+    if (append->term < state->leader_term ||
+        (append->term == state->leader_term && append->from != state->leader)) {
+        state->returns = MIN(state->returns + 1, MIXED_RETURNS);
+        state->returned = now;
+    } else if (now > state->returned + MIXED_US) {
+        state->returns = 0;
+    }
+    state->leader = append->from;
+    state->leader_term = append->term;
+}
+
+/* Takes the commit index of an append that the node has sent or accepted. A follower commits at
+ * most up to the end of the message; one more if the server sends a length. */
+static void take_commit(struct raft_traffic_state *state,
+                        const struct raft_traffic_message *message)
+{
+    const struct raft_append *append = &message->meaning.append;
+    raft_index end = append->prev_index + append->count;
+    raft_index commit = append->commit;
+    if ((message->missing & BIT(LEADER_COMMIT)) != 0 ||
+        message->meaning.term != state->facts->term) {
+        return;
+    }
+    bool has_end = message->meaning.from != state->options.self &&
+                   (message->missing & BIT(PREV_LOG_INDEX)) == 0;
+    if (has_end && commit > end + 1 && append->count == 0) { /* It may not compare its log. */
+        state->knows_commit &= commit <= state->commit;
+        return;
+    }
+    if (has_end && append->count > 0) {
+        commit = MIN(commit, end);
+    }
+    if (commit > state->commit || !state->knows_commit) {
+        state->commit = MAX(state->commit, commit);
+        state->knows_commit = true;
+        NOTIFY(state, commit, state->commit, state->commit);
+    }
+}
+
+/* A pre-vote names the present or the next term, so it shows only the role. */
+static void take_own_pre_vote(struct raft_facts *facts, raft_term term)
+{
+    bool is_late = term < facts->term || (term == facts->term && facts->role == RAFT_ROLE_LEADER);
+    if (is_late || facts->role == RAFT_ROLE_CANDIDATE || (facts->known & RAFT_KNOWN_TERM) == 0) {
+        return;
+    }
+    raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
+    raft_facts_set_role(facts, RAFT_ROLE_CANDIDATE);
+    facts->asks_pre_votes = true;
+    facts->leader = 0;
+    raft_facts_report_leader(facts);
+}
+
+/* Gives the facts a message without what it says about the log. */
+static void tell_facts(struct raft_facts *facts, const struct raft_traffic_message *message,
+                       const struct open_request *request, raft_time now)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    bool is_reply = message->meaning.type != asked->type;
+    struct raft_program_message common = {.from = message->meaning.from,
+                                          .to = message->meaning.to,
+                                          .id = is_reply ? -1 : request->serial,
+                                          .reply_to = is_reply ? request->serial : -1,
+                                          .meaning = message->meaning,
+                                          .missing = message->missing | BIT(PREV_LOG_INDEX) |
+                                                     BIT(LAST_LOG_INDEX)};
+    bool is_sent = common.from == facts->options.self;
+    if (asked->type == RAFT_MESSAGE_VOTE && asked->vote.pre) {
+        if (is_sent && !is_reply) {
+            take_own_pre_vote(facts, asked->term);
+        }
+        return;
+    }
+    if (common.meaning.type == RAFT_MESSAGE_APPEND) {
+        common.meaning.append = (struct raft_append){.commit = asked->append.commit};
+    }
+    if ((common.missing & BIT(TERM)) != 0 && !message->is_yes && asked->term > facts->term) {
+        return; /* A refusal without a term does not show that the node has taken this one. */
+    }
+    if (is_sent) {
+        raft_facts_sent(facts, &common, now);
+    } else {
+        raft_facts_received(facts, &common, now);
+    }
+}
+
+/* request: the message itself, or the one that it answers. */
+static void apply(struct raft_traffic_state *state, const struct raft_traffic_message *message,
+                  const struct open_request *request, raft_time now)
+{
+    const struct raft_message *meaning = &message->meaning;
+    const struct raft_message shown = raft_program_shown(
+        &(struct raft_program_message){.meaning = *meaning, .missing = message->missing});
+    bool is_sent = meaning->from == state->options.self;
+    bool is_accepted = meaning->type == RAFT_MESSAGE_APPEND_REPLY && message->is_yes &&
+                       meaning->term <= request->message.meaning.term;
+    bool shows_leader = is_sent && (meaning->type == RAFT_MESSAGE_APPEND || is_accepted);
+    if (state->facts->rules.process == 0) {
+        raft_facts_restart(state->facts, &(struct raft_program_promise){.term = 0}, now);
+    }
+    state->has_votes |= meaning->type == RAFT_MESSAGE_VOTE;
+    if (is_sent && meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
+        state->campaign = MAX(state->campaign, meaning->term);
+    }
+    if (shows_leader) {
+        count_return(state, &request->message.meaning, now);
+    }
+    if (!is_sent) { /* Observers get a cause before its effect. */
+        NOTIFY(state, message, false, &shown);
+    }
+    if (!raft_traffic_is_mixed(state)) {
+        tell_facts(state->facts, message, request, now);
+    }
+    if (shows_leader && !raft_traffic_is_mixed(state)) {
+        take_commit(state, &request->message);
+    }
+    if (is_sent) {
+        NOTIFY(state, message, true, &shown);
+    }
+}
+
+struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
+                                                    const struct raft_traffic_reading *reading,
+                                                    struct raft_traffic_route route, raft_time now)
+{
+    const struct raft_traffic_value *value = reading->value;
+    enum raft_program_field type = reading->layout->type;
+    bool is_reply = value->part == RAFT_TRAFFIC_RETURN || reading->layout->may_answer_any ||
+                    type == RAFT_PROGRAM_REQUEST_VOTE_REPLY ||
+                    type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
+    struct open_request *request = is_reply ? find_request(state, reading, route) : NULL;
+    if (is_reply && request == NULL) {
+        return (struct raft_traffic_message){.missing = 0};
+    }
+    struct raft_traffic_message message =
+        raft_traffic_read(reading, is_reply ? find_reply_type(request) : type);
+    message.meaning.from = route.from;
+    message.meaning.to = route.to;
+    if (may_be_from_follower(state, &message)) {
+        message.meaning.type = 0;
+    }
+    if (message.meaning.type == 0) {
+        return message;
+    }
+    if (is_reply) {
+        request->is_answered = true;
+        complete_reply(&message, request);
+    } else { /* Both ends must give it the same id. */
+        message.meaning.id =
+            1 + (raft_hash_word(RAFT_HASH_SEED, route.connection) + value->number) % INT32_MAX;
+        request = &state->requests[state->count++ % REQUESTS_MAX];
+        *request = (struct open_request){.message = message,
+                                         .connection = route.connection,
+                                         .number = value->number,
+                                         .serial = (int64_t)state->count};
+    }
+    apply(state, &message, request, now);
+    return message;
+}
+
+bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term)
+{
+    return term != 0 && state->campaign == term;
+}
+
+bool raft_traffic_is_mixed(const struct raft_traffic_state *state)
+{
+    return state->returns == MIXED_RETURNS;
+}
+
+void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status)
+{
+    raft_facts_status(state->facts, status);
+    status->core.commit = state->commit;
+    status->applied = state->commit;
+    if (state->knows_commit) {
+        status->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
+    }
+    if (raft_traffic_is_mixed(state)) {
+        status->unknown = RAFT_KNOWN_ALL;
+    }
+}
+
+raft_time raft_traffic_timeout(const struct raft_traffic_state *state)
+{
+    return raft_facts_timeout(state->facts);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The state of one process of a server, as its messages show it. rules/facts.h derives role, term,
+ * vote and leader, as for a program on stdin. But it gets no log, and its verdicts are not used:
+ * bytes may wait in a buffer, and several connections have no order. This file pairs replies with
+ * requests, and adds pre-votes and the commit index.
+ *
+ * If the messages alternate between two leaders or terms, several Raft groups may share the
+ * traffic. The state is unknown as long as this goes on.
+ */
+#ifndef RAFT_TRAFFIC_STATE_H
+#define RAFT_TRAFFIC_STATE_H
+
+#include "rules/facts.h"
+#include "traffic/meaning.h"
+
+/* How a value has travelled. */
+struct raft_traffic_route {
+    raft_id from;
+    raft_id to;
+    uint64_t connection; /* the same id at both ends; each datagram has its own */
+};
+
+struct raft_traffic_state;
+
+/* The observers get role, leader, term, commit, trace and message. options->broken is not used. */
+struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_options *options);
+void raft_traffic_state_destroy(struct raft_traffic_state **state); /* NULL is fine */
+
+/* Takes a value that the node has sent or received. Returns its meaning; the type is 0 if it has
+ * none, or does not count. */
+struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
+                                                    const struct raft_traffic_reading *reading,
+                                                    struct raft_traffic_route route, raft_time now);
+
+/* Whether the newest request for votes of this process had this term. */
+bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term);
+/* Whether the messages alternate as those of several groups would. */
+bool raft_traffic_is_mixed(const struct raft_traffic_state *state);
+
+void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status);
+/* As raft_facts_timeout(). */
+raft_time raft_traffic_timeout(const struct raft_traffic_state *state);
+
+#endif
