@@ -18,6 +18,10 @@
 
 #include "raft/state.h"
 
+/* Large entries get the time that they need at 8 Mbit/s before they count as lost. A needless copy
+ * would halve the speed of such a link. A rejected heartbeat still shows a loss at once. */
+enum { LARGE_FLIGHT_BYTES = 128 * 1024, SLOW_LINK_US_PER_BYTE = 1 };
+
 static void add_peer(struct raft *r, const struct raft_member *member);
 static void drop_peer(struct raft *r, uint32_t slot);
 static void free_flight(struct raft *r, struct raft_peer *peer, raft_index index);
@@ -229,8 +233,12 @@ void raft_peer_answered(const struct raft *r, struct raft_peer *peer, uint64_t n
 /* Whether no append was acknowledged for so long that some of them are lost. */
 bool raft_peer_is_stuck(const struct raft *r, const struct raft_peer *peer)
 {
+    raft_time timeout = raft_peer_timeout(r, peer);
+    if (peer->flight_bytes > LARGE_FLIGHT_BYTES) {
+        timeout += peer->flight_bytes * SLOW_LINK_US_PER_BYTE;
+    }
     return peer->state == RAFT_PROGRESS_REPLICATE && peer->flight_count > 0 &&
-           r->now - peer->moved >= raft_peer_timeout(r, peer);
+           r->now - peer->moved >= timeout;
 }
 
 /* Returns a heartbeat interval plus the estimated round trip. The estimate is limited, because a

@@ -179,6 +179,27 @@ static void lost_appends_are_sent_again(void **state)
     fx_finish(&fx);
 }
 
+static void a_large_append_gets_the_time_of_a_slow_link(void **state)
+{
+    enum { BYTES = 1000000, BEATS = BYTES / FX_BEAT };
+    struct fx fx;
+
+    (void)state;
+    fx_lead_with_peer(&fx);
+    fx_propose(&fx, 1, BYTES);
+    fx_step(&fx, &(struct raft_event){.type = RAFT_EVENT_SENT,
+                                      .sent = {.peer = 2,
+                                               .id = fx_batch_for(&fx, 2)->replicate.id,
+                                               .last = 2,
+                                               .bytes = BYTES}});
+    int beats = 0;
+    for (; fx_peer(&fx, 2)->state == RAFT_PROGRESS_REPLICATE && beats < 2 * BEATS; beats++) {
+        fx_pass(&fx, FX_BEAT);
+    }
+    assert_in_range(beats, BEATS, BEATS + 3);
+    fx_finish(&fx);
+}
+
 /* A peer with a slow disk reports that it has all entries: nothing is sent again. */
 static void a_slow_disk_does_not_cause_repetition(void **state)
 {
@@ -380,6 +401,7 @@ int main(void)
         cmocka_unit_test(a_hint_without_a_term_is_trusted),
         cmocka_unit_test(next_never_falls_below_match),
         cmocka_unit_test(lost_appends_are_sent_again),
+        cmocka_unit_test(a_large_append_gets_the_time_of_a_slow_link),
         cmocka_unit_test(a_slow_disk_does_not_cause_repetition),
         cmocka_unit_test(test_backtracking_by_terms),
         cmocka_unit_test(a_silent_peer_gets_no_entries),
