@@ -29,6 +29,7 @@
 
 enum {
     JOURNAL_BYTES_DEFAULT = 16 * 1024 * 1024,
+    SMALL_IMAGE_BYTES = 1024 * 1024,
     WRITES_BEFORE_JOURNAL = 32, /* before the file is made */
     WRITES_BEFORE_RETRY = 4096, /* before the next attempt to make it */
     ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
@@ -137,9 +138,15 @@ static enum raft_error flush_journal(struct raft_log_journal *self)
 
 /* After a new snapshot: gives disk space back if the state has shrunk. It begins at once, because
  * no further write may come. The snapshot is durable, so an error only fails the next write. */
-static void trim_store(struct raft_log_journal *self)
+static void trim_store(struct raft_log_journal *self, const struct raft_snapshot *former)
 {
-    if (!raft_store_is_oversized(self->store, &self->summary.snapshot)) {
+    const struct raft_snapshot *snapshot = &self->summary.snapshot;
+    if (former->bytes > SMALL_IMAGE_BYTES && snapshot->bytes < former->bytes) {
+        self->may_be_oversized = true;
+    }
+    /* A log that only grew for a slow peer keeps its space, because it may soon need it again. */
+    if (!self->may_be_oversized || !raft_store_is_oversized(self->store, snapshot)) {
+        self->may_be_oversized = false;
         return;
     }
     if (!self->is_active) {
@@ -324,10 +331,10 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
                                  uint32_t count)
 {
     struct raft_log_journal *self = cast_log(log);
-    raft_index snapshot = self->summary.snapshot.index;
+    const struct raft_snapshot former = self->summary.snapshot;
     enum raft_error error = store_writes(log, writes, count);
-    if (error == RAFT_OK && self->summary.snapshot.index != snapshot) {
-        trim_store(self);
+    if (error == RAFT_OK && self->summary.snapshot.index != former.index) {
+        trim_store(self, &former);
     }
     return error;
 }
@@ -407,9 +414,10 @@ static enum raft_error store_compaction(struct raft_log *log, const struct raft_
 static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,
                                    const void *image, raft_index first)
 {
+    const struct raft_snapshot former = cast_log(log)->summary.snapshot;
     enum raft_error error = store_compaction(log, snapshot, image, first);
     if (error == RAFT_OK) {
-        trim_store(cast_log(log));
+        trim_store(cast_log(log), &former);
     }
     return error;
 }
@@ -536,6 +544,7 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     self->journal_bytes =
         options->journal_bytes != 0 ? options->journal_bytes : JOURNAL_BYTES_DEFAULT;
     self->writes_left = WRITES_BEFORE_JOURNAL;
+    self->may_be_oversized = true;
     self->worker = raft_worker_create();
     return self;
 }

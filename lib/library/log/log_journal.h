@@ -35,6 +35,7 @@ struct raft_log_journal {
     raft_index copy_base;  /* summary.base at copy_end */
     uint32_t images;       /* compactions with a large image since the last copy */
     bool is_compacted;     /* by the last write */
+    bool may_be_oversized; /* the store: after the open, and after the state has shrunk */
     bool stores_snapshots; /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
 };
