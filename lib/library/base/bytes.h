@@ -15,6 +15,7 @@
 /* Writes a number; returns the place after it. */
 static inline uint8_t *raft_bytes_put(uint8_t *at, uint64_t value, unsigned bytes)
 {
+#pragma GCC unroll 8 /* The compiler then makes one store of it. */
     for (unsigned i = bytes; i > 0; i--) {
         at[i - 1] = (uint8_t)value;
         value >>= 8;
@@ -34,6 +35,7 @@ static inline uint8_t *raft_bytes_put_span(uint8_t *at, struct raft_span span)
 static inline uint64_t raft_bytes_get(const uint8_t *at, unsigned bytes)
 {
     uint64_t value = 0;
+#pragma GCC unroll 8
     for (unsigned i = 0; i < bytes; i++) {
         value = value << 8 | at[i];
     }

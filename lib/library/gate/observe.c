@@ -62,7 +62,8 @@ static bool may_apply(void *context, const struct raft_entry *entry)
     /* Sets this callback only when needed: it makes the node ask the app for a digest. */
     gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? on_applied : NULL;
     bool waits = gate->holds_output || entry->index > gate->apply_last;
-    bool is_hit = !waits && entry->index != gate->apply_checked &&
+    bool is_hit = !waits && raft_gate_watches(gate, RAFT_POINT_BEFORE_APPLY) &&
+                  entry->index != gate->apply_checked &&
                   check_point(gate, RAFT_POINT_BEFORE_APPLY, 0, entry->index);
     if (!waits && !is_hit) {
         return true;

@@ -14,6 +14,7 @@
 
 enum {
     TAIL_BYTES_DEFAULT = 8 * 1024 * 1024,
+    COMPACTED_TAIL_BYTES = 2 * 1024 * 1024,
     SNAPSHOT_DEFAULT = 8192,
     SNAPSHOT_TRAILING_DEFAULT = 1024,
     OUTBOX_MAX = 1024,
@@ -207,6 +208,8 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
     node->queue_head = 0; /* Reuses the same memory. */
     node->is_in_step = false;
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
+    /* No peer gets entries that a snapshot has replaced. Reusing their memory saves page faults. */
+    raft_tail_trim(&node->tail, MIN(node->applied, node->first - 1), COMPACTED_TAIL_BYTES);
 }
 
 /* Reads the stored state, and fills the start event from it. The caller frees *configs. */

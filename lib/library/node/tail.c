@@ -2,6 +2,9 @@
  *
  * Keeps the newest entries of the log in memory, in a ring of blocks. A block has one entry and a
  * reference count, because an open write may still use an entry that was removed here.
+ *
+ * Blocks end in about the order in which they were made. So many small ones share one allocation,
+ * a "chunk", which is freed with the last of them.
  */
 #include "node/tail.h"
 
@@ -11,10 +14,18 @@
 #include "base/array.h"
 #include "base/assert.h"
 
-enum { PREFETCH_BLOCKS = 16 };
+enum { CHUNK_BYTES = 32 * 1024, SHARED_BYTES_MAX = CHUNK_BYTES / 16 };
+
+/* Its blocks follow it. */
+struct raft_tail_chunk {
+    uint32_t references; /* one for each block, and one while it is tail->chunk */
+    uint32_t used;       /* bytes, including this struct */
+};
+_Static_assert(sizeof(struct raft_tail_chunk) % _Alignof(struct raft_tail_block) == 0, "alignment");
 
 static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t offset);
-static struct raft_tail_block *copy_entry(const struct raft_entry *entry);
+static struct raft_tail_block *copy_entry(struct raft_tail *tail, const struct raft_entry *entry);
+static void release_chunk(struct raft_tail_chunk *chunk);
 
 void raft_tail_init(struct raft_tail *tail, raft_index next)
 {
@@ -25,6 +36,7 @@ void raft_tail_finish(struct raft_tail *tail)
 {
     raft_tail_truncate(tail, tail->first);
     ASSERT(tail->bytes == 0);
+    release_chunk(tail->chunk);
     free(tail->ring);
     *tail = (struct raft_tail){0};
 }
@@ -49,7 +61,7 @@ void raft_tail_append(struct raft_tail *tail, const struct raft_entry *entry)
         tail->ring =
             raft_array_grow_ring(tail->ring, &tail->capacity, tail->head, sizeof *tail->ring);
     }
-    struct raft_tail_block *block = copy_entry(entry);
+    struct raft_tail_block *block = copy_entry(tail, entry);
     tail->count++;
     *find_slot(tail, tail->count - 1) = block;
     tail->bytes += sizeof *block + entry->bytes;
@@ -80,12 +92,6 @@ void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max
         if (block->references > 1) { /* An open write still uses it. */
             return;
         }
-        /* Old blocks are not in the processor's cache: prefetches one that is freed soon. */
-        if (tail->count > PREFETCH_BLOCKS) {
-            const struct raft_tail_block *later = *find_slot(tail, PREFETCH_BLOCKS);
-            __builtin_prefetch(later, 1);
-            __builtin_prefetch(later + 1, 1); /* its payload */
-        }
         tail->head = (tail->head + 1) & (tail->capacity - 1);
         tail->first++;
         tail->count--;
@@ -109,7 +115,7 @@ void raft_tail_release(struct raft_tail *tail, struct raft_tail_block *block)
         return;
     }
     tail->bytes -= sizeof *block + block->entry.bytes;
-    free(block);
+    release_chunk((void *)((char *)block - block->offset));
 }
 
 /* offset counts from the oldest entry. The capacity is a power of 2, so the mask is a modulo. */
@@ -119,9 +125,44 @@ static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t o
     return &tail->ring[(tail->head + offset) & (tail->capacity - 1)];
 }
 
-static struct raft_tail_block *copy_entry(const struct raft_entry *entry)
+static struct raft_tail_chunk *make_chunk(size_t bytes)
 {
-    struct raft_tail_block *block = raft_malloc(sizeof *block + entry->bytes);
+    struct raft_tail_chunk *chunk = raft_malloc(bytes);
+    *chunk = (struct raft_tail_chunk){.used = sizeof *chunk};
+    return chunk;
+}
+
+static void release_chunk(struct raft_tail_chunk *chunk)
+{
+    if (chunk != NULL && --chunk->references == 0) {
+        free(chunk);
+    }
+}
+
+/* Returns a chunk with room for a block of this size. */
+static struct raft_tail_chunk *find_room(struct raft_tail *tail, size_t bytes)
+{
+    if (bytes > SHARED_BYTES_MAX) {
+        return make_chunk(sizeof(struct raft_tail_chunk) + bytes);
+    }
+    if (tail->chunk == NULL || tail->chunk->used + bytes > CHUNK_BYTES) {
+        release_chunk(tail->chunk);
+        tail->chunk = make_chunk(CHUNK_BYTES);
+        tail->chunk->references = 1;
+    }
+    return tail->chunk;
+}
+
+static struct raft_tail_block *copy_entry(struct raft_tail *tail, const struct raft_entry *entry)
+{
+    const size_t alignment = _Alignof(struct raft_tail_block);
+    size_t bytes =
+        (sizeof(struct raft_tail_block) + entry->bytes + alignment - 1) / alignment * alignment;
+    struct raft_tail_chunk *chunk = find_room(tail, bytes);
+    struct raft_tail_block *block = (void *)((char *)chunk + chunk->used);
+    block->offset = chunk->used;
+    chunk->used += (uint32_t)bytes;
+    chunk->references++;
     block->references = 1;
     block->entry = *entry;
     block->entry.data = block + 1; /* The payload follows the block. */

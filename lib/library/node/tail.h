@@ -12,9 +12,12 @@
 
 #include "raft/types.h"
 
+struct raft_tail_chunk;
+
 struct raft_tail_block {
     struct raft_entry entry; /* data points behind this struct */
     uint32_t references;
+    uint32_t offset; /* of this block in its chunk */
 };
 
 struct raft_tail {
@@ -24,6 +27,7 @@ struct raft_tail {
     size_t count;
     raft_index first; /* index of the first entry, or of the next one if there is none */
     size_t bytes;     /* of all blocks, also those that only a persist refers to */
+    struct raft_tail_chunk *chunk; /* for the next small blocks; NULL = none */
 };
 
 /* Makes an empty tail whose first entry will have index next. */

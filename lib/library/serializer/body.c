@@ -175,6 +175,20 @@ static void decode_entry(struct raft_reader *reader, struct raft_entry *entry)
     entry->bytes = (uint32_t)payload.bytes;
 }
 
+/* Most entries have the term and size of the one before, and so the same bytes before the payload.
+ * These need no second check. Returns false, and reads nothing, if the next entry differs. */
+static bool decode_similar(struct raft_reader *reader, struct raft_span head,
+                           const struct raft_entry *former, struct raft_entry *entry)
+{
+    if (former->bytes == 0 || reader->left < head.bytes + former->bytes ||
+        memcmp(reader->next, head.data, head.bytes) != 0) {
+        return false;
+    }
+    *entry = *former;
+    entry->data = raft_reader_take(reader, head.bytes + former->bytes) + head.bytes;
+    return true;
+}
+
 /* The terms of entries never decrease and never exceed the message's. */
 static void decode_entries(struct raft_reader *reader, struct raft_message *message,
                            struct raft_entry *entries, uint32_t entries_max)
@@ -182,9 +196,14 @@ static void decode_entries(struct raft_reader *reader, struct raft_message *mess
     struct raft_append *target = &message->append;
     target->count = raft_cursor_array(reader, entries_max);
     target->entries = entries;
+    struct raft_span head = {.data = NULL}; /* the bytes of the last entry before its payload */
     raft_term term_min = target->prev_term == 0 ? 1 : target->prev_term;
     for (uint32_t i = 0; i < target->count && !reader->bad; i++) {
-        decode_entry(reader, &entries[i]);
+        if (i == 0 || !decode_similar(reader, head, &entries[i - 1], &entries[i])) {
+            head = (struct raft_span){reader->next, reader->left};
+            decode_entry(reader, &entries[i]);
+            head.bytes -= reader->left + entries[i].bytes;
+        }
         entries[i].index = target->prev_index + 1 + i;
         raft_reader_require(reader,
                             entries[i].term >= term_min && entries[i].term <= message->term);

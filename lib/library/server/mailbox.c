@@ -50,7 +50,8 @@ struct raft_server_mailbox {
     struct raft_server *server;
     struct raft_node_observer observer;
     int fd;
-    pthread_mutex_t lock;          /* guards the fields below */
+    struct message *taken; /* messages that the loop has moved out of the queue, to save locks */
+    pthread_mutex_t lock;  /* guards the fields below */
     pthread_cond_t leader_changed; /* the leader has changed, or the mailbox was closed */
     raft_id leader;
     char leader_endpoint[80];                       /* Only the loop's thread changes it. */
@@ -273,15 +274,17 @@ static void handle_message(struct message *message, struct raft_node *node)
 
 static struct message *pop_message(struct raft_server_mailbox *mailbox)
 {
-    raft_lock(&mailbox->lock);
-    struct message *message = mailbox->first;
-    if (message != NULL) {
-        mailbox->first = message->next;
-        if (mailbox->first == NULL) {
-            mailbox->last = &mailbox->first;
-        }
+    if (mailbox->taken == NULL) {
+        raft_lock(&mailbox->lock);
+        mailbox->taken = mailbox->first;
+        mailbox->first = NULL;
+        mailbox->last = &mailbox->first;
+        raft_unlock(&mailbox->lock);
     }
-    raft_unlock(&mailbox->lock);
+    struct message *message = mailbox->taken;
+    if (message != NULL) {
+        mailbox->taken = message->next;
+    }
     return message;
 }
 
@@ -352,7 +355,7 @@ void raft_mailbox_end_polling(struct raft_server_mailbox *mailbox)
 {
     raft_lock(&mailbox->lock);
     mailbox->is_polling = false;
-    if (mailbox->first != NULL) {
+    if (mailbox->first != NULL || mailbox->taken != NULL) {
         wake_loop(mailbox);
     }
     raft_unlock(&mailbox->lock);

@@ -205,9 +205,35 @@ static void outbox_grows_and_keeps_order(void **state)
     raft_outbox_finish(&outbox);
 }
 
+static void a_held_entry_outlives_the_others_of_its_chunk(void **state)
+{
+    enum { ENTRIES = 3000, HELD = 1001 };
+    struct raft_tail tail;
+    struct raft_tail_block *held = NULL;
+    (void)state;
+    raft_tail_init(&tail, 1);
+    for (raft_term term = 1; term <= 2; term++) {
+        for (raft_index index = 1; index <= ENTRIES; index++) {
+            append(&tail, index, term);
+        }
+        for (raft_index index = 1; index <= ENTRIES; index++) {
+            expect_entry(&tail, index, term);
+        }
+        if (held == NULL) {
+            held = raft_tail_acquire(&tail, HELD);
+        }
+        raft_tail_truncate(&tail, 1);
+    }
+    assert_true(held->entry.index == HELD && held->entry.term == 1);
+    assert_int_equal(*(const uint8_t *)held->entry.data, (uint8_t)(HELD + 1));
+    raft_tail_release(&tail, held);
+    raft_tail_finish(&tail);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_held_entry_outlives_the_others_of_its_chunk),
         cmocka_unit_test(tail_holds_a_range),
         cmocka_unit_test(tail_is_trimmed_but_keeps_unapplied_and_referenced_entries),
         cmocka_unit_test(truncated_entries_stay_until_their_persist_is_durable),
