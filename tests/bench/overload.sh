@@ -25,9 +25,9 @@ timing: ${TIMING:-lan}
 transport: ${TRANSPORT:-udp}
 http_token: overload
 nodes:
-  - {host: 10.9.0.1, port: 9100}
-  - {host: 10.9.0.2, port: 9100}
-  - {host: 10.9.0.3, port: 9100}
+  - {host: 10.9.0.1, port: 9100, http: 8100}
+  - {host: 10.9.0.2, port: 9100, http: 8100}
+  - {host: 10.9.0.3, port: 9100, http: 8100}
 END
 "$RAFTCTL" export systemd -f "$work/cluster.yaml" -o "$work/files" >/dev/null
 
