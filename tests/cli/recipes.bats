@@ -53,7 +53,7 @@ agrees_with_etcdctl() {
     code=0
     eval "$line" || code=$?
     assert_equal "$line: $code" "$line: $(sed -nE 's/.*# exit code ([0-9]+).*/\1/p; t; c0' <<< "$line")"
-  done 9< <(read_program raftctl-servers.7 EXAMPLES)
+  done 9< <(read_program raftctl-servers.7 "ETCD AND OTHERS")
   assert [ -n "${old-}" ] # The examples have set it.
   assert_equal "$(raftctl get colour)" mine
 }
@@ -73,9 +73,10 @@ IFS=,
 exec python3 "$BATS_TEST_DIRNAME/../servers/http_raft.py" "\$2" "\${ports[*]}"
 END
   chmod +x server
-  eval "$(read_program raftctl-servers.7 "YOUR OWN SERVER" 1)"
+  read_program raftctl-servers.7 "YOUR OWN SERVER" 3 > log.yaml
+  raftctl up -d -c try-server -f log.yaml
   raftctl down -c try-server --wipe --yes
-  read_program raftctl-servers.7 "YOUR OWN SERVER" 2 > raftctl.yaml
+  read_program raftctl-servers.7 RECIPES > raftctl.yaml
   raftctl up -d
   run -1 raftctl get colour
   until raftctl put colour green; do assert_equal $? 7; done # An election makes the outcome unknown.
@@ -93,6 +94,7 @@ run: python3 -S -m http.server -b {host} {port2}
 client: http://{host}:{port2}/d/n
 files: {d/n: '{"id":{id}} {peers} ${port}'}
 each: n{id}
+wire: bytes
 END
 }
 
