@@ -134,7 +134,7 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   assert_output --partial "{index} was not replaced"
   assert_output --partial "{port}, --each or --join, or a recipe"
   raftctl down --wipe --yes
-  raftctl up 2 -d --each '{port}' --join ' ' -- "${server[@]}"
+  raftctl up 2 -d --timing fast --each '{port}' --join ' ' -- "${server[@]}"
   assert_equal "$(fetch port n2)" "2 1"
   run -2 raftctl up 2 -d --join + -- "${server[@]}"
   assert_output --partial "--join ' ', not +"
@@ -146,7 +146,7 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
 
 @test "what a server cannot do is refused" {
   # shellcheck disable=SC2016 # for the node's shell
-  raftctl up 2 -d -- sh -c 'port={port}; exec python3 -S -m http.server -b {host} ${port}'
+  raftctl up 2 -d --timing fast -- sh -c 'port={port}; exec python3 -S -m http.server -b {host} ${port}'
   local command
   for command in "member add" "poke n1 term=3" "transfer n1" "snapshot n1" "del a" "export compose -o out"; do
     # shellcheck disable=SC2086 # words

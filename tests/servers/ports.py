@@ -250,7 +250,7 @@ def check(names):
     assert not subprocess.check_output(["ip", "link", "show", "up"]), "run it in a new network namespace"
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     try:
-        raftctl("up", 3, "-d", "--", sys.executable, "-BS", __file__, "--serve", "{port}")
+        raftctl("up", 3, "-d", "--timing", "fast", "--", sys.executable, "-BS", __file__, "--serve", "{port}")
         for node in NODES:
             servers[node] = connect(int(raftctl("port", f"n{node}", "--format", "{port}")), SOCK_STREAM).makefile("rw")
         assert not read_reports(), read_reports()

@@ -228,7 +228,8 @@ static const struct {
      "heartbeat_ms, transport, seed, restart, pre_vote, check_quorum, lease_reads, fast_failover, "
      "snapshot_every, entries_per_append, http_token, http_open, disk_faults, program, "
      "program_fields, program_folder, program_real_time, run, each, join, files, base_port, "
-     "client, package, udp, wire, probe, roles, radix, reads, put, get, cas, setup, headers, tls, "
+     "client, package, udp, wire, proto, probe, roles, radix, reads, put, get, cas, setup, "
+     "headers, tls, "
      "founding, "
      "copies, nodes, faults, addresses"},
     {"heartbeat: 5", ":2: heartbeat: unknown field; did you mean heartbeat_ms?"},
@@ -257,7 +258,8 @@ static void every_error_names_position_and_cause(void **state)
         "snapshot_every, "
         "entries_per_append, http_token, http_open, disk_faults, program, program_fields, "
         "program_folder, "
-        "program_real_time, run, each, join, files, base_port, client, package, udp, wire, probe, "
+        "program_real_time, run, each, join, files, base_port, client, package, udp, wire, proto, "
+        "probe, "
         "roles, radix, reads, put, get, cas, setup, headers, tls, founding, copies, "
         "nodes, faults, addresses, got a list");
 }
