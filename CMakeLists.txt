@@ -201,7 +201,7 @@ raft_program(raftctl raft_supervisor raft_http raft_recorder raft_client raft_hu
 # raftshim shares its process with a user's program, so it has no C library, no sanitizer and an address that is free.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_SIZEOF_VOID_P EQUAL 8)
     file(GLOB sources CONFIGURE_DEPENDS cmd/raftshim/*.c)
-    add_executable(raftshim ${sources} lib/launcher/disk/model.c)
+    add_executable(raftshim ${sources} lib/launcher/disk/calls.c lib/launcher/disk/model.c)
     target_include_directories(raftshim PRIVATE lib/library lib/launcher lib/tester)
     target_compile_definitions(raftshim PRIVATE _GNU_SOURCE)
     target_compile_options(raftshim PRIVATE "$<FILTER:$<TARGET_PROPERTY:raft_flags,INTERFACE_COMPILE_OPTIONS>,INCLUDE,^-W>"

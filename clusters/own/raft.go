@@ -135,8 +135,8 @@ func (n *node) load(path string) {
 	lines := bufio.NewReader(n.file)
 	for {
 		line, err := lines.ReadBytes('\n')
-		if err != nil {
-			break // An incomplete last line: nobody knows of it.
+		if err != nil || bytes.IndexByte(line, 0) >= 0 { // A lost sector reads as zeros.
+			break // The power failed while we wrote this line, so nobody knows of it.
 		}
 		var r record
 		check(decode(line, &r))

@@ -62,7 +62,7 @@ class Node:
         self.file.seek(0)
         size = 0
         for line in self.file:
-            if not line.endswith(b"\n"):
+            if not line.endswith(b"\n") or b"\0" in line:  # A lost sector reads as zeros.
                 break  # The power failed while we wrote this line, so nobody knows of it.
             size += len(line)
             record = json.loads(line)

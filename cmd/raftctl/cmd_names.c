@@ -232,7 +232,7 @@ static const struct {
     {"trace-types", NULL, RAFT_MESSAGES(X) "heartbeat\n"},
 #undef X
 #define X(name, text, what) text "\n"
-    {"sim-faults", NULL, "all\nnone\n" RAFT_SIM_FAULTS(X) "power\n"},
+    {"sim-faults", NULL, "all\nnone\n" RAFT_SIM_FAULTS(X) "power\ntorn\n"},
 #undef X
     {"break-actions", print_break_actions, ""},
     {"breakpoints", print_breakpoints, ""},

@@ -1,12 +1,59 @@
 /* SPDX-License-Identifier: MIT
  *
- * Shows the system calls of a life to the model of its disk (disk/model.h). The driver cuts the
- * power. No sync reaches the kernel.
+ * Shows the system calls of a life to the model of its disk (disk/model.h), and stops before those
+ * that change a file, so that the driver can crash it there. No sync reaches the kernel.
  */
 #include <fcntl.h>
 
 #include "disk/model.h"
 #include "shim.h"
+
+enum call_object { DESCRIPTOR, PATH, MEMORY, ALL_FILES };
+
+static const struct changing_call {
+    uint8_t call;     /* enum raft_file_call */
+    uint8_t object;   /* enum call_object */
+    uint8_t argument; /* that has the object */
+    uint8_t new_name; /* the argument with a second path; 0 = none */
+} changing_calls[] = {
+    [SYS_open] = {RAFT_FILE_OPEN, PATH, 0, 0},
+    [SYS_creat] = {RAFT_FILE_OPEN, PATH, 0, 0},
+    [SYS_mknod] = {RAFT_FILE_OPEN, PATH, 0, 0},
+    [SYS_openat] = {RAFT_FILE_OPEN, PATH, 1, 0},
+    [SYS_mknodat] = {RAFT_FILE_OPEN, PATH, 1, 0},
+    [SYS_write] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_writev] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_pwrite64] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_pwritev] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_pwritev2] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_sendfile] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_fsetxattr] = {RAFT_FILE_WRITE, DESCRIPTOR, 0, 0},
+    [SYS_splice] = {RAFT_FILE_WRITE, DESCRIPTOR, 2, 0},
+    [SYS_copy_file_range] = {RAFT_FILE_WRITE, DESCRIPTOR, 2, 0},
+    [SYS_setxattr] = {RAFT_FILE_WRITE, PATH, 0, 0},
+    [SYS_lsetxattr] = {RAFT_FILE_WRITE, PATH, 0, 0},
+    [SYS_ftruncate] = {RAFT_FILE_TRUNCATE, DESCRIPTOR, 0, 0},
+    [SYS_fallocate] = {RAFT_FILE_TRUNCATE, DESCRIPTOR, 0, 0},
+    [SYS_truncate] = {RAFT_FILE_TRUNCATE, PATH, 0, 0},
+    [SYS_fsync] = {RAFT_FILE_SYNC, DESCRIPTOR, 0, 0},
+    [SYS_fdatasync] = {RAFT_FILE_SYNC, DESCRIPTOR, 0, 0},
+    [SYS_sync_file_range] = {RAFT_FILE_SYNC, DESCRIPTOR, 0, 0},
+    [SYS_sync] = {RAFT_FILE_SYNC, ALL_FILES, 0, 0},
+    [SYS_syncfs] = {RAFT_FILE_SYNC, ALL_FILES, 0, 0},
+    [SYS_msync] = {RAFT_FILE_SYNC, MEMORY, 0, 0},
+    [SYS_rename] = {RAFT_FILE_RENAME, PATH, 0, 1},
+    [SYS_renameat] = {RAFT_FILE_RENAME, PATH, 1, 3},
+    [SYS_renameat2] = {RAFT_FILE_RENAME, PATH, 1, 3},
+    [SYS_link] = {RAFT_FILE_LINK, PATH, 0, 1},
+    [SYS_symlink] = {RAFT_FILE_LINK, PATH, 0, 1},
+    [SYS_linkat] = {RAFT_FILE_LINK, PATH, 1, 3},
+    [SYS_symlinkat] = {RAFT_FILE_LINK, PATH, 0, 2},
+    [SYS_unlink] = {RAFT_FILE_UNLINK, PATH, 0, 0},
+    [SYS_rmdir] = {RAFT_FILE_UNLINK, PATH, 0, 0},
+    [SYS_unlinkat] = {RAFT_FILE_UNLINK, PATH, 1, 0},
+    [SYS_mkdir] = {RAFT_FILE_MKDIR, PATH, 0, 0},
+    [SYS_mkdirat] = {RAFT_FILE_MKDIR, PATH, 1, 0},
+};
 
 static struct raft_disk disk;
 
@@ -24,18 +71,91 @@ void disk_begin(const char *folder)
     copy_text(disk.undo + strlen(disk.undo), sizeof RAFT_DISK_UNDO, RAFT_DISK_UNDO);
 }
 
+/* Copies a path without the node's folder. False: it is elsewhere, such as /dev/null. */
+static bool copy_name(char name[RAFT_DISK_CHANGE_NAME], const char *path)
+{
+    if (path == NULL) {
+        return false;
+    }
+    const char *rest = *path == '/' ? skip_prefix(path, disk.folder) : path;
+    if (rest == NULL) {
+        copy_text(name, RAFT_DISK_CHANGE_NAME, "a file");
+        return false;
+    }
+    while (*rest == '/' || skip_prefix(rest, "./") != NULL) {
+        rest++;
+    }
+    copy_text(name, RAFT_DISK_CHANGE_NAME, *rest != 0 ? rest : "the folder");
+    return true;
+}
+
+/* False: the call changes no file of the node. */
+static bool find_change(long number, const union shim_word *a, struct raft_disk_change *change)
+{
+    if ((size_t)number >= sizeof changing_calls / sizeof *changing_calls ||
+        changing_calls[number].call == RAFT_FILE_NO_CALL) {
+        return false;
+    }
+    const struct changing_call *row = &changing_calls[number];
+    const union shim_word *object = a + row->argument;
+    *change = (struct raft_disk_change){row->call, .truncates = number == SYS_creat};
+    if (number == SYS_open || number == SYS_openat) {
+        change->truncates = (object[1].i & O_TRUNC) != 0;
+        return (object[1].i & (O_CREAT | O_TRUNC)) != 0 && copy_name(change->name, object->p);
+    }
+    if (row->object == PATH) {
+        bool is_inside = copy_name(change->name, object->p);
+        return row->new_name != 0 ? copy_name(change->new_name, a[row->new_name].p) : is_inside;
+    }
+    if (row->object == DESCRIPTOR) {
+        char real[PATH_MAX];
+        find_real_path(object->fd, real);
+        return *real == '/' && copy_name(change->name, real);
+    }
+    return copy_name(change->name, row->object == MEMORY ? "mapped memory" : "all files");
+}
+
+/* Returns the result of a sync without making it, or NOT_OURS. sync_file_range() without flags only
+ * checks the descriptor. */
+static long answer_sync(long number, const union shim_word *a)
+{
+    long error;
+    switch (number) {
+    case SYS_sync: return 0;
+    case SYS_sync_file_range: return REAL(sync_file_range, a[0].fd, a[1].n, a[2].n, 0);
+    case SYS_syncfs: return REAL(sync_file_range, a[0].fd) == -EBADF ? -EBADF : 0;
+    case SYS_fsync:
+    case SYS_fdatasync:
+        error = REAL(sync_file_range, a[0].fd);
+        if (error == -ESPIPE) {
+            return -EINVAL;
+        }
+        return error == -EBADF ? error : 0;
+    default: return NOT_OURS;
+    }
+}
+
 long disk_call(long number, const union shim_word *a)
 {
     const struct raft_disk_call call = {
         0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
-    bool only_syncs = number == SYS_fsync || number == SYS_fdatasync || number == SYS_sync ||
-                      number == SYS_syncfs || number == SYS_sync_file_range;
-    if (only_syncs || number == SYS_msync) {
-        before_file_change(); /* A cut can come between a message and its sync. */
+    struct raft_disk_change change;
+    bool is_change = is_life && find_change(number, a, &change);
+    if (is_change) {
+        before_file_change(&change);
     }
-    if (is_life && !channel->is_blind) {
-        channel->has_synced = channel->has_synced || raft_disk_is_sync(&disk, &call);
+    long result = answer_sync(number, a);
+    if (is_life && !channel->is_blind && (result == NOT_OURS || result == 0)) {
+        /* A call that guarantees nothing counts too: the program relies on it. */
+        channel->has_synced = channel->has_synced || (is_change && change.call == RAFT_FILE_SYNC) ||
+                              raft_disk_is_sync(&disk, &call);
         channel->is_blind = !raft_disk_enter(&disk, &call);
     }
-    return only_syncs ? 0 : call_kernel(number, a);
+    if (result == NOT_OURS) {
+        result = call_kernel(number, a);
+    }
+    if (is_change && result >= 0) {
+        channel->moment.last = change;
+    }
+    return result;
 }

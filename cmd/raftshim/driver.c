@@ -212,11 +212,13 @@ void yield_to_driver(long due)
     }
 }
 
-/* Ends the turn if a line was printed, so that a kill can come before the change of the file. */
-void before_file_change(void)
+/* Ends the turn if the driver may want to kill the program before this change. */
+void before_file_change(const struct raft_disk_change *change)
 {
-    if (has_line && is_life && channel->stops_at_line) {
+    if ((has_line && channel->stops_at_line) || (channel->stops_before >> change->call & 1) != 0) {
+        channel->moment.next = *change;
         yield_to_driver(now);
+        channel->moment.next.call = RAFT_FILE_NO_CALL;
     }
 }
 

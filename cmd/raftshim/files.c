@@ -475,7 +475,6 @@ static long copy_between(int one, int other, const char *name)
     if (find_file(one) != NULL || find_file(other) != NULL) {
         return deny(ENOSYS, name, false);
     }
-    before_file_change();
     return NOT_OURS;
 }
 

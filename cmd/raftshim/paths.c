@@ -241,7 +241,7 @@ static long open_fake_file(const char *path)
 }
 
 /* Sets `real` to the path of the file that fd refers to, or to "" if that is unknown. */
-static void find_real_path(long fd, char real[PATH_MAX])
+void find_real_path(long fd, char real[PATH_MAX])
 {
     char link[32] = "/proc/self/fd/";
     for (long unit = 1000000000; unit > 0 && fd >= 0; unit /= 10) { /* Appends fd in decimal. */
@@ -330,9 +330,6 @@ static long confine_path(long number, union shim_word *a, enum path_use use, int
         }
         end_life(RAFT_VIRTUAL_FILES, 0, path);
     }
-    if (writes) {
-        before_file_change(); /* The driver may end the turn here. */
-    }
     bool is_folder = strcmp(path, ".") == 0 || strcmp(path, RAFT_VIRTUAL_FOLDER) == 0;
     if (is_inside && !is_life && !(is_folder && use == READS)) {
         yield_to_driver(now); /* The template stops here; each life goes on from here. */
@@ -415,15 +412,8 @@ static void fix_stat(struct stat *about)
 long path_call(long number, union shim_word *a)
 {
     char buffers[2][PATH_MAX];
-    switch (number) {
-    case SYS_getcwd: return emulate_getcwd(a);
-    case SYS_write:
-    case SYS_writev:
-    case SYS_pwrite64:
-    case SYS_pwritev:
-    case SYS_pwritev2:
-    case SYS_ftruncate: before_file_change(); break;
-    default: break;
+    if (number == SYS_getcwd) {
+        return emulate_getcwd(a);
     }
     long result =
         (size_t)number < sizeof uses / sizeof *uses ? resolve_paths(number, a, buffers) : NOT_OURS;

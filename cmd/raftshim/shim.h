@@ -76,7 +76,7 @@ extern long own_pid;   /* what the program sees */
 void driver_begin(void);
 void copy_text(char *to, size_t room, const char *text); /* cuts a long text */
 void yield_to_driver(long due); /* ends the turn or the start; returns in the next turn */
-void before_file_change(void);
+void before_file_change(const struct raft_disk_change *change);
 /* Makes this turn the last one: the program prints its stacks, and then ends. */
 void begin_last_turn(void);
 extern bool owes_stacks; /* the program's handler for that has yet to be called */
@@ -131,6 +131,7 @@ void paths_begin(void);
 bool is_large_runtime(void);      /* such as Node.js and Java, which probe the machine */
 int count_processors(void);       /* that the program sees; at most 10 */
 long hide_path(const char *path); /* notes the denial, and returns -ENOENT */
+void find_real_path(long fd, char real[PATH_MAX]);
 long path_call(long number, union shim_word *a);
 
 /* disk.c */

@@ -89,6 +89,15 @@ obey() { order "$1" && result; }
   assert_equal "$(< "$STATE")" synced+3+5
 }
 
+@test "a torn cut keeps some unsynced sectors, and a cut names a file that it cannot check" {
+  up_obedient
+  obey 'os.write(f, b"o" * 65536), os.fsync(f), os.write(os.open("state", os.O_RDWR), b"n" * 65536)'
+  obey '__import__("mmap").mmap(f, 0)'
+  run -0 raftctl kill --power --torn n1
+  assert_line --regexp 'bytes of state; it kept [0-9]+ unsynced bytes; not checked: state \(written by mmap\)$'
+  assert_equal "$(fold -w 512 "$STATE" | sort -u | tr -s no | xargs)" 'n o'
+}
+
 @test "a supervisor that is killed during a power cut loses nothing synced" {
   up_obedient
   obey 'os.write(f, b"synced"), os.fsync(f), os.write(f, b"+1")'
@@ -140,6 +149,12 @@ obey() { order "$1" && result; }
   raftctl pause n1
   raftctl assert paused n1
   raftctl kill --power all
+  raftctl start n1 n2
+  assert_equal "$(raftctl get key -t 30)" value
+  raftctl disk n1,n2 hold
+  raftctl put large "$(printf 'x%.0s' {1..9000})" -t 200ms || true
+  raftctl kill --power --torn n1 n2
+  raftctl heal
   raftctl start n1 n2
   assert_equal "$(raftctl get key -t 30)" value
   raftctl check

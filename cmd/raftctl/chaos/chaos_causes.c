@@ -2,6 +2,8 @@
 /* Each list has its most specific causes first, each with the facts that it needs. */
 #include "chaos/chaos_causes.h"
 
+#include "chaos/chaos_disks.h"
+
 enum { CAUSES_MAX = 3 };
 
 struct likely_cause {
@@ -45,7 +47,7 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
          "a request is refused but applied later: if that can happen, answer with error 0"},
         {(signs & CHAOS_SIGN_WRONG_CAS) != 0,
          "a node compares a cas with its own store before the commit, or compares wrongly"},
-        {!is_refusal && chaos->made[RAFT_FAULT_POWER] > 0, unsynced},
+        {!is_refusal && chaos_disks_has_cut(chaos), unsynced},
         {may_be_stale && is_server,
          "a follower or an old leader answers a read; if that is allowed, write reads: stale"},
         {may_be_stale && !is_server,
@@ -64,7 +66,7 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
 void chaos_causes_of_loss(const struct chaos *chaos, char text[CHAOS_CAUSES_BYTES])
 {
     const struct likely_cause causes[] = {
-        {chaos->made[RAFT_FAULT_POWER] > 0, unsynced},
+        {chaos_disks_has_cut(chaos), unsynced},
         {chaos->before.nodes.count > 1 && chaos_count_faults(chaos) > 0, early},
         {chaos->made[RAFT_FAULT_CRASH] > 0, restart},
         {chaos->recipe != NULL, recipe},

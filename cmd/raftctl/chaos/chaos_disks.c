@@ -13,8 +13,8 @@
 static void refuse_broken_disks(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
-    bool restarts = (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0 ||
-                    (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0;
+    bool restarts =
+        (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0 || (chaos->plan.disks & CHAOS_CUTS) != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_disk_fault fault;
         if (raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault) &&
@@ -36,6 +36,11 @@ void chaos_disks_choose(struct chaos *chaos, const struct raft_fault_list *list)
     refuse_broken_disks(chaos);
 }
 
+bool chaos_disks_has_cut(const struct chaos *chaos)
+{
+    return chaos->made[RAFT_FAULT_POWER] > 0 || chaos->made[RAFT_FAULT_TORN] > 0;
+}
+
 void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
 {
     struct raft_shm_cursor cursor = {.next = chaos->run_seq + 1};
@@ -43,15 +48,15 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
     struct raft_json *lost = raft_json_add_object(json, "lost");
     bool is_shown = !raft_json_bool(json, "ok", false) || chaos->call->verbose;
     while (raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
-        bool is_blind = event.power_cut.is_blind;
+        bool is_unchecked = event.power_cut.is_blind || event.power_cut.unchecked > 0;
         if (event.data.change == RAFT_SHM_CHANGE_POWER_CUT &&
-            (event.power_cut.files > 0 || is_blind)) {
+            (event.power_cut.files > 0 || is_unchecked)) {
             char node[16] = "";
             char text[RAFT_SHM_SENTENCE];
             append(node, sizeof node, "n%u", event.node);
             raft_shm_event_text(&event, text, sizeof text);
             raft_json_add_string(lost, node, text);
-            if (is_blind) {
+            if (is_unchecked) {
                 raft_json_add_string(raft_json_get(json, "not_checked"), "power", text);
                 is_shown = true;
             }

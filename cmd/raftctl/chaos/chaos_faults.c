@@ -26,6 +26,11 @@ int chaos_revive_nodes(struct chaos *chaos, bool is_all)
     return code;
 }
 
+static bool is_cut(const struct chaos_fault *fault)
+{
+    return (CHAOS_CUTS >> fault->kind & 1) != 0;
+}
+
 /* Makes a fault of processes or disks. Only a power cut hits a node that is killed or paused. */
 static int hit_nodes(struct chaos *chaos)
 {
@@ -36,7 +41,7 @@ static int hit_nodes(struct chaos *chaos)
     raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
     for (uint32_t i = 0; i < nodes->count; i++) {
         bool is_hit = leader != 0 ? nodes->ids[i] == leader : (fault->nodes >> i & 1) != 0;
-        if (!is_hit || (chaos->nodes[i].until_ms != 0 && fault->kind != RAFT_FAULT_POWER)) {
+        if (!is_hit || (chaos->nodes[i].until_ms != 0 && !is_cut(fault))) {
             continue;
         }
         append(names, sizeof names, "%sn%u", names[0] == 0 ? "" : ",", nodes->ids[i]);
@@ -54,7 +59,7 @@ static int hit_nodes(struct chaos *chaos)
 int chaos_make_next(struct chaos *chaos)
 {
     struct chaos_fault *fault = &chaos->next;
-    if (fault->kind == RAFT_FAULT_POWER && chaos->lacks_files) { /* as for crashes */
+    if (is_cut(fault) && chaos->lacks_files) { /* as for crashes */
         return EXIT_DONE;
     }
     if (raft_fault_row(fault->kind)->scope != RAFT_FAULT_OF_LINKS) {

@@ -172,8 +172,9 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
     fault->nodes = dice < 2 ? UINT64_MAX : draw_nodes(plan);
     fault->is_leader = dice >= 2 && draw_below(plan, 3) == 0;
     if (dice < 6) {
-        fault->kind = RAFT_FAULT_POWER;
-        return (plan->disks & RAFT_FAULT_BIT(POWER)) != 0;
+        bool is_torn = (plan->disks & RAFT_FAULT_BIT(TORN)) != 0 && dice % 2 == 0;
+        fault->kind = is_torn ? RAFT_FAULT_TORN : RAFT_FAULT_POWER;
+        return (plan->disks >> fault->kind & 1) != 0;
     }
     fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
     if (dice < 9) {

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "chaos/chaos_disks.h"
 #include "chaos/chaos_report.h"
 #include "cluster/lab.h"
 
@@ -171,8 +172,7 @@ static void print_passed(const struct chaos *chaos)
     bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
     bool has_read_all =
         chaos->app == CHAOS_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0);
-    bool has_kept_data =
-        has_clients && (may_kill || chaos->made[RAFT_FAULT_POWER] > 0) && has_read_all;
+    bool has_kept_data = has_clients && (may_kill || chaos_disks_has_cut(chaos)) && has_read_all;
     bool is_only_alive = chaos_is_safety_unknown(chaos);
     bool has_few_answers = chaos->has_few_answers;
     const char *verdict = "PASSED: no check failed";

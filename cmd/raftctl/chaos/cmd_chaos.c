@@ -68,7 +68,8 @@ const struct command command_chaos = {
                "up, and no acknowledged write may be lost. -v shows each check.\n"
                "faults: crash pause partition loss duplicate reorder corrupt. The default is\n"
                "all, but without crash while the nodes have written no file, and for a server\n"
-               "without duplicate and corrupt. After up --disk-faults also: power hold delay.\n"
+               "without duplicate and corrupt. After up --disk-faults also: power hold delay,\n"
+               "and torn if the list names it.\n"
                "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
                "judged, 12 the healed cluster does not work, 20 a node died by itself or\n"
                "by a breakpoint.",
@@ -97,8 +98,8 @@ static void count_leader_change(struct chaos *chaos)
 static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
     /* Consul and ZooKeeper never sync some files of their first start. */
-    int code = (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? chaos_act(chaos, "disk all sync")
-                                                                : EXIT_DONE;
+    int code =
+        (chaos->plan.disks & CHAOS_CUTS) != 0 ? chaos_act(chaos, "disk all sync") : EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
         uint32_t count = chaos->plan.count;
         code = chaos_revive_nodes(chaos, false);
@@ -124,12 +125,14 @@ static int test_stored_data(struct chaos *chaos)
 {
     int code = chaos->has_digests ? EXIT_DONE : chaos_try_leaders(chaos);
     bool crashes = (chaos_choose_faults(chaos) & RAFT_FAULT_BIT(CRASH)) != 0;
-    bool cuts_power = (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 && !chaos->lacks_files;
+    bool cuts_power = (chaos->plan.disks & CHAOS_CUTS) != 0 && !chaos->lacks_files;
     if (code != EXIT_DONE || chaos->child.signal != 0 || (!crashes && !cuts_power)) {
         return code;
     }
-    chaos->next = (struct chaos_fault){.kind = cuts_power ? RAFT_FAULT_POWER : RAFT_FAULT_CRASH,
-                                       .nodes = UINT64_MAX};
+    enum raft_fault_kind cut =
+        (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? RAFT_FAULT_POWER : RAFT_FAULT_TORN;
+    chaos->next =
+        (struct chaos_fault){.kind = cuts_power ? cut : RAFT_FAULT_CRASH, .nodes = UINT64_MAX};
     code = chaos_make_next(chaos);
     if (code != EXIT_DONE) {
         return code;

@@ -43,6 +43,10 @@ static const struct option_row stop_options[] = {
 static const struct option_row kill_options[] = {
     TEXT_OPTION('s', "signal", "SIG", "signals", "another signal than KILL: TERM, 15, .."),
     FLAG_OPTION(0, "power", "also lose what was not synced (needs up --disk-faults)"),
+    {.kind = OPTION_FLAG,
+     .name = "torn",
+     .since = 5,
+     .help = "a power cut that keeps some unsynced sectors"},
     TIMEOUT_OPTION("how long to wait for the exit (30)"),
     {.kind = OPTION_END},
 };
@@ -341,7 +345,8 @@ static int run_kill(struct call *call)
     if (signal == 0) {
         return complain(call, EXIT_USAGE, "no signal \"%s\" (KILL, TERM, 15, ..)", text);
     }
-    if (signal != SIGKILL && options_given(&call->options, "power")) {
+    if (signal != SIGKILL &&
+        (options_given(&call->options, "power") || options_given(&call->options, "torn"))) {
         return complain(call, EXIT_USAGE, "--power kills at once: leave out the signal");
     }
     char done[48] = "killed";

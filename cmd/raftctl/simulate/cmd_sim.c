@@ -103,6 +103,7 @@ static const char sim_details[] =
     "  raftctl sim --story my_raft.story -- python3 my_raft.py\n"
     "A search has the faults loss, duplicate, reorder, partition, crash, pause and\n"
     "clock, and power (a crash loses what was not synced) if the program syncs.\n"
+    "With --faults all,torn, power cuts keep some unsynced sectors.\n"
     "Exit code 11: the program cannot run in virtual time. More is in\n"
     "raftctl-own-nodes(7). With --for alone, raftctl's own nodes are searched.\n"
     "Without these, a seed runs raftctl's own nodes with all faults below.\n"

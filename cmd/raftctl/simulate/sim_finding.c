@@ -218,6 +218,11 @@ static const char *find_losses(const struct sim_search *search)
     return options_given(&search->call->options, "lab") ? "" : find_report(search)->losses;
 }
 
+static const char *find_crashes(const struct sim_search *search)
+{
+    return options_given(&search->call->options, "lab") ? "" : find_report(search)->crashes;
+}
+
 /* Prints likely causes, and how to leave out faults that the program does not handle yet. */
 static void print_hints(const struct sim_search *search, const char *story)
 {
@@ -242,7 +247,14 @@ static void print_hints(const struct sim_search *search, const char *story)
     if (!has_file && (restarts || (killed && (bad_answer || lost_state)))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
-    if (find_losses(search)[0] != '\0') {
+    if (strstr(story, " --before ") != NULL && find_crashes(search)[0] != '\0') {
+        printf("  hint:    a crash can come between any two calls of a save: append to the file, "
+               "or write a new one, fsync it, and then rename it\n");
+    }
+    if (strstr(story, " --torn") != NULL) {
+        printf("  hint:    a torn write leaves old bytes or zeros in some sectors: at the start, "
+               "drop the last save if it is damaged\n");
+    } else if (find_losses(search)[0] != '\0') {
         printf("  hint:    flush and fsync a file before a message or a rename relies on it; "
                "--faults all,-power leaves power cuts out\n");
     }
@@ -264,6 +276,7 @@ static void print_finding(const struct finding *finding)
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
            verdicts[search->worst.verdict].word, finding->found_after);
     print_lines(stdout, head, search->worst.text, 1);
+    print_lines(stdout, "  crash:   ", find_crashes(search), UINT32_MAX);
     print_lines(stdout, "  lost:    ", find_losses(search), UINT32_MAX);
     print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
     print_lines(stdout, "  causes:  ", search->details.causes, ERROR_LINES);
@@ -308,6 +321,7 @@ static void print_json(const struct finding *finding)
     sim_report_add_messages(json, report->verdict);
     add_text(json, "stacks", search->details.stacks);
     add_text(json, "stderr", report->errors);
+    add_text(json, "crashed_at", find_crashes(search));
     add_text(json, "lost", find_losses(search));
     sim_report_add_seed(json, "seed", search->worst.seed);
     raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);

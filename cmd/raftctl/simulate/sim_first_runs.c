@@ -96,6 +96,7 @@ static void write_story_without_faults(const struct raft_hunt_plan *plan, char *
 static void note_files(struct sim_search *search)
 {
     search->has_file = raft_guest_has_file(search->guest);
+    search->plan.has_files = search->has_file && !options_given(&search->call->options, "lab");
     search->plan.cuts_power |= search->may_cut_power && raft_guest_has_synced(search->guest);
 }
 

@@ -34,7 +34,7 @@ static bool has_program(const struct call *call)
 }
 
 /* The kinds of faults that only a search draws. */
-#define SEARCH_KINDS RAFT_FAULT_BIT(POWER)
+#define SEARCH_KINDS (RAFT_FAULT_BIT(POWER) | RAFT_FAULT_BIT(TORN))
 
 bool sim_is_search(const struct call *call)
 {
@@ -117,7 +117,12 @@ static int read_plan(struct sim_search *search)
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
-    plan->cuts_power = (list.named.kinds & RAFT_FAULT_BIT(POWER)) != 0;
+    plan->tears_writes = (list.named.kinds & RAFT_FAULT_BIT(TORN)) != 0;
+    if (plan->tears_writes && plan->is_builtin_raft) {
+        return complain(call, EXIT_USAGE, "--faults: %s",
+                        raft_fault_refusal(RAFT_FAULT_TORN, RAFT_FAULT_IN_SIM_NODES));
+    }
+    plan->cuts_power = plan->tears_writes || (list.named.kinds & RAFT_FAULT_BIT(POWER)) != 0;
     /* The files of a lab are written by our Persister, so a cut would test only that. */
     search->may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 && has_program(call) &&
                             !options_given(&call->options, "lab");
@@ -129,9 +134,10 @@ static int read_plan(struct sim_search *search)
     if (raft_fault_list_excess(&list, possible) != NULL) {
         raft_sim_faults_text(RAFT_HUNT_FAULTS, wrong, sizeof wrong);
         if (!list.has_all) {
-            return complain(call, EXIT_USAGE, "--faults: a search has only these: %s,power", wrong);
+            return complain(call, EXIT_USAGE, "--faults: a search has only these: %s,power,torn",
+                            wrong);
         }
-        call_warn(call, "--faults: a search has only these: %s,power", wrong);
+        call_warn(call, "--faults: a search has only these: %s,power,torn", wrong);
     }
     plan->faults = list.chosen.simulated & RAFT_HUNT_FAULTS;
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,

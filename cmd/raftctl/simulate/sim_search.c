@@ -25,8 +25,6 @@
 enum { WORKERS_MAX = 64, POLL_MS = 200, STORIES_PER_SEED_MAX = 1000 };
 #define WORKER_BYTES (UINT64_C(1) << 30) /* memory for one worker and its many processes */
 
-_Static_assert(sizeof(struct sim_run) <= PIPE_BUF, "a pipe passes a run in one piece");
-
 /* -- one story --------------------------------------------------------------------------------- */
 
 static struct raft_story *begin_story(const struct sim_search *search, FILE *out)
@@ -90,6 +88,10 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
         run->counts.caught_up = raft_story_asked(story)->catch_ups > 0;
         run->counts.larger = raft_sim_nodes(sim) > search->plan.nodes;
         run->counts.cuts = search->guest != NULL ? raft_guest_report(search->guest)->cuts : 0;
+        if (search->guest != NULL) {
+            append(run->unchecked_files, sizeof run->unchecked_files, "%s",
+                   raft_guest_report(search->guest)->unchecked_files);
+        }
         run->has_absent = raft_story_asked(story)->has_absent;
         run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
         for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
@@ -212,6 +214,9 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     search->verdicts[run->verdict]++;
     sum->runs++;
     count_unchecked(search, run);
+    if (strcmp(run->unchecked_files, search->unchecked_files) > 0) {
+        memcpy(search->unchecked_files, run->unchecked_files, sizeof search->unchecked_files);
+    }
     sum->time += run->counts.time;
     sum->packets += run->counts.packets;
     sum->elections += run->counts.elections;
@@ -315,12 +320,25 @@ static bool start_workers(struct sim_search *search, struct workers *workers)
     return true;
 }
 
+/* A pipe may pass a run in pieces. False: the worker has ended. */
+static bool read_run(int pipe, struct sim_run *run)
+{
+    for (size_t at = 0; at < sizeof *run;) {
+        ssize_t bytes = TEMP_FAILURE_RETRY(read(pipe, (char *)run + at, sizeof *run - at));
+        if (bytes <= 0) {
+            return false;
+        }
+        at += (size_t)bytes;
+    }
+    return true;
+}
+
 /* Reads the next run of a worker. One that ends too early has failed an assertion or was killed. */
 static void read_worker(struct sim_search *search, struct workers *workers, uint32_t i)
 {
     uint64_t next = i + workers->played[i] * workers->count;
     struct sim_run run;
-    bool is_read = read(workers->pipes[i].fd, &run, sizeof run) == sizeof run;
+    bool is_read = read_run(workers->pipes[i].fd, &run);
     if (!is_read) {
         (void)close(workers->pipes[i].fd);
         workers->pipes[i].fd = -1;

@@ -56,7 +56,7 @@ struct sim_counts {
     uint64_t hash;      /* the sum of the runs' hashes, so their order does not matter */
 };
 
-/* The result of one story. It must fit into PIPE_BUF bytes, because workers send it in a pipe. */
+/* The result of one story. Workers send it in a pipe. */
 struct sim_run {
     uint64_t seed;
     enum sim_verdict verdict;
@@ -68,6 +68,7 @@ struct sim_run {
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
+    char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
     char checker[32];
     char text[960];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
@@ -96,6 +97,7 @@ struct sim_search {
         uint64_t runs; /* that could not make a check which the run without faults made */
         char why[RAFT_LIVE_WHY_BYTES];
     } unread[RAFT_LIVE_COUNT];
+    char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* of all runs, the last in the alphabet */
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */

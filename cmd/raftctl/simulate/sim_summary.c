@@ -89,6 +89,10 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     }
     add_rules(&list, search);
     add_ends(&list, search);
+    if (search->unchecked_files[0] != '\0') {
+        (void)snprintf(text, sizeof text, "the syncs of %s", search->unchecked_files);
+        add_item(&list, text, NULL);
+    }
     if (search->guest != NULL && search->lacks_absent) {
         add_item(&list, "reads of a missing key", "none was answered with error 20");
     }

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,21 +18,29 @@
 #include "base/text.h"
 #include "disk/record.h"
 
-enum { NAMED_MAX = 4, NAME_BYTES = 72 }; /* of the files in the text of a loss */
+enum { NAMED_MAX = 4, UNCHECKED_MAX = 2, NAME_BYTES = 72 }; /* of the files in the text of a loss */
+enum { SECTOR = 512 }; /* A disk writes so many bytes completely or not at all. */
 
 static const char blind_mark[] = "blind";
 
-/* A file that has a record. */
+/* A file of the node. */
 struct unsynced_file {
     const struct raft_disk *disk;
     const char *path;
     struct statx about;
-    char record_path[RAFT_DISK_PATH];
+    bool has_record;
     int record;
     struct raft_disk_head head;
 };
 
-typedef bool file_visitor(struct unsynced_file *file, struct raft_disk_loss *loss);
+struct disk_cut {
+    struct raft_random *torn; /* NULL = no unsynced sector stays */
+    struct raft_disk_loss *loss;
+    uint64_t lost; /* bytes of the present file */
+    uint64_t kept; /* unsynced bytes of all files */
+};
+
+typedef bool file_visitor(struct unsynced_file *file, struct disk_cut *cut);
 
 long raft_disk_system(long number, const long arguments[6])
 {
@@ -69,8 +78,7 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 }
 
 /* Visits the files in the order of their names, so that a seed repeats the text of a loss. */
-static bool visit_files(const struct raft_disk *disk, file_visitor *visit,
-                        struct raft_disk_loss *loss)
+static bool visit_files(const struct raft_disk *disk, file_visitor *visit, struct disk_cut *cut)
 {
     char *roots[] = {(char *)disk->folder, NULL};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
@@ -87,11 +95,12 @@ static bool visit_files(const struct raft_disk *disk, file_visitor *visit,
         if ((file.about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) { /* a bind mount */
             (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
         } else if (entry->fts_info == FTS_F) {
-            raft_disk_name(disk, RAFT_DISK_RECORD, &file.about, file.record_path);
-            file.record = openat(disk->undo_at, file.record_path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-            if (file.record >= 0 &&
-                pread(file.record, &file.head, sizeof file.head, 0) == sizeof file.head &&
-                !visit(&file, loss)) {
+            char path[RAFT_DISK_PATH];
+            raft_disk_name(disk, RAFT_DISK_RECORD, &file.about, path);
+            file.record = openat(disk->undo_at, path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+            file.has_record = file.record >= 0 && pread(file.record, &file.head, sizeof file.head,
+                                                        0) == sizeof file.head;
+            if (!visit(&file, cut)) {
                 error = errno != 0 ? errno : EIO;
             }
             raft_file_close(&file.record);
@@ -115,17 +124,17 @@ static bool write_seal(struct unsynced_file *file, int64_t seal)
     return pwrite(file->record, &file->head, sizeof file->head, 0) == sizeof file->head;
 }
 
-static bool seal_file(struct unsynced_file *file, struct raft_disk_loss *unused)
+static bool seal_file(struct unsynced_file *file, struct disk_cut *unused)
 {
     (void)unused;
-    return write_seal(file, seal_of(file));
+    return !file->has_record || write_seal(file, seal_of(file));
 }
 
-static bool unseal_file(struct unsynced_file *file, struct raft_disk_loss *unused)
+static bool unseal_file(struct unsynced_file *file, struct disk_cut *unused)
 {
     (void)unused;
-    return (file->head.seal == seal_of(file) && write_seal(file, 0)) ||
-           unlinkat(file->disk->undo_at, file->record_path, 0) == 0 || errno == ENOENT;
+    return !file->has_record || (file->head.seal == seal_of(file) && write_seal(file, 0)) ||
+           raft_disk_note_gap(file->disk, &file->about, RAFT_DISK_GAP_UNWATCHED);
 }
 
 void raft_disk_seal(const struct raft_disk *disk)
@@ -140,11 +149,28 @@ bool raft_disk_unseal(const struct raft_disk *disk)
 
 /* -- the cut ----------------------------------------------------------------------------------- */
 
-static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *file, uint64_t bytes)
+static void show_name(const struct unsynced_file *file, char shown[NAME_BYTES])
 {
     const char *name = file->path + strlen(file->disk->folder) + 1;
+    raft_text_escape((struct raft_span){name, strlen(name)}, shown, NAME_BYTES);
+}
+
+static void add_unchecked(struct raft_disk_loss *loss, const struct unsynced_file *file,
+                          const char *why)
+{
     char shown[NAME_BYTES];
-    raft_text_escape((struct raft_span){name, strlen(name)}, shown, sizeof shown);
+    show_name(file, shown);
+    if (loss->unchecked_files < UNCHECKED_MAX) {
+        raft_text_append(loss->unchecked, sizeof loss->unchecked, "%s%s (%s)",
+                         loss->unchecked_files > 0 ? ", " : "", shown, why);
+    }
+    loss->unchecked_files++;
+}
+
+static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *file, uint64_t bytes)
+{
+    char shown[NAME_BYTES];
+    show_name(file, shown);
     if (loss->files == 0) {
         raft_text_format(loss->text, sizeof loss->text,
                          "the power cut took %" PRIu64 " unsynced byte%s of %s", bytes,
@@ -156,65 +182,141 @@ static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *fi
     loss->bytes += bytes;
 }
 
-/* Puts back the part of a page that is below `least`. Adds the changed bytes to *lost. */
-static bool restore_page(int record, int data, long page, long least, uint64_t *lost)
+/* Puts back the bytes of a page that are below `size`. Those above its least size were appended, so
+ * their former content is zeros. */
+static bool restore_page(const struct unsynced_file *file, int data, long page, long size,
+                         struct disk_cut *cut)
 {
     struct raft_disk_slot slot;
     char present[RAFT_DISK_PAGE];
     long at = page * RAFT_DISK_PAGE;
-    long bytes = MIN(least - at, RAFT_DISK_PAGE);
-    if (bytes <= 0 ||
-        pread(record, &slot, sizeof slot, raft_disk_slot_offset(page)) != sizeof slot ||
-        !slot.is_saved) {
+    long bytes = MIN(size - at, RAFT_DISK_PAGE);
+    long old_bytes = MAX(MIN(file->head.least_bytes - at, bytes), 0);
+    bool is_saved =
+        pread(file->record, &slot, sizeof slot, raft_disk_slot_offset(page)) == sizeof slot &&
+        slot.is_saved;
+    if (bytes <= 0 || (!is_saved && old_bytes == bytes)) {
         return true;
     }
     if (pread(data, present, (size_t)bytes, at) != bytes) {
         return false;
     }
-    for (long i = 0; i < bytes; i++) {
-        if (present[i] != slot.page[i]) {
-            (*lost)++;
+    if (!is_saved) {
+        memcpy(slot.page, present, (size_t)old_bytes);
+    }
+    memset(slot.page + old_bytes, 0, (size_t)(bytes - old_bytes));
+    uint64_t lost_before = cut->lost;
+    for (long sector = 0; sector < bytes; sector += SECTOR) {
+        bool stays = cut->torn != NULL && raft_random_below(cut->torn, 2) == 0;
+        for (long i = sector; i < MIN(sector + SECTOR, bytes); i++) {
+            if (present[i] != slot.page[i] && stays) {
+                cut->kept++;
+            } else if (present[i] != slot.page[i]) {
+                present[i] = slot.page[i];
+                cut->lost++;
+            }
         }
     }
-    return pwrite(data, slot.page, (size_t)bytes, at) == bytes;
+    return cut->lost == lost_before || pwrite(data, present, (size_t)bytes, at) == bytes;
+}
+
+/* A torn file has its new size in half of the cuts. Otherwise it ends at a sector, or at `least`.
+ */
+static long draw_size(struct raft_random *torn, long least, long size)
+{
+    if (size == least || raft_random_below(torn, 2) == 0) {
+        return size;
+    }
+    long end = least + (long)raft_random_below(torn, (uint64_t)(size - least));
+    return MAX(least, end - end % SECTOR);
 }
 
 /* Works from the end of the file, so that a cut that is killed leaves no gap in a log. */
-static bool restore_file(struct unsynced_file *file, struct raft_disk_loss *loss)
+static bool restore_file(const struct unsynced_file *file, int data, struct disk_cut *cut)
 {
-    if (file->about.stx_nlink != 1) { /* Another name may be outside the folder. */
-        return true;
-    }
-    int data = open(file->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-    if (data < 0) {
-        return errno == EACCES; /* A read-only file is kept. */
-    }
     long least = MIN(file->head.least_bytes, (long)file->about.stx_size);
-    uint64_t lost = file->about.stx_size - (uint64_t)least;
-    bool is_restored = lost == 0 || ftruncate(data, least) == 0;
-    for (long page = file->head.end_page - 1; is_restored && page >= file->head.first_page;
-         page--) {
-        is_restored = restore_page(file->record, data, page, least, &lost);
+    long size = cut->torn != NULL ? draw_size(cut->torn, least, (long)file->about.stx_size) : least;
+    long first = file->head.first_page;
+    long end = file->head.end_page;
+    if (size > least) {
+        first = MIN(first, least / RAFT_DISK_PAGE);
+        end = (size - 1) / RAFT_DISK_PAGE + 1;
     }
-    if (is_restored && lost > 0) {
-        add_loss(loss, file, lost);
+    cut->lost = file->about.stx_size - (uint64_t)size;
+    bool is_restored = cut->lost == 0 || ftruncate(data, size) == 0;
+    for (long page = end - 1; is_restored && page >= first; page--) {
+        is_restored = restore_page(file, data, page, size, cut);
     }
-    raft_file_close(&data);
+    if (is_restored && cut->lost > 0) {
+        add_loss(cut->loss, file, cut->lost);
+    }
     return is_restored;
 }
 
-bool raft_disk_cut(const struct raft_disk *disk, struct raft_disk_loss *loss)
+/* Returns why the model may not have seen all changes of the file; NULL = it has. */
+static const char *find_gap(const struct unsynced_file *file)
 {
+    static const char *const gaps[RAFT_DISK_GAPS] = {
+        [RAFT_DISK_GAP_OUTSIDE] = "written outside the folder",
+        [RAFT_DISK_GAP_THREADS] = "O_SYNC in another thread",
+        [RAFT_DISK_GAP_SHIFTED] = "shifted by fallocate",
+        [RAFT_DISK_GAP_FAILED] = "could not be copied",
+        [RAFT_DISK_GAP_UNWATCHED] = "changed while not traced"};
+    char mark[RAFT_DISK_PATH];
+    raft_disk_name(file->disk, RAFT_DISK_MAPPED, &file->about, mark);
+    /* LMDB and SQLite use these only as shared memory, and fill them anew after a crash. */
+    bool has_data =
+        fnmatch("*/lock.mdb", file->path, 0) != 0 && fnmatch("*-shm", file->path, 0) != 0;
+    if (has_data && faccessat(file->disk->undo_at, mark, F_OK, 0) == 0) {
+        return "written by mmap";
+    }
+    return file->has_record && file->head.gap < RAFT_DISK_GAPS ? gaps[file->head.gap] : NULL;
+}
+
+static bool cut_file(struct unsynced_file *file, struct disk_cut *cut)
+{
+    const char *gap = find_gap(file);
+    bool is_done = true;
+    if (file->has_record && file->about.stx_nlink != 1) { /* One may be outside the folder. */
+        gap = "several hard links";
+    } else if (file->has_record) {
+        int data = open(file->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+        if (data < 0 && errno == EACCES) {
+            gap = "read-only";
+        } else {
+            is_done = data >= 0 && restore_file(file, data, cut);
+        }
+        raft_file_close(&data);
+    }
+    if (gap != NULL) {
+        add_unchecked(cut->loss, file, gap);
+    }
+    return is_done;
+}
+
+bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
+                   struct raft_disk_loss *loss)
+{
+    struct disk_cut cut = {.torn = torn, .loss = loss};
     *loss = (struct raft_disk_loss){.text = "the power cut took nothing"};
     loss->is_blind = unlinkat(disk->undo_at, blind_mark, 0) == 0;
     if (loss->is_blind) {
         raft_text_append(loss->text, sizeof loss->text,
                          ", because raftctl cannot see all syncs of this node (AIO, 32-bit code, "
                          "or a process that is not dumpable)");
-    } else if (!visit_files(disk, restore_file, loss)) {
+    } else if (!visit_files(disk, cut_file, &cut)) {
         return false;
     }
     raft_text_append_more(loss->text, sizeof loss->text, ", ",
                           loss->files - MIN(loss->files, NAMED_MAX));
-    return raft_disk_sync(disk) && raft_disk_delete(disk, RAFT_DISK_KEEP);
+    if (cut.kept > 0) {
+        raft_text_append(loss->text, sizeof loss->text, "; it kept %" PRIu64 " unsynced byte%s",
+                         cut.kept, cut.kept == 1 ? "" : "s");
+    }
+    if (loss->unchecked_files > 0) {
+        raft_text_append_more(loss->unchecked, sizeof loss->unchecked, ", ",
+                              loss->unchecked_files - MIN(loss->unchecked_files, UNCHECKED_MAX));
+        raft_text_append(loss->text, sizeof loss->text, "; not checked: %s", loss->unchecked);
+    }
+    return raft_disk_sync(disk) && raft_disk_delete(disk, RAFT_DISK_MAPPED);
 }

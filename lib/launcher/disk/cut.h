@@ -11,13 +11,16 @@
 
 #include <stdint.h>
 
+#include "base/random.h"
 #include "disk/model.h"
 
 struct raft_disk_loss {
     uint32_t files;
     uint64_t bytes;
-    bool is_blind;  /* all was kept, because a sync may have been missed */
-    char text[400]; /* printable: "the power cut took 31 unsynced bytes of state.json" */
+    bool is_blind;            /* all was kept, because a sync may have been missed */
+    uint32_t unchecked_files; /* that may have kept unsynced data */
+    char unchecked[200];      /* printable: "log (written by mmap)" */
+    char text[600];           /* printable: "the power cut took 31 unsynced bytes of state.json" */
 };
 
 /* Opens the disk of a node's folder, and makes its undo folder. False: see errno. */
@@ -31,8 +34,10 @@ void raft_disk_seal(const struct raft_disk *disk);
 /* Drops the records without a valid seal, and removes the seals. False: see errno. */
 bool raft_disk_unseal(const struct raft_disk *disk);
 
-/* Takes back what was not synced. It follows no symbolic link, enters no other file system, and
- * keeps a file with several hard links. False: some unsynced data remains; see errno. */
-bool raft_disk_cut(const struct raft_disk *disk, struct raft_disk_loss *loss);
+/* Takes back what was not synced. With `torn`, which may be NULL, random sectors of that stay. It
+ * follows no symbolic link, enters no other file system, and keeps a file with several hard links.
+ * False: some unsynced data remains; see errno. */
+bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
+                   struct raft_disk_loss *loss);
 
 #endif

@@ -11,7 +11,10 @@
  * data, whatever threads do, and only the entry of a system call matters. Deleting a record is
  * always safe. Missing a sync is not: if one may be hidden, the model is "blind", and keeps all.
  *
- * model.c needs no C library, so that raftshim (virtual time) and tracer.c (real time) share it.
+ * A change that the model cannot record is kept too, and the cut names its file as not checked.
+ *
+ * model.c and calls.c need no C library, so that raftshim (virtual time) and tracer.c (real time)
+ * share them.
  */
 #ifndef RAFT_DISK_MODEL_H
 #define RAFT_DISK_MODEL_H
@@ -21,10 +24,23 @@
 
 #define RAFT_DISK_UNDO ".undo"
 
+enum { RAFT_DISK_PAGE = 4096, RAFT_DISK_WRITERS = 1024 };
+
+/* The threads that may be inside a synchronous write. Such a write is durable at its end, so a
+ * record must not get anything from its file until then. */
+struct raft_disk_writers {
+    int count;
+    struct {
+        long thread;
+        unsigned long long inode;
+    } list[RAFT_DISK_WRITERS];
+};
+
 struct raft_disk {
-    char folder[PATH_MAX]; /* without symbolic links */
-    char undo[PATH_MAX];   /* the folder of the records .. */
-    int undo_at;           /* .. relative to this descriptor, or AT_FDCWD */
+    char folder[PATH_MAX];             /* without symbolic links */
+    char undo[PATH_MAX];               /* the folder of the records .. */
+    int undo_at;                       /* .. relative to this descriptor, or AT_FDCWD */
+    struct raft_disk_writers *writers; /* NULL = no two calls overlap */
 };
 
 /* A system call of x86-64 that the kernel has not made yet. */
@@ -42,6 +58,9 @@ bool raft_disk_is_sync(const struct raft_disk *disk, const struct raft_disk_call
 
 /* Records a call that the kernel makes next. False: the model is blind from here on. */
 bool raft_disk_enter(const struct raft_disk *disk, const struct raft_disk_call *call);
+
+/* Notes that the last call of this thread has ended. Needs disk->writers. */
+void raft_disk_leave(const struct raft_disk *disk, long thread);
 
 /* Counts all that was written so far as synced. False: a record could not be deleted. */
 bool raft_disk_sync(const struct raft_disk *disk);

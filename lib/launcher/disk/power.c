@@ -17,6 +17,7 @@
 #include "disk/record.h"
 
 static const char pending_mark[] = "pending";
+static const char torn_mark[] = "torn";  /* The pending cut keeps some sectors. */
 static const char count_file[] = "cuts"; /* Its size is the count. */
 
 bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms)
@@ -31,9 +32,17 @@ bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms)
     return true;
 }
 
-bool raft_power_request(const struct raft_disk *disk)
+static bool set_mark(const struct raft_disk *disk, const char *name, bool is_set)
 {
-    return mknodat(disk->undo_at, pending_mark, S_IFREG | 0600, 0) == 0 || errno == EEXIST;
+    if (is_set) {
+        return mknodat(disk->undo_at, name, S_IFREG | 0600, 0) == 0 || errno == EEXIST;
+    }
+    return unlinkat(disk->undo_at, name, 0) == 0 || errno == ENOENT;
+}
+
+bool raft_power_request(const struct raft_disk *disk, bool is_torn)
+{
+    return set_mark(disk, torn_mark, is_torn) && set_mark(disk, pending_mark, true);
 }
 
 bool raft_power_is_pending(const struct raft_disk *disk)
@@ -57,7 +66,11 @@ bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_se
     int end_file = raft_disk_is_edited(folder, is_server)
                        ? -1
                        : open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
-    bool is_cut = count_cut(disk) && raft_disk_unseal(disk) && raft_disk_cut(disk, loss) &&
+    struct raft_random random;
+    raft_random_seed(&random, raft_random_system());
+    bool is_torn = faccessat(disk->undo_at, torn_mark, F_OK, 0) == 0;
+    bool is_cut = count_cut(disk) && raft_disk_unseal(disk) &&
+                  raft_disk_cut(disk, is_torn ? &random : NULL, loss) &&
                   unlinkat(disk->undo_at, pending_mark, 0) == 0;
     if (is_cut && end_file >= 0) {
         raft_disk_write_end(end_file, folder, is_server);

@@ -15,7 +15,7 @@
 bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms);
 
 /* Marks a cut as pending. False: see errno. */
-bool raft_power_request(const struct raft_disk *disk);
+bool raft_power_request(const struct raft_disk *disk, bool is_torn);
 bool raft_power_is_pending(const struct raft_disk *disk);
 
 /* Makes the pending cut, so that it does not count as an edit (ended.h). Needs the lock. `folder`

@@ -39,6 +39,7 @@ enum { EVENT_SHIFT = 16, FILTER_STOP = PTRACE_EVENT_SECCOMP << EVENT_SHIFT | W_S
 
 struct raft_disk_tracer {
     struct raft_disk disk;
+    struct raft_disk_writers writers;
     const char *name;  /* of the node's folder, without its path */
     uint64_t followed; /* raft_clock_ms() */
     bool is_blind;
@@ -71,6 +72,7 @@ struct raft_disk_tracer *raft_disk_tracer_open(const char *folder, bool is_serve
         return NULL;
     }
     tracer->disk = disk;
+    tracer->disk.writers = &tracer->writers;
     tracer->name = basename(folder);
     tracer->shm = shm;
     tracer->slot = slot;
@@ -84,7 +86,7 @@ struct raft_disk_tracer *raft_disk_tracer_open(const char *folder, bool is_serve
 
 bool raft_disk_tracer_filter(void)
 {
-    enum { X32_BIT = 1 << 30, FIXED = 8, INSTRUCTIONS_MAX = 128 };
+    enum { X32_BIT = 1 << 30, FIXED = 13, INSTRUCTIONS_MAX = 128 };
     struct sock_filter filter[INSTRUCTIONS_MAX] = {
         LOAD(arch),
         UNLESS(BPF_JEQ, AUDIT_ARCH_X86_64),
@@ -93,7 +95,12 @@ bool raft_disk_tracer_filter(void)
         IF(BPF_JSET, X32_BIT),
         RETURN(SECCOMP_RET_ERRNO | ENOSYS),
         IF(BPF_JEQ, SYS_io_uring_setup), /* It would hide syncs. Programs then use other calls. */
-        RETURN(SECCOMP_RET_ERRNO | ENOSYS)};
+        RETURN(SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 4), /* Most mappings are private. */
+        LOAD(args[3]),
+        IF(BPF_JSET, MAP_SHARED),
+        RETURN(SECCOMP_RET_TRACE | DISK_CALL),
+        RETURN(SECCOMP_RET_ALLOW)};
     unsigned short count = FIXED;
     for (const short *call = raft_disk_calls; *call >= 0; call++) {
         filter[count++] = (struct sock_filter)IF(BPF_JEQ, (uint32_t)*call);
@@ -225,6 +232,7 @@ pid_t raft_disk_tracer_next(struct raft_disk_tracer *tracer, int *status)
     }
     while ((thread = waitpid(-1, status, __WALL | WNOHANG)) > 0 && tracer != NULL) {
         remove_held(tracer, thread); /* If it was held, it has died. */
+        raft_disk_leave(&tracer->disk, thread);
         if (*status != FILTER_STOP || enter_call(tracer, thread, tracer->held_count < HELD_MAX)) {
             break;
         }

@@ -47,7 +47,7 @@ void raft_request_begin_cut(struct raft_supervisor *supervisor, struct raft_clie
     struct raft_disk disk;
     raft_paths_node_data(&supervisor->paths, child->id, folder, sizeof folder);
     child->loss.text[0] = 0;
-    if (raft_disk_open(&disk, folder) && raft_power_request(&disk)) {
+    if (raft_disk_open(&disk, folder) && raft_power_request(&disk, request->is_torn)) {
         request->uncut |= UINT64_C(1) << child->slot;
     } else if (errno != ENOENT) { /* A node without a folder has nothing to lose. */
         fail_cut(request, child);
@@ -67,11 +67,13 @@ static bool cut_disk(struct raft_supervisor *supervisor, struct raft_child *chil
     if (!is_locked || !raft_power_cut(disk, folder, supervisor->spec.recipe[0] != 0, &loss)) {
         return false;
     }
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_CLUSTER,
-        .node = child->id,
-        .power_cut = {.files = loss.files, .bytes = loss.bytes, .is_blind = loss.is_blind},
-        .data.change = RAFT_SHM_CHANGE_POWER_CUT};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                         .node = child->id,
+                                         .power_cut = {.files = loss.files,
+                                                       .bytes = loss.bytes,
+                                                       .is_blind = loss.is_blind,
+                                                       .unchecked = loss.unchecked_files},
+                                         .data.change = RAFT_SHM_CHANGE_POWER_CUT};
     raft_supervisor_report(supervisor, &event, "%s", loss.text);
     child->loss = loss;
     return true;
@@ -112,6 +114,7 @@ struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
             raft_json_add_id(loss, "node", 'n', child->id);
             raft_json_add_count(loss, "files", child->loss.files);
             raft_json_add_count(loss, "bytes", child->loss.bytes);
+            raft_json_add_count(loss, "files_not_checked", child->loss.unchecked_files);
             raft_json_add_string(loss, "text", child->loss.text);
         }
     }

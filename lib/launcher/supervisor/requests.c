@@ -163,7 +163,9 @@ static bool read_signal(struct raft_client_request *request, const struct raft_j
         return false;
     }
     request->signal = (int)signal;
-    bool cuts_power = signal == SIGKILL && raft_json_bool(json, "power", false);
+    request->is_torn = raft_json_bool(json, "torn", false);
+    bool cuts_power =
+        signal == SIGKILL && (request->is_torn || raft_json_bool(json, "power", false));
     request->cut_deadline = cuts_power ? raft_clock_ms() + CUT_MS : 0;
     if (signal == SIGSTOP || signal == SIGCONT) {
         request->goal = signal == SIGSTOP ? RAFT_GOAL_PAUSED : RAFT_GOAL_RESUMED;

@@ -81,6 +81,7 @@ struct raft_client_request {
     uint64_t ended;             /* slots that were down at some time since it began */
     uint64_t slots;             /* of its nodes */
     uint64_t cut_deadline;      /* of `kill --power`; 0 = it cuts no power */
+    bool is_torn;               /* the cut keeps some unsynced sectors */
     uint64_t uncut;             /* slots whose power cut is pending */
     uint64_t began;             /* CLOCK_MONOTONIC ns */
     char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */

@@ -33,6 +33,16 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
     [RAFT_FAULT_HOLD] = {{"hold", "hang"}, DISK, .stored = "disk-hold", NO_SIM_PROGRAMS},
     [RAFT_FAULT_DELAY] =
         {{"delay", "slow"}, DISK, .takes_time = true, .stored = "disk-delay", NO_SIM_PROGRAMS},
+    [RAFT_FAULT_TORN] = {{"torn"},
+                         .command = "kill --power --torn",
+                         .scope = RAFT_FAULT_OF_PROCESSES,
+                         .needs_disk_faults = true,
+                         .needs_naming = true,
+                         .varies = RAFT_FAULT_BIT(POWER),
+                         .refused = RAFT_FAULT_IN_SIM_NODES,
+                         .why =
+                             "torn needs files, and raftctl's own nodes have none in the "
+                             "simulator: use a program, or a real cluster with up --disk-faults"},
     [RAFT_FAULT_FAIL] = {{"fail", "io"},
                          DISK,
                          .stored = "disk-fail",

@@ -17,6 +17,7 @@ enum raft_fault_kind {
     RAFT_FAULT_POWER,
     RAFT_FAULT_HOLD,
     RAFT_FAULT_DELAY,
+    RAFT_FAULT_TORN,
     RAFT_FAULT_FAIL,
     RAFT_FAULT_FULL,
     RAFT_FAULT_SYNC,
@@ -48,6 +49,7 @@ struct raft_fault_row {
     enum raft_fault_scope scope;
     bool takes_time;        /* it is written NAME=TIME */
     bool needs_disk_faults; /* a real cluster needs up --disk-faults */
+    bool needs_naming;      /* --faults all leaves it out */
     uint64_t varies;        /* the bit of the kind that it is a variant of; 0 = none */
     const char *stored;     /* in raft_fault.kind; NULL = the shape of a partition, or not stored */
     uint32_t refused;       /* the places where it does not work */

@@ -224,7 +224,8 @@ struct raft_shm_event {
         } probed;
         struct {
             uint64_t files, bytes;
-            uint64_t is_blind, unused; /* all was kept, because its syncs cannot be seen */
+            uint64_t is_blind;  /* all was kept, because its syncs cannot be seen */
+            uint64_t unchecked; /* files that may have kept unsynced data */
         } power_cut;
         struct {
             uint64_t unused, pid, unused_too[2];

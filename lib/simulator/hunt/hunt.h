@@ -45,6 +45,8 @@ struct raft_hunt_plan {
     char without[256];          /* without= of the story; "" = all checkers run */
     bool is_builtin_raft;       /* not a user's program: the seed also chooses its options */
     bool cuts_power;            /* restarts also lose what was not synced */
+    bool tears_writes;          /* .. but most of them keep some sectors of it */
+    bool has_files;             /* of a program: some stories crash it inside a save */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */
     bool draws_nodes;           /* some seeds have RAFT_HUNT_MORE_NODES */
     bool draws_snapshots;       /* the seed chooses snapshot_every and snapshot_stagger */

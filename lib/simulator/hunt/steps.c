@@ -107,7 +107,8 @@ void raft_hunt_restart(struct story_writer *writer, const char *who)
     bool crashes = raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH);
     bool is_plain = crashes && (writer->plan->seed + writer->restarts++) % 3 == 0;
     if (writer->plan->cuts_power && !is_plain) {
-        raft_hunt_step(writer, "restart %s --power", who);
+        bool is_torn = writer->plan->tears_writes && writer->plan->seed % 4 != 0;
+        raft_hunt_step(writer, "restart %s --power%s", who, is_torn ? " --torn" : "");
     } else if (crashes) {
         raft_hunt_step(writer, "restart %s%s", who, writer->plan->is_builtin_raft ? " keep=0" : "");
     }

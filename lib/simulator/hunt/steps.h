@@ -58,6 +58,9 @@ void raft_hunt_put(struct story_writer *writer, const char *who);
 /* situations.c. All nodes must run and have caught up, and `elect` must be allowed. */
 void raft_hunt_situations(struct story_writer *writer);
 
+/* saves.c */
+void raft_hunt_crashes_in_saves(struct story_writer *writer);
+
 /* late.c */
 void raft_hunt_late_messages(struct story_writer *writer);
 void raft_hunt_lagging_nodes(struct story_writer *writer);

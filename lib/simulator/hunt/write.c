@@ -14,6 +14,7 @@
 
 enum {
     ROUNDS = 12,
+    SAVES_EVERY = 7,       /* One of so many seeds crashes a program inside its saves. */
     RARE_SNAPSHOTS = 1000, /* an interval that few stories fill */
     ONE_OTHER = 0,         /* see write_replication(): the leader reaches one other node */
     ELECTION_EVENTS = 4,   /* the first ones of `awaited` in write_aimed_faults() */
@@ -103,7 +104,12 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
     if (kind == RAFT_HUNT_MIXED || kind > last) {
         kind = RAFT_HUNT_BLIND + raft_hunt_below(&writer, last);
     }
-    generators[kind](&writer);
+    bool restarts = plan->cuts_power || raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH);
+    if (plan->has_files && restarts && plan->seed % SAVES_EVERY == 0) {
+        raft_hunt_crashes_in_saves(&writer);
+    } else {
+        generators[kind](&writer);
+    }
     write_checks(&writer);
     if (writer.can_elect) {
         raft_hunt_situations(&writer);

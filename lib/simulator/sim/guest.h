@@ -8,6 +8,8 @@
 #ifndef RAFT_SIM_GUEST_H
 #define RAFT_SIM_GUEST_H
 
+#include "faults/file_calls.h"
+#include "faults/kinds.h"
 #include "node/kind.h"
 
 struct raft_sim;
@@ -22,13 +24,28 @@ struct raft_sim_progress {
         disagreement[300]; /* how the running nodes differ about term and leader; "" = not at all */
 };
 
+/* A crash that comes when a program is about to make a call. */
+struct raft_sim_file_crash {
+    enum raft_file_call before;
+    uint64_t skip;             /* so many of these calls pass first */
+    enum raft_fault_kind kind; /* CRASH, POWER or TORN */
+    bool restarts;
+};
+
 struct raft_sim_guest {
     struct raft_node_maker maker;
     /* Called with maker.context when a world begins. The previous world has ended by then. */
     void (*begin)(void *context, struct raft_sim *sim);
     void (*progress)(void *context, struct raft_sim_progress *progress); /* with maker.context */
-    /* Takes from the disk of a node that is down what it has not synced. May be NULL. */
-    void (*cut_power)(void *context, raft_id id);
+    /* The next four may be NULL. Takes from the disk of a node that is down what it has not synced.
+     */
+    void (*cut_power)(void *context, raft_id id, bool is_torn);
+    /* Replaces the node's planned crash for this call. NULL cancels those for all calls. */
+    void (*plan_crash)(void *context, raft_id id, const struct raft_sim_file_crash *crash);
+    /* Called before each crash. Writes between which changes of files it comes, if it does. */
+    void (*note_crash)(void *context, raft_id id, char *moment, size_t bytes);
+    /* Called after the crash of a node that was killed during an event. */
+    void (*finish_crash)(void *context, raft_id id);
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);
     void *printed_context;

@@ -91,7 +91,11 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     if (process->node == NULL) {
         return;
     }
-    raft_sim_trace(sim, RAFT_SIM_WORLD, id, "crashes");
+    char moment[360] = "";
+    if (sim->guest != NULL && sim->guest->note_crash != NULL) {
+        sim->guest->note_crash(sim->guest->maker.context, id, moment, sizeof moment);
+    }
+    raft_sim_trace(sim, RAFT_SIM_WORLD, id, "crashes%s%s", moment[0] != '\0' ? " " : "", moment);
     raft_sim_hash_add(sim, id);
     sim->counts.crashes++;
     if (sim->guest != NULL) {
@@ -156,6 +160,9 @@ void raft_sim_remove_dead(struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         if (raft_sim_process(sim, id)->killed) {
             raft_sim_crash(sim, id, 0);
+            if (sim->guest != NULL && sim->guest->finish_crash != NULL) {
+                sim->guest->finish_crash(sim->guest->maker.context, id);
+            }
         } else if (raft_sim_process(sim, id)->dead) {
             raft_sim_trace(sim, RAFT_SIM_WORLD, id, "dies between two effects");
             raft_sim_inject_crash(sim, id);

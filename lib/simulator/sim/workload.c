@@ -66,7 +66,7 @@ static struct raft_fault_set find_faults(const char *word, bool has_variants)
     bool is_all = strcmp(word, "all") == 0;
     enum raft_fault_kind named = raft_fault_kind_named(word);
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
-        if (is_all || kind == named ||
+        if ((is_all && !raft_fault_row(kind)->needs_naming) || kind == named ||
             (has_variants && (raft_fault_row(kind)->varies & set.kinds) != 0)) {
             set.kinds |= UINT64_C(1) << kind;
         }

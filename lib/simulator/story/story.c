@@ -243,6 +243,10 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     if (story->words_count > 0 && !raft_story_execute(story)) {
         return false;
     }
+    /* A program runs during some commands, so it may have reached a planned crash. */
+    while (story->guest != NULL && story->sim != NULL && story->sim->has_dead) {
+        raft_sim_remove_dead(story->sim);
+    }
     if (story->sim != NULL && raft_sim_failure(story->sim) != NULL) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }

@@ -320,5 +320,8 @@ bool raft_story_heal(struct raft_story *story)
     if (end == 1) { /* No fault is named. The id 0 heals all; there may be none. */
         (void)raft_faults_heal(faults, raft_story_has(story, "newest=1") ? newest : 0, 0);
     }
+    if (end == 1 && !raft_story_has(story, "newest=1")) {
+        raft_story_cancel_crashes(story);
+    }
     return heal_words(story, faults, end);
 }

@@ -34,12 +34,60 @@ static void stop_node(struct raft_sim *sim, raft_id id)
     raft_sim_crash(sim, id, UINT32_MAX);
 }
 
-/* Our Raft loses its unfinished writes at each crash. */
-static void cut_power(struct raft_sim *sim, raft_id id)
+static enum raft_fault_kind read_crash_kind(const struct raft_story *story)
 {
-    raft_sim_crash(sim, id, 0);
-    if (sim->guest != NULL && sim->guest->cut_power != NULL) {
-        sim->guest->cut_power(sim->guest->maker.context, id);
+    if (raft_story_has(story, "torn=1")) {
+        return RAFT_FAULT_TORN;
+    }
+    return raft_story_has(story, "power=1") ? RAFT_FAULT_POWER : RAFT_FAULT_CRASH;
+}
+
+static bool is_planned(const struct raft_story *story)
+{
+    return raft_story_value(story, "before") != NULL || raft_story_value(story, "skip") != NULL;
+}
+
+/* "restart n1 --before write --skip 2" */
+static bool plan_crashes(struct raft_story *story, raft_story_set set)
+{
+    const struct raft_sim_guest *guest = story->guest;
+    const char *word = raft_story_value(story, "before");
+    struct raft_sim_file_crash crash = {.kind = read_crash_kind(story),
+                                        .restarts = strcmp(story->words[0], "restart") == 0};
+    if (guest == NULL || guest->plan_crash == NULL) {
+        return raft_story_fail(
+            story, "--before works only with a program: for raftctl's own nodes write keep=K");
+    }
+    for (enum raft_file_call call = RAFT_FILE_OPEN; word != NULL && call < RAFT_FILE_CALL_END;
+         call++) {
+        if (strcmp(word, raft_file_call_word(call)) == 0) {
+            crash.before = call;
+        }
+    }
+    if (crash.before == RAFT_FILE_NO_CALL) {
+#define X(name, word, phrase) " " word
+        return raft_story_fail(story, "write --before with one of these calls:" RAFT_FILE_CALLS(X));
+#undef X
+    }
+    if (!raft_story_number_option(story, "skip", &crash.skip)) {
+        return false;
+    }
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        if ((set >> (id - 1) & 1) != 0) {
+            guest->plan_crash(guest->maker.context, id, &crash);
+        }
+    }
+    return true;
+}
+
+void raft_story_cancel_crashes(struct raft_story *story)
+{
+    const struct raft_sim_guest *guest = story->guest;
+    if (guest == NULL || guest->plan_crash == NULL) {
+        return;
+    }
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        guest->plan_crash(guest->maker.context, id, NULL);
     }
 }
 
@@ -74,6 +122,9 @@ bool raft_story_restart(struct raft_story *story)
 {
     raft_story_set set;
     bool any_down = false;
+    if (is_planned(story)) {
+        return raft_story_kill(story);
+    }
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
@@ -82,7 +133,7 @@ bool raft_story_restart(struct raft_story *story)
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
     bool is_killed = raft_story_value(story, "keep") != NULL;
-    bool cuts_power = raft_story_has(story, "power=1");
+    bool cuts_power = read_crash_kind(story) != RAFT_FAULT_CRASH;
     if (!any_down && !is_killed && !cuts_power) {
         apply_to_set(story, set, stop_node);
     } else if ((!any_down || cuts_power) && !kill_set(story, set)) {
@@ -124,16 +175,22 @@ static bool kill_set(struct raft_story *story, raft_story_set set)
             return raft_story_fail(story, "%s", refusal);
         }
     }
-    if (raft_story_has(story, "power=1")) {
-        if (keep != 0) {
-            return raft_story_fail(story, "--power keeps nothing: leave out keep= and the signal");
-        }
-        apply_to_set(story, set, cut_power);
-        return true;
+    enum raft_fault_kind kind = read_crash_kind(story);
+    if (kind != RAFT_FAULT_CRASH && keep != 0) {
+        return raft_story_fail(story, "--power keeps nothing: leave out keep= and the signal");
     }
+    if (is_planned(story)) {
+        return plan_crashes(story, set);
+    }
+    const struct raft_sim_guest *guest = story->guest;
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if ((set >> (id - 1) & 1) != 0) {
-            raft_sim_crash(raft_story_world(story), id, (uint32_t)keep);
+        if ((set >> (id - 1) & 1) == 0) {
+            continue;
+        }
+        raft_sim_crash(raft_story_world(story), id, (uint32_t)keep);
+        /* Our Raft loses its unfinished writes at each crash. */
+        if (kind != RAFT_FAULT_CRASH && guest != NULL && guest->cut_power != NULL) {
+            guest->cut_power(guest->maker.context, id, kind == RAFT_FAULT_TORN);
         }
     }
     return true;

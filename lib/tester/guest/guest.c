@@ -60,7 +60,10 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
     guest->nodes = (struct raft_sim_guest){.maker = {&raft_guest_kind, guest},
                                            .begin = begin_world,
                                            .progress = raft_guest_progress,
-                                           .cut_power = raft_guest_cut_power};
+                                           .cut_power = raft_guest_cut_power,
+                                           .plan_crash = raft_guest_plan_crash,
+                                           .note_crash = raft_guest_note_crash,
+                                           .finish_crash = raft_guest_finish_crash};
     guest->cluster = cluster;
     guest->given = names;
     /* Some programs need the key "id" in messages, and some refuse it. So `init` is tried with the

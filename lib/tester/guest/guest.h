@@ -7,7 +7,8 @@
  * processes. A broken rule, the end of a program and a refusal all stop the world.
  *
  * If a program changes a file after it has sent a message, its turn ends before that, and the rest
- * is the next event. So a kill can come between a message and a late write to disk.
+ * is the next event. So a kill can come between a message and a late write to disk. A story can
+ * also plan a crash before any such change (crashes.c).
  *
  * A guest serves one world after the other, and keeps its templates meanwhile.
  */
@@ -22,7 +23,7 @@
 
 /* What `init` tells a program, in microseconds. It may have other timers. */
 enum { RAFT_GUEST_ELECTION_TIMEOUT = 500 * 1000, RAFT_GUEST_HEARTBEAT = 100 * 1000 };
-enum { RAFT_GUEST_TEXT = 2048 };
+enum { RAFT_GUEST_TEXT = 2048, RAFT_GUEST_FILES_TEXT = 200 };
 
 struct raft_guest;
 
@@ -59,7 +60,9 @@ struct raft_guest_report {
     char stacks[RAFT_GUEST_TEXT];  /* of a program that spins or hangs, one in each line */
     char notices[RAFT_GUEST_TEXT]; /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
-    char losses[RAFT_GUEST_TEXT]; /* a line for each of the last power cuts that took data */
+    char losses[RAFT_GUEST_TEXT];  /* a line for each of the last power cuts that took data */
+    char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
+    char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
     uint32_t cuts;
     bool has_leader;
     bool has_entry;       /* in an append; one of term 0 does not count */

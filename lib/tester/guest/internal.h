@@ -13,11 +13,20 @@
 enum { RAFT_GUEST_APPLIED = 1024, RAFT_GUEST_TERMS = 64, RAFT_GUEST_ERRORS_BYTES = 1 << 15 };
 enum { RAFT_GUEST_ENTRIES = 2048 };
 
+/* The crashes of a node that wait for a call. They outlast its restarts. */
+struct raft_guest_crashes {
+    uint32_t calls; /* bits of enum raft_file_call: the valid ones of `planned` */
+    struct raft_sim_file_crash planned[RAFT_FILE_CALL_END];
+    struct raft_sim_file_crash due; /* the newest one that was reached .. */
+    uint64_t due_life;              /* .. in this life; 0 = none */
+};
+
 struct raft_guest_node {
     struct raft_adapter adapter;
     struct raft_guest *guest;
     struct raft_sim_process *process;
     struct raft_node_observer observer;
+    struct raft_guest_crashes crashes;
     uint32_t wipes;     /* how often its disk had been wiped at its last start */
     raft_time begin;    /* when it gets `init`; UINT64_MAX = it has got it */
     raft_time init_end; /* the deadline for its answer to `init`; 0 = it has answered */
@@ -86,8 +95,13 @@ void raft_guest_note_report(struct raft_guest_node *node,
                             const struct raft_program_message *message);
 void raft_guest_progress(void *context, struct raft_sim_progress *progress);
 
-/* power.c */
-void raft_guest_cut_power(void *context, raft_id id);
+/* crashes.c. sim/guest.h describes the first four. */
+void raft_guest_cut_power(void *context, raft_id id, bool is_torn);
+void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file_crash *crash);
+void raft_guest_note_crash(void *context, raft_id id, char *text, size_t bytes);
+void raft_guest_finish_crash(void *context, raft_id id);
+/* Call it after each turn. Kills the node if it has stopped at the call of a planned crash. */
+void raft_guest_crash_if_due(struct raft_guest_node *node);
 
 /* guest.c */
 void raft_guest_observe(struct raft_guest_node *node);

@@ -28,6 +28,7 @@ enum { SWITCH_SHARE = 2, SWITCH_ODDS = 5 };
 enum { STAGGER_US = 10 * 1000 };
 
 static void run(struct raft_node *base);
+static bool can_run(const struct raft_guest_node *node);
 
 static struct raft_guest_node *as_guest_node(void *node)
 {
@@ -152,7 +153,8 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
     const struct raft_virtual_turn turn = {.now = now * NS_PER_US,
                                            .horizon = (now + HORIZON_US) * NS_PER_US,
                                            .line = line,
-                                           .stops_at_line = true};
+                                           .stops_at_line = true,
+                                           .stops_before = node->crashes.calls};
     bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
     if (raft_virtual_end(node->guest->cluster, node->adapter.id - 1)->cause == RAFT_VIRTUAL_SPINS) {
         (void)raft_guest_read_stacks(node); /* Any number of them helps. */
@@ -162,6 +164,8 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
         report_end(node);
     } else if (raft_guest_is_interrupted) {
         raft_guest_stop(node->guest, RAFT_GUEST_OVERWORKED, "program", "interrupted");
+    } else if (node->crashes.calls != 0 && can_run(node)) {
+        raft_guest_crash_if_due(node);
     }
     node->process->is_due_valid = false; /* Its next timer may have changed. */
 }

@@ -44,6 +44,7 @@ struct raft_channel {
     uint8_t must_end;
     uint8_t wants_stacks; /* see raft_virtual_quit() */
     uint8_t stops_at_line;
+    uint32_t stops_before;
     int64_t now; /* also in the reply */
     int64_t horizon;
     int64_t input_bytes;
@@ -56,6 +57,7 @@ struct raft_channel {
     int32_t number;      /* as in struct raft_virtual_end */
     int64_t due;         /* when the life needs its next turn */
     int64_t output_bytes;
+    struct raft_disk_moment moment;
     uint8_t has_synced; /* in this life */
     uint8_t is_blind;   /* the model of its disk may have missed a sync */
     char detail[256];   /* completes the sentence of the cause */

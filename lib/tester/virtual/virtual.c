@@ -177,6 +177,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->turns_before = channel->turns;
     channel->cause = RAFT_VIRTUAL_ALIVE;
     channel->replies = 0;
+    channel->moment = (struct raft_disk_moment){0};
     channel->has_synced = channel->is_blind = false;
     raft_template_wake(&channel->forks); /* The template forks the life. */
     return true;
@@ -233,6 +234,7 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     }
     channel->must_end = false;
     channel->stops_at_line = turn->stops_at_line;
+    channel->stops_before = turn->stops_before;
     channel->now = to_shim_time(node, turn->now);
     channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
     bool is_up = give_turn(cluster, node);
@@ -300,6 +302,12 @@ bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t index)
     return cluster->nodes[index].is_up && cluster->nodes[index].is_stopped;
 }
 
+struct raft_disk_moment raft_virtual_moment(const struct raft_virtual *cluster, uint32_t index)
+{
+    const struct raft_virtual_node *node = &cluster->nodes[index];
+    return node->is_up ? node->template->channel->moment : (struct raft_disk_moment){0};
+}
+
 const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *cluster, uint32_t index)
 {
     return &cluster->nodes[index].end;
@@ -335,7 +343,8 @@ void raft_virtual_quit(struct raft_virtual *cluster, uint32_t index)
     }
 }
 
-void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_disk_loss *loss)
+void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_random *torn,
+                      struct raft_disk_loss *loss)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
     ASSERT(!node->is_up);
@@ -344,7 +353,7 @@ void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_
         raft_disk_note_blind(&node->disk);
     }
     /* After an error the records are out of date, so the next cut must not use them. */
-    node->is_blind = node->has_folder && !raft_disk_cut(&node->disk, loss);
+    node->is_blind = node->has_folder && !raft_disk_cut(&node->disk, torn, loss);
 }
 
 bool raft_virtual_has_synced(const struct raft_virtual *cluster)

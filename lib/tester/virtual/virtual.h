@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
+#include "disk/change.h"
 
 #define RAFT_VIRTUAL_NEVER UINT64_MAX
 /* The name under which a node sees its folder, which is its working folder: the data_dir for init.
@@ -111,6 +112,7 @@ struct raft_virtual_turn {
     /* After a line of stdout it stops before its next change of a file, so that a kill can come
      * between the two. */
     bool stops_at_line;
+    uint32_t stops_before; /* It also stops before these calls: bits of enum raft_file_call. */
 };
 
 /* Lets the node work until all its threads wait. System calls take 1 us each, and a busy node is
@@ -135,6 +137,9 @@ uint64_t raft_virtual_due(const struct raft_virtual *cluster, uint32_t node);
 /* Returns whether its last turn ended before all its threads waited. It is then due at once. */
 bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t node);
 
+/* Returns between which changes of its files a node has stopped. One that is down has no calls. */
+struct raft_disk_moment raft_virtual_moment(const struct raft_virtual *cluster, uint32_t node);
+
 /* Returns why the node's last life ended; the cause is ALIVE while it lives and after a kill. */
 const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *cluster, uint32_t node);
 
@@ -152,7 +157,9 @@ void raft_virtual_quit(struct raft_virtual *cluster, uint32_t node);
 
 /* Takes from the folder of a node that is down what it has not synced (disk/cut.h). */
 struct raft_disk_loss;
-void raft_virtual_cut(struct raft_virtual *cluster, uint32_t node, struct raft_disk_loss *loss);
+struct raft_random;
+void raft_virtual_cut(struct raft_virtual *cluster, uint32_t node, struct raft_random *torn,
+                      struct raft_disk_loss *loss);
 
 /* Returns whether a node has synced a file in this run. */
 bool raft_virtual_has_synced(const struct raft_virtual *cluster);

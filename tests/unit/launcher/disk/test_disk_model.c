@@ -5,6 +5,7 @@
  */
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -26,6 +27,9 @@ static struct raft_disk_loss loss;
 static struct raft_random dice;
 
 #define CALL(name, ...) make_call(&(struct raft_disk_call){0, SYS_##name, {__VA_ARGS__}})
+/* Only the model gets this call. */
+#define ENTER(name, ...)                                                                           \
+    assert_true(raft_disk_enter(&disk, &(struct raft_disk_call){0, SYS_##name, {__VA_ARGS__}}))
 
 static void make_call(const struct raft_disk_call *call)
 {
@@ -125,14 +129,12 @@ static void replace_file(struct expected_file *file, struct expected_file *by)
         memcpy(file->name, name, sizeof name);
     }
     create_file(file);
-    for (int i = 0; i < FILES; i++) { /* It may get the inode and birth of a file that was kept. */
-        file->may_be_kept |= files[i].may_be_kept;
-    }
 }
 
 static void cut_and_compare(uint64_t seed)
 {
-    assert_true(raft_disk_cut(&disk, &loss));
+    bool is_torn = draw(3) == 0;
+    assert_true(raft_disk_cut(&disk, is_torn ? &dice : NULL, &loss));
     for (struct expected_file *file = files; file < files + FILES; file++) {
         uint8_t found[FILE_BYTES];
         long bytes = pread(file->fd, found, sizeof found, 0);
@@ -141,13 +143,24 @@ static void cut_and_compare(uint64_t seed)
                 fail_msg("SEED=%lu: %s has lost the synced byte %ld", seed, file->name, i);
             }
         }
-        if (!file->may_be_kept &&
+        if (!file->may_be_kept && !is_torn &&
             (bytes != file->synced_bytes || memcmp(found, file->synced, (size_t)bytes) != 0)) {
             fail_msg("SEED=%lu: %s is not as at its last sync", seed, file->name);
         }
         expect_synced(file);
         file->may_be_kept = false;
     }
+}
+
+static void sync_mapped_page(struct expected_file *file, long at)
+{
+    char *memory = mmap(NULL, FILE_BYTES, PROT_READ, MAP_SHARED, file->fd, 0);
+    ENTER(msync, (long)(memory + at), RAFT_DISK_PAGE, MS_SYNC);
+    munmap(memory, FILE_BYTES);
+    long bytes =
+        pread(file->fd, file->synced + at, (size_t)MIN(RAFT_DISK_PAGE, FILE_BYTES - at), at);
+    memset(file->is_durable + at, 1, (size_t)bytes);
+    file->may_be_kept = true;
 }
 
 static void make_random_step(uint64_t seed)
@@ -163,7 +176,7 @@ static void make_random_step(uint64_t seed)
         expect_synced(file);
         break;
     case 3:
-        assert_true(raft_disk_enter(&disk, &(struct raft_disk_call){.number = SYS_msync}));
+        assert_true(raft_disk_enter(&disk, &(struct raft_disk_call){.number = SYS_sync}));
         for (int i = 0; i < FILES; i++) {
             expect_synced(&files[i]);
         }
@@ -188,6 +201,13 @@ static void make_random_step(uint64_t seed)
         break;
     case 9:
         cut_and_compare(seed);
+        break;
+    case 10:
+        CALL(truncate, (long)file->name, bytes);
+        expect_shrunk(file, bytes);
+        break;
+    case 11:
+        sync_mapped_page(file, bytes - bytes % RAFT_DISK_PAGE);
         break;
     default:
         write_randomly(file);
@@ -243,7 +263,7 @@ static void end_node(void)
 
 static bool cut_power(void)
 {
-    return raft_power_request(&disk) && raft_power_cut(&disk, "n1", true, &loss);
+    return raft_power_request(&disk, false) && raft_power_cut(&disk, "n1", true, &loss);
 }
 
 static void a_cut_changes_nothing_outside_the_folder(void **state)
@@ -256,11 +276,124 @@ static void a_cut_changes_nothing_outside_the_folder(void **state)
     write_unsynced("n1/own\n");
     assert_true(rename("n1/moved", "out") == 0 && link("n1/hard", "hard") == 0);
     assert_true(symlink("../out", "n1/folder") == 0 && symlink("../out/f", "n1/file") == 0);
-    assert_true(raft_disk_cut(&disk, &loss));
-    assert_string_equal(loss.text, "the power cut took 5 unsynced bytes of own\\n");
+    assert_true(raft_disk_cut(&disk, NULL, &loss));
+    assert_string_equal(
+        loss.text,
+        "the power cut took 5 unsynced bytes of own\\n; not checked: hard (several hard links)");
     assert_string_equal(text_of("out/f"), "newer");
     assert_string_equal(text_of("hard"), "newer");
     assert_string_equal(text_of("n10/f"), "newer");
+}
+
+static long map_page(int fd, int flags, long page)
+{
+    return (long)mmap(NULL, RAFT_DISK_PAGE, PROT_READ, flags, fd, page * RAFT_DISK_PAGE);
+}
+
+/* The file has two synced pages that begin with "o". Both get an "n", and then the call is made. */
+static void each_call_keeps_only_what_linux_guarantees(void **state)
+{
+    enum { PAGE = RAFT_DISK_PAGE, HERE = AT_FDCWD };
+    (void)state;
+    int fd = open("n1/f", O_RDWR | O_CREAT, 0600);
+    int other = open("n1/g", O_RDWR | O_CREAT, 0600);
+    long f = (long)"n1/f";
+    long g = (long)"n1/g";
+    const struct iovec part = {"n", 1};
+    const struct {
+        struct raft_disk_call call;
+        const char *pages;
+        const char *unchecked;
+    } rows[] = {
+#define ROW(pages, unchecked, name, ...) {{0, SYS_##name, {__VA_ARGS__}}, pages, unchecked}
+        ROW("nn", "", fsync, fd),
+        ROW("nn", "", fdatasync, open("n1/f", O_RDONLY)),
+        ROW("oo", "", fsync, other),
+        ROW("oo", "", fsync, open("n1", O_RDONLY)),
+        ROW("nn", "", sync, 0),
+        ROW("nn", "", syncfs, other),
+        ROW("oo", "", syncfs, open("/proc", O_RDONLY)),
+        ROW("oo", "", syncfs, -1),
+        ROW("oo", "", sync_file_range, fd, 0, 0, 7),
+        ROW("on", "", msync, map_page(fd, MAP_SHARED, 1), 1, MS_SYNC),
+        ROW("oo", "", msync, map_page(fd, MAP_SHARED, 1), PAGE, MS_ASYNC),
+        ROW("oo", "", msync, map_page(fd, MAP_PRIVATE, 0), PAGE, MS_SYNC),
+        ROW("oo", "", msync, map_page(other, MAP_SHARED, 0), PAGE, MS_SYNC),
+        ROW("oo", "", msync, map_page(-1, MAP_SHARED | MAP_ANONYMOUS, 0), PAGE, MS_SYNC),
+        ROW("no", "", write, open("n1/f", O_RDWR | O_SYNC), (long)"n", 1),
+        ROW("on", "", pwrite64, open("n1/f", O_RDWR | O_DSYNC), (long)"n", 1, PAGE),
+        ROW("no", "", pwritev2, fd, (long)&part, 1, 0, 0, RWF_DSYNC),
+        ROW("oo", "", write, open("n1/f", O_RDWR | O_DIRECT), 0, PAGE),
+        ROW("oo", "", sendfile, fd, other, 0, PAGE),
+        ROW("oo", "", copy_file_range, other, 0, fd, (long)&(long){PAGE}, 1),
+        ROW("oo", "", fallocate, fd, FALLOC_FL_ZERO_RANGE, 0, PAGE),
+        ROW("nn", "f (shifted by fallocate)", fallocate, fd, FALLOC_FL_INSERT_RANGE, 0, PAGE),
+        ROW("oo", "", truncate, f, 3L * PAGE),
+        ROW("oo", "", rename, f, f),
+        ROW("oo", "", rename, (long)"missing", f),
+        ROW("oo", "", renameat2, HERE, g, HERE, f, RENAME_EXCHANGE),
+        ROW("oo", "", renameat2, HERE, g, HERE, f, RENAME_NOREPLACE),
+        ROW("oo", "", mmap, 0, PAGE, PROT_READ, MAP_SHARED, fd),
+        ROW("oo", "g (written by mmap)", mmap, 0, PAGE, PROT_WRITE, MAP_SHARED, other),
+#undef ROW
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char pages[3] = "";
+        assert_true(pwrite(fd, "o", 1, 0) == 1 && pwrite(fd, "o", 1, PAGE) == 1);
+        CALL(pwrite64, fd, (long)"n", 1, 0);
+        CALL(pwrite64, fd, (long)"n", 1, PAGE);
+        assert_true(raft_disk_enter(&disk, &rows[i].call) && raft_disk_cut(&disk, NULL, &loss));
+        assert_true(pread(fd, pages, 1, 0) == 1 && pread(fd, pages + 1, 1, PAGE) == 1);
+        if (strcmp(pages, rows[i].pages) != 0 || strcmp(loss.unchecked, rows[i].unchecked) != 0) {
+            fail_msg("row %zu: %s: %s", i, pages, loss.text);
+        }
+    }
+}
+
+static void a_new_name_is_no_sync(void **state)
+{
+    (void)state;
+    write_unsynced("n1/new");
+    CALL(link, (long)"n1/new", (long)"n1/f");
+    CALL(unlink, (long)"n1/new");
+    write_unsynced("outside");
+    CALL(rename, (long)"outside", (long)"n1/g");
+    assert_true(raft_disk_cut(&disk, NULL, &loss));
+    assert_string_equal(text_of("n1/f"), "old");
+    assert_string_equal(loss.unchecked, "g (written outside the folder)");
+}
+
+static void a_replaced_file_leaves_nothing_in_the_undo_folder(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        int fd = open("n1/new", O_RDWR | O_CREAT | (i % 2 == 0 ? O_SYNC : 0), 0600);
+        ENTER(write, fd, (long)"x", 1);
+        ENTER(mmap, 0, 1, PROT_WRITE, MAP_SHARED, fd);
+        CALL(rename, (long)"n1/new", (long)"n1/f");
+        close(fd);
+    }
+    CALL(unlink, (long)"n1/f");
+    assert_int_equal(rmdir("n1" RAFT_DISK_UNDO), 0);
+}
+
+static void a_write_during_a_synchronous_one_does_not_undo_it(void **state)
+{
+    static struct raft_disk_writers writers;
+    (void)state;
+    disk.writers = &writers;
+    write_file("n1/f", "old");
+    int synced = open("n1/f", O_WRONLY | O_DSYNC);
+    int plain = open("n1/f", O_WRONLY);
+    ENTER(write, synced, (long)"O", 1);
+    CALL(pwrite64, plain, (long)"L", 1, 1);
+    assert_int_equal(write(synced, "O", 1), 1);
+    raft_disk_leave(&disk, 0);
+    CALL(pwrite64, plain, (long)"D", 1, 2);
+    assert_true(raft_disk_cut(&disk, NULL, &loss));
+    assert_string_equal(text_of("n1/f"), "OLd");
+    assert_string_equal(loss.unchecked, "f (O_SYNC in another thread)");
+    assert_true(close(synced) == 0 && close(plain) == 0);
 }
 
 static void a_record_is_dropped_if_its_file_was_not_watched(void **state)
@@ -297,7 +430,7 @@ static void a_sync_that_may_be_hidden_keeps_all(void **state)
     write_unsynced("n1/f");
     assert_false(raft_disk_enter(&disk, &(struct raft_disk_call){.number = SYS_io_submit}));
     raft_disk_note_blind(&disk);
-    assert_true(raft_disk_cut(&disk, &loss) && loss.is_blind);
+    assert_true(raft_disk_cut(&disk, NULL, &loss) && loss.is_blind);
     assert_string_equal(text_of("n1/f"), "newer");
 }
 
@@ -342,6 +475,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_cut_after_any_calls_keeps_each_synced_byte),
         TEST(a_cut_changes_nothing_outside_the_folder),
+        TEST(each_call_keeps_only_what_linux_guarantees),
+        TEST(a_new_name_is_no_sync),
+        TEST(a_replaced_file_leaves_nothing_in_the_undo_folder),
+        TEST(a_write_during_a_synchronous_one_does_not_undo_it),
         TEST(a_record_is_dropped_if_its_file_was_not_watched),
         TEST(a_cut_is_no_edit_and_hides_none),
         TEST(a_sync_that_may_be_hidden_keeps_all),

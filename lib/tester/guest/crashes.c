@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Crashes a guest's node between two changes of its files, cuts its power, and notes both.
+ */
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "disk/cut.h"
+#include "guest/internal.h"
+
+bool raft_guest_has_synced(const struct raft_guest *guest)
+{
+    return raft_virtual_has_synced(guest->cluster);
+}
+
+/* Drops the oldest lines to make room. */
+static void add_line(char lines[RAFT_GUEST_TEXT], raft_id id, const char *text)
+{
+    while (strlen(lines) + strlen(text) + sizeof "n63: \n" > RAFT_GUEST_TEXT) {
+        const char *second = lines + strcspn(lines, "\n") + 1;
+        memmove(lines, second, strlen(second) + 1);
+    }
+    raft_text_append(lines, RAFT_GUEST_TEXT, "n%u: %s\n", id, text);
+}
+
+void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
+{
+    struct raft_guest *guest = context;
+    struct raft_random random;
+    struct raft_disk_loss loss;
+    if (raft_sim_failure(guest->sim) != NULL) {
+        return;
+    }
+    uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, guest->sim->options.seed), id);
+    raft_random_seed(&random, raft_hash_u64(seed, guest->list[id - 1].process->lives));
+    raft_virtual_cut(guest->cluster, id - 1, is_torn ? &random : NULL, &loss);
+    if (loss.unchecked_files > 0) {
+        raft_text_format(guest->report.unchecked_files, sizeof guest->report.unchecked_files, "%s",
+                         loss.unchecked);
+    }
+    if (!loss.is_blind) {
+        guest->report.cuts++;
+    }
+    if (loss.text[0] != 0) {
+        raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", loss.text);
+    }
+    if (loss.files > 0) {
+        add_line(guest->report.losses, id, loss.text);
+    }
+}
+
+void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file_crash *crash)
+{
+    struct raft_guest_crashes *crashes = &((struct raft_guest *)context)->list[id - 1].crashes;
+    if (crash == NULL) {
+        crashes->calls = 0;
+        return;
+    }
+    crashes->calls |= 1U << crash->before;
+    crashes->planned[crash->before] = *crash;
+}
+
+void raft_guest_crash_if_due(struct raft_guest_node *node)
+{
+    struct raft_guest_crashes *crashes = &node->crashes;
+    uint8_t call = raft_virtual_moment(node->guest->cluster, node->adapter.id - 1).next.call;
+    if (call >= RAFT_FILE_CALL_END || (crashes->calls >> call & 1) == 0) {
+        return;
+    }
+    if (crashes->planned[call].skip > 0) {
+        crashes->planned[call].skip--;
+        return;
+    }
+    crashes->calls &= ~(1U << call);
+    crashes->due = crashes->planned[call];
+    crashes->due_life = node->process->lives;
+    node->process->killed = true;
+    raft_sim_process_die(node->process);
+}
+
+void raft_guest_note_crash(void *context, raft_id id, char *text, size_t bytes)
+{
+    struct raft_guest *guest = context;
+    const struct raft_disk_moment moment = raft_virtual_moment(guest->cluster, id - 1);
+    raft_disk_moment_text(&moment, text, bytes);
+    if (text[0] != '\0' && raft_sim_failure(guest->sim) == NULL) {
+        add_line(guest->report.crashes, id, text);
+    }
+}
+
+void raft_guest_finish_crash(void *context, raft_id id)
+{
+    struct raft_guest *guest = context;
+    const struct raft_guest_node *node = &guest->list[id - 1];
+    const struct raft_sim_file_crash *crash = &node->crashes.due;
+    if (node->crashes.due_life != node->process->lives) { /* A breakpoint has killed it. */
+        return;
+    }
+    if (crash->kind != RAFT_FAULT_CRASH) {
+        raft_guest_cut_power(guest, id, crash->kind == RAFT_FAULT_TORN);
+    }
+    if (crash->restarts) {
+        raft_sim_start(guest->sim, id);
+    }
+}
