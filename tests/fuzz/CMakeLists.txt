@@ -33,4 +33,5 @@ if(RAFT_FUZZ)
     set(top ${PROJECT_SOURCE_DIR}/cmd/raftctl/top)
     target_sources(fuzz_keyboard PRIVATE ${top}/keyboard.c ${top}/keys.c)
     target_include_directories(fuzz_keyboard PRIVATE ${PROJECT_SOURCE_DIR}/cmd/raftctl)
+    target_include_directories(fuzz_traffic PRIVATE ${PROJECT_BINARY_DIR}) # checkout.h
 endif()

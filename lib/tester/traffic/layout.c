@@ -181,6 +181,10 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
     struct labels labels = {.count = 0};
     struct raft_program_message named = {.reply_to = -1};
     bool has_vote_keys = HAS(LAST_LOG_TERM) || find_keys(keys, "candidate*") != 0;
+    if (value->part == RAFT_TRAFFIC_CALL && !HAS(ENTRIES) && !HAS(PREV_LOG_INDEX)) {
+        has_vote_keys |=
+            find_keys(keys, "last lastlog lastentry") != 0; /* index and term as a pair */
+    }
     bool is_snapshot = false;
     list_labels(&labels, layout, keys, value->path);
     memcpy(layout->name, labels.list[0], sizeof layout->name);

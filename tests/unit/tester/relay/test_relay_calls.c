@@ -291,8 +291,8 @@ static void note_close(void *connection)
 
 static void a_decoder_decides_what_the_peer_gets(void **state)
 {
-    static const struct raft_relay_decoder doubler = {open_decoder, double_bytes, note_bytes,
-                                                      note_close};
+    static const struct raft_relay_decoder doubler = {
+        .open = open_decoder, .sent = double_bytes, .received = note_bytes, .close = note_close};
     (void)state;
     begin(&doubler);
     open_connection();
