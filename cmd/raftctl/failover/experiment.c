@@ -113,22 +113,40 @@ static uint64_t patience_ms(const struct experiment *run)
            CATCH_UP_TIMEOUTS * run->call->view->cluster.election_timeout / 1000;
 }
 
+/* Returns 0 if there is none. Servers that print only their victories all seem to lead after some
+ * rounds, and the view then names no leader. The winner of the highest term is taken. */
+static raft_id find_leader(const struct experiment *run)
+{
+    const struct raft_view *view = run->call->view;
+    if (view->leader != 0 || !run->subject.may_hide_followers) {
+        return view->leader;
+    }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER) &&
+            raft_view_knows(node, RAFT_KNOWN_TERM) && node->node.term == view->term) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
 /* Returns a node that does not follow the leader; NULL = none. is_strict also finds one that lags
  * behind, or that runs and may follow without showing it. */
 static const struct raft_view_node *find_unsettled(const struct experiment *run, bool is_strict)
 {
     const struct raft_view *view = run->call->view;
+    raft_id leader = find_leader(run);
     for (uint32_t i = 0; i < run->before.nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, run->before.nodes.ids[i]);
-        if (node == NULL || node->id == view->leader || !raft_view_is_voter(node)) {
+        if (node == NULL || node->id == leader || !raft_view_is_voter(node)) {
             continue;
         }
         if (!is_strict && run->subject.may_hide_followers && raft_view_is_up(node)) {
             continue;
         }
-        bool follows =
-            raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-            (node->node.leader == view->leader || !raft_view_knows(node, RAFT_KNOWN_LEADER));
+        bool follows = raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
+                       (node->node.leader == leader || !raft_view_knows(node, RAFT_KNOWN_LEADER));
         if (!follows || (is_strict && node->lag > 0)) {
             return node;
         }
@@ -180,10 +198,10 @@ static void report_unsettled(struct experiment *run, const struct raft_view_node
     if (unknown != 0 && (node == NULL || raft_view_is_up(node))) {
         snprintf(why, sizeof why, "the role of n%u is not known, so no round can begin", unknown);
         code = EXIT_REFUSED;
-    } else if (run->subject.may_hide_followers && run->call->view->leader == 0) {
+    } else if (run->subject.may_hide_followers && find_leader(run) == 0) {
         snprintf(why, sizeof why, "the nodes do not show who leads, so no round can begin");
         code = EXIT_REFUSED;
-    } else if (node != NULL && run->call->view->leader != 0) {
+    } else if (node != NULL && find_leader(run) != 0) {
         snprintf(why, sizeof why, "the cluster does not settle: n%u does not follow the leader",
                  node->id);
     }
@@ -200,18 +218,19 @@ static bool settle(struct experiment *run)
     while (look(run)) {
         const struct raft_view *view = run->call->view;
         const struct raft_view_node *unsettled = find_unsettled(run, false);
+        raft_id leader = find_leader(run);
         uint64_t timeout_ms = view->cluster.election_timeout / 1000;
         uint64_t now_ms = raft_clock_ms();
-        if (view->leader == 0 || view->leader != run->followed.leader ||
-            view->term != run->followed.term || unsettled != NULL) {
-            run->followed.leader = view->leader;
+        if (leader == 0 || leader != run->followed.leader || view->term != run->followed.term ||
+            unsettled != NULL) {
+            run->followed.leader = leader;
             run->followed.term = view->term;
             run->followed.since_ms = now_ms;
         } else if (now_ms - run->followed.since_ms >=
                    timeout_ms * (find_unsettled(run, true) == NULL ? 1 : CATCH_UP_TIMEOUTS)) {
             return true;
         }
-        if (view->leader != 0) {
+        if (leader != 0) {
             led_ms = now_ms;
         } else if (now_ms - led_ms > TIE_TIMEOUTS * timeout_ms) {
             break_tie(run);
@@ -232,7 +251,7 @@ static bool begin_writes(struct experiment *run)
     uint64_t end_ms = raft_clock_ms() + patience_ms(run);
     uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
     char why[ASK_REASON_BYTES + 64];
-    failover_writer_start(writer, run->call->view->leader);
+    failover_writer_start(writer, run->followed.leader);
     while (look(run) && raft_clock_ms() < end_ms) {
         if (failover_writer_count(writer) >= before + WRITES_BEFORE) {
             return true;
@@ -380,7 +399,7 @@ static void note_late_roles(struct experiment *run)
 static void play_round(struct experiment *run)
 {
     const struct raft_view *view = run->call->view;
-    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    const struct raft_view_node *leader = raft_view_find(view, run->followed.leader);
     struct raft_shm_cursor cursor = {.next = view->seq + 1};
     struct failover_election election = {
         .hit = leader->id,
@@ -415,8 +434,7 @@ static bool read_back(struct experiment *run, struct raft_acked_write *write, bo
     for (uint32_t i = 0; i < count && write->state == RAFT_ACKED_UNREAD; i++) {
         uint64_t value = 0;
         const struct raft_client_target target = {
-            .hint = run->call->view->leader,
-            .only = run->subject.has_stale_reads ? nodes->ids[i] : 0};
+            .hint = find_leader(run), .only = run->subject.has_stale_reads ? nodes->ids[i] : 0};
         if (!failover_writer_read(&run->writer, write, target, &value)) {
             has_answers = false;
         } else if (is_settled || value == write->value) {

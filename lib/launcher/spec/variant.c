@@ -26,6 +26,7 @@ static const struct {
     {"http_open", NO_NODES},
     {"base_port", NO_NODES},
     {"addresses", NO_NODES},
+    {"proto", NO_NODES},
     {"_comment", NO_NODES},
     {"nodes", ALL_NODES},
     {"faults", ALL_NODES},
@@ -270,6 +271,7 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->program_folder[0] = 0;
     spec->program_real_time = false;
     spec->recipe[0] = 0;
+    spec->proto[0] = 0;
     if (server == NULL) {
         return;
     }
