@@ -72,9 +72,13 @@ make_leader() {
   raftctl partition random --seed 7
   raftctl partition isolate n2 --add
   run -0 raftctl faults -v
-  assert_line --regexp '^f1 +link +!n1 delay=1ms .* link !n1 delay=1ms$'
+  assert_line --regexp "^f1 +link +!n1 delay=1ms .* link '!n1' delay=1ms\$"
   assert_line --regexp '^f2 +random +n. [n1-3 |]+ [0-9.]+ s .* partition random --seed 7$'
   assert_line --regexp '^f3 +isolate +n2 +[0-9.]+ s .* partition isolate n2 --add$'
+  raftctl heal f1
+  raftctl partition n3 --add --for 1m
+  run -0 raftctl faults -v
+  assert_line --index 3 --regexp '^f4 .* partition n3 --add --for 60000ms$'
   raftctl heal
   run -0 raftctl partition random
   made=${output%seq *}

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "common/command.h"
 #include "common/print.h"
 #include "faults/split.h"
@@ -29,16 +30,34 @@ static void describe(const struct raft_view *view, const struct raft_fault *faul
     }
 }
 
-/* Writes the rule for a shell, which would take the ">" of a link for a redirection. */
-static void quote_rule(const char *rule, char *text, size_t bytes)
+/* Writes the command that makes the fault, quoted for a shell. Empty if it is not stored. */
+static void write_command(const struct raft_fault *fault, char *text, size_t bytes)
 {
+    const char *rule = fault->rule;
     text[0] = '\0';
     while (*rule != '\0') {
         int length = (int)strcspn(rule, " ");
-        const char *quote = memchr(rule, '>', (size_t)length) != NULL ? "'" : "";
+        const char *quote = (int)strcspn(rule, ">*!") < length ? "'" : "";
         append(text, bytes, "%s%s%.*s%s", text[0] != '\0' ? " " : "", quote, length, rule, quote);
         rule += length + (rule[length] == ' ' ? 1 : 0);
     }
+    if (text[0] != '\0' && fault->until != 0) {
+        append(text, bytes, " --for %s", raft_duration_text(fault->until - fault->made).text);
+    }
+}
+
+/* Returns the oldest fault after this id, or NULL. The commands of -v only make the same faults in
+ * this order, because a partition replaces those before it. */
+static const struct raft_fault *find_next(const struct raft_faults *faults, uint64_t id)
+{
+    const struct raft_fault *next = NULL;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &faults->list[i];
+        if (fault->id > id && (next == NULL || fault->id < next->id)) {
+            next = fault;
+        }
+    }
+    return next;
 }
 
 static void print_faults(const struct call *call)
@@ -47,12 +66,9 @@ static void print_faults(const struct call *call)
     table_begin(&table, (const char *const[]){"ID", "KIND", "TARGET", "AGE", "ENDS",
                                               call->verbose ? "RULE" : NULL, NULL});
     const struct raft_view *view = call->view;
-    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        const struct raft_fault *fault = &view->faults.list[i];
+    for (const struct raft_fault *fault = find_next(&view->faults, 0); fault != NULL;
+         fault = find_next(&view->faults, fault->id)) {
         char text[RAFT_SIDES_TEXT];
-        if (fault->id == 0) {
-            continue;
-        }
         table_add(&table, PLAIN, "f%" PRIu64, fault->id);
         table_add(&table, PLAIN, "%.*s", RAFT_FAULT_KIND, fault->kind);
         describe(view, fault, text, sizeof text);
@@ -64,8 +80,8 @@ static void print_faults(const struct call *call)
             table_add(&table, PLAIN, "in %.1f s", (double)(fault->until - view->now) / 1e6);
         }
         if (call->verbose) {
-            quote_rule(fault->rule[0] != '\0' ? fault->rule : "-", text, sizeof text);
-            table_add(&table, PLAIN, "%s", text);
+            write_command(fault, text, sizeof text);
+            table_add(&table, PLAIN, "%s", text[0] != '\0' ? text : "-");
         }
     }
     if (table.count > table.columns) { /* more than the headings */
