@@ -37,7 +37,8 @@ struct raft_fault_site {
     /* Finds the slots of a target, with RAFT_FAULT_LATER_BIT. It reports its own errors. */
     bool (*find)(void *context, const char *target, uint64_t *slots);
     void *context;
-    char why[600]; /* after a function has returned false: any other error */
+    uint64_t inner; /* result: a story includes the links among these slots, a command would not */
+    char why[600];  /* after a function has returned false: any other error */
 };
 
 /* Reads the arguments of the command "partition", "link" or "disk" into a line. */

@@ -88,6 +88,21 @@ static bool find_list(struct raft_fault_site *site, const struct raft_fault_line
     return true;
 }
 
+static bool names_all(const char *target)
+{
+    return strcmp(target, "all") == 0 || strcmp(target, "*") == 0;
+}
+
+/* Sets site->inner if a story links several nodes, but not all, with "all". */
+static void note_inner_links(struct raft_fault_site *site, const struct raft_link_lists *lists,
+                             uint64_t from, uint64_t to)
+{
+    bool has_all = names_all(lists->from) || names_all(lists->to);
+    if (is_story(site) && has_all && from != to && __builtin_popcountll(from & to) > 1) {
+        site->inner = from & to;
+    }
+}
+
 bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struct raft_fault *fault)
 {
     struct raft_link_lists lists;
@@ -102,6 +117,7 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
     if (!find_side(site, lists.from, &from) || !find_side(site, lists.to, &to)) {
         return false;
     }
+    note_inner_links(site, &lists, from.slots, to.slots);
     uint64_t all = find_all(site); /* No target of a story equals it: none has later nodes. */
     const struct raft_link_ends ends = {.all = all,
                                         .from = from.slots == all ? RAFT_LINK_OTHERS : from.slots,

@@ -89,6 +89,12 @@ static bool read_fault(struct raft_story *story, struct raft_fault_line *line,
         !raft_fault_line_make(&site, line, fault)) {
         return raft_story_fail(story, "%s: %s", command, site.why);
     }
+    if (site.inner != 0) {
+        raft_story_warn(story,
+                        "unlike in a real cluster, this includes the links among %s: to leave them "
+                        "out, name the other nodes, as in n1,n2-n3,n4",
+                        raft_fault_nodes(site.ids, site.inner).text);
+    }
     return true;
 }
 

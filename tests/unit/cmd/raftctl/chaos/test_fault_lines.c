@@ -230,6 +230,17 @@ static void heal_warns_of_a_held_disk(void **state)
     assert_non_null(strstr(story.warning, "disk n2 release"));
 }
 
+static void a_story_warns_of_links_that_a_command_leaves_out(void **state)
+{
+    (void)state;
+    play("link all n1 n2:all n1,n2-n2,n3 loss=1%");
+    assert_string_equal(story.warning, "");
+    play("link n1,n2 loss=1%");
+    assert_non_null(strstr(story.warning, "among n1,n2"));
+    play("link all:n3,n4 loss=1%");
+    assert_non_null(strstr(story.warning, "among n3,n4"));
+}
+
 static void a_printed_time_is_read_back(void **state)
 {
     (void)state;
@@ -264,6 +275,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_printed_fault_is_read_back, begin, end),
         cmocka_unit_test_setup_teardown(each_fault_of_processes_plays_in_a_story, begin, end),
         cmocka_unit_test_setup_teardown(heal_warns_of_a_held_disk, begin, end),
+        cmocka_unit_test_setup_teardown(a_story_warns_of_links_that_a_command_leaves_out, begin,
+                                        end),
         cmocka_unit_test(a_printed_time_is_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
