@@ -66,6 +66,7 @@ if(CMOCKA_FOUND)
         target_compile_options(${name} PRIVATE -O0 -Wno-format-truncation)
         raft_test(${folder}/${name} "${labels}" ${name})
     endforeach()
+    target_compile_definitions(test_hunt PRIVATE SITUATIONS_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}/own/situations")
     # These test the code of three programs that is not in raft_all.
     foreach(name test_raftnode test_abbreviations)
         target_sources(${name} PRIVATE $<TARGET_OBJECTS:raftnode_parts>)

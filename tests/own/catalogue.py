@@ -82,10 +82,41 @@ CATALOGUE = {
         '            return self.reply(message, self.apply(body))\n        #')),
 }
 
+# One mistake for each round of lib/simulator/hunt/situations.c. situations/NAME.story shows it.
+SITUATIONS = {
+    "bare_majority": (PY, "a voter demands a log that is both as new and as long as its own", (
+        "candidate_log >= own_log",
+        "candidate_log[0] >= own_log[0] and candidate_log[1] >= own_log[1]")),
+    "read_at_handover": (PY, "a new leader reads before it has committed an entry of its term", (
+        "        # Reads go through",
+        '        is_new = self.log[self.commit_index]["term"] < self.current_term\n'
+        '        if body["type"] == "read" and is_new:\n'
+        '            return self.reply(message, self.apply(body))\n        #')),
+    "overtaken_append": (
+        LAB, "a follower always cuts its log, and entries are sent only with heartbeats",
+        ("r.due = time.Time{} ", ""),
+        ("index > r.last() || r.termAt(index) != entry.Term {", "entry.Term > 0 {")),
+    "unequal_rivals": (PY, "a candidate votes for a rival with a better log, and goes on", (
+        'self.voted_for in (None, body["candidate_id"])',
+        '(self.voted_for in (None, body["candidate_id"])'
+        ' or self.role == "candidate" and candidate_log > own_log)')),
+    "second_term": CATALOGUE["match_not_reset"],
+    "unequal_snapshots": (LAB, "a follower's hint ignores its snapshot", (
+        "reply.ConflictIndex = r.commit + 1",
+        "if reply.ConflictIndex = r.commit + 1; prev < r.Base { reply.ConflictIndex = prev }")),
+    "commit_before_entries": (
+        LAB, "a follower commits its whole log, and an empty heartbeat follows each append",
+        ("r.commit < prev+len(args.Entries)", "r.commit < r.last()"),
+        ("\tentries := append(",
+         "\tbeat := AppendArgs{r.Term, r.me, prev, r.termAt(prev), r.commit, nil}\n"
+         '\tsend := func() { r.peers[peer].Call("Raft.AppendEntries", &beat, &AppendReply{}) }\n'
+         "\ttime.AfterFunc(time.Millisecond, send)\n\tentries := append(")),
+}
+
 
 def plant(name, folder):
     """Returns the arguments of sim."""
-    node, _, *edits = CATALOGUE[name]
+    node, _, *edits = (CATALOGUE | SITUATIONS)[name]
     source = node.read_text(encoding="utf-8")
     for old, new in edits:
         if source.count(old) != 1:

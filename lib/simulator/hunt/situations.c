@@ -26,9 +26,8 @@ static void wait_for_event(struct story_writer *writer, const char *event)
     raft_hunt_step(writer, "until %s within=%" PRIu64 "ms", event, 2 * writer->beat_ms + 10);
 }
 
-static void write_entries(struct story_writer *writer, raft_id leader, uint32_t most)
+static void write_entries(struct story_writer *writer, raft_id leader, uint32_t count)
 {
-    uint32_t count = 1 + raft_hunt_below(writer, most);
     raft_hunt_step(writer, "ask n%u write key=%s count=%u", leader,
                    writer->plan->is_sequel ? "2" : "new", count);
 }
@@ -38,7 +37,7 @@ static void leave_stale_tail(struct story_writer *writer)
 {
     raft_id old = writer->order[0];
     raft_hunt_step(writer, "partition isolate n%u", old);
-    write_entries(writer, old, 8);
+    write_entries(writer, old, 1 + raft_hunt_below(writer, 8));
     raft_hunt_run(writer, 5);
     raft_hunt_step(writer, "elect n%u voters=!n%u", writer->order[1], old);
 }
@@ -56,7 +55,7 @@ static void verify_without_minority(struct story_writer *writer, uint32_t first)
 static void write_bare_majority(struct story_writer *writer)
 {
     leave_stale_tail(writer);
-    write_entries(writer, writer->order[1], 3);
+    write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
     run_beats(writer, 2);
     verify_without_minority(writer, 1);
 }
@@ -69,7 +68,7 @@ static void write_read_at_handover(struct story_writer *writer)
     raft_id next = writer->order[1];
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
     wait_for_event(writer, "confirm");
-    raft_hunt_step(writer, "cut n%u>*", old);
+    raft_hunt_step(writer, "run for 1ms\ncut n%u>*", old);
     run_beats(writer, raft_hunt_below(writer, 2));
     raft_hunt_step(writer, "elect n%u voters=!n%u\nask all read key=%d", next, old, HANDOVER_KEY);
     run_beats(writer, 1);
@@ -86,14 +85,17 @@ static void write_overtaken_append(struct story_writer *writer)
     enum { BEATS = 3 }; /* The follower may refuse the first append that overtakes. */
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
+    if (raft_hunt_chance(writer, 66)) { /* Without a commit, no snapshot covers the entries. */
+        raft_hunt_step(writer, "hold *>n%u", leader);
+    }
     raft_hunt_step(writer, "link n%u>n%u delay=%" PRIu64 "ms", leader, follower,
                    BEATS * writer->beat_ms + 20);
     write_entries(writer, leader, 1);
     wait_for_event(writer, "confirm");
     raft_hunt_step(writer, "heal");
-    write_entries(writer, leader, 2);
+    write_entries(writer, leader, 3); /* The rules allow a log's end to be miscounted by one. */
     run_beats(writer, BEATS);
-    raft_hunt_step(writer, "partition isolate n%u", leader);
+    raft_hunt_step(writer, "hold n%u>*", leader); /* A cut would also lose the late append. */
     raft_hunt_run(writer, 20);
     raft_hunt_step(writer, "elect n%u voters=!n%u", follower, leader);
 }
@@ -106,25 +108,27 @@ static void start_campaign(struct story_writer *writer, raft_id id)
 }
 
 /* Two candidates of one term have logs that differ in their length or in their last term. Each
- * voter gets both requests before a candidate gets any message. */
+ * voter gets both requests, and each candidate gets that of its rival before its votes. */
 static void write_unequal_rivals(struct story_writer *writer)
 {
-    raft_id leader = writer->order[0];
+    raft_id better = writer->order[0];
+    raft_id worse = writer->order[1];
     if (raft_hunt_chance(writer, 50)) {
         leave_stale_tail(writer);
-        leader = writer->order[1];
+        better = writer->order[1];
+        worse = writer->order[0];
     }
-    raft_hunt_step(writer, "partition isolate n%u", leader);
-    write_entries(writer, leader, 3);
+    raft_hunt_step(writer, "partition isolate n%u", better);
+    write_entries(writer, better, 1 + raft_hunt_below(writer, 3));
     raft_hunt_run(writer, 5);
     /* A third node gives all nodes the same term. It hears nothing, so it cannot win. */
     raft_hunt_step(writer, "partition one-way !n%u:all", writer->order[2]);
     start_campaign(writer, writer->order[2]);
-    raft_hunt_step(writer, "heal\nhold *>%s", raft_hunt_names(writer, 0, 2).text);
-    uint32_t first = raft_hunt_below(writer, 2);
-    start_campaign(writer, writer->order[first]);
-    start_campaign(writer, writer->order[1 - first]);
-    raft_hunt_step(writer, "release *>*");
+    raft_hunt_step(writer, "heal\nhold *>n%u,n%u", better, worse);
+    bool is_worse_first = raft_hunt_chance(writer, 75);
+    start_campaign(writer, is_worse_first ? worse : better);
+    start_campaign(writer, is_worse_first ? better : worse);
+    raft_hunt_step(writer, "release n%u-n%u\nrelease *>*", better, worse);
     run_beats(writer, 1);
 }
 
@@ -134,36 +138,50 @@ static void write_commit_before_entries(struct story_writer *writer)
 {
     raft_id stale = writer->order[0];
     leave_stale_tail(writer);
-    write_entries(writer, writer->order[1], 3);
+    write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
     run_beats(writer, 2);
     raft_hunt_step(writer, "break add before-process type=append node=n%u then=drop\nheal", stale);
     run_beats(writer, 4);
     raft_hunt_step(writer, "verify all\nelect n%u voters=!leader?", stale);
 }
 
-/* The answers of a follower are lost while the nodes take snapshots at different indexes. So the
- * leader sends it entries or a snapshot from before its own snapshot, and then needs it for a
- * majority. */
+/* The answers of a follower are lost while it takes a snapshot, and the leader takes none. So it
+ * gets entries from before its snapshot. Then the leader needs it for a majority. */
 static void write_unequal_snapshots(struct story_writer *writer)
 {
-    const struct raft_hunt_plan *plan = writer->plan;
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
-    uint32_t interval = plan->snapshot_every + (follower - 1) * plan->snapshot_stagger;
     raft_hunt_step(writer, "cut n%u>*", follower);
-    for (uint32_t half = 0; half < 2; half++) {
-        raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
-                       (interval + 1) / 2);
-        run_beats(writer, 2);
-    }
+    raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
+                   writer->plan->snapshot_every);
+    run_beats(writer, 3);
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
         verify_without_minority(writer, 2);
     }
 }
 
+/* One follower of at least four confirms entries, which another leader replaces. Then the first
+ * leader leads again, without that follower, and lacks one answer for a majority. */
+static void write_second_term(struct story_writer *writer)
+{
+    uint32_t nodes = writer->plan->nodes;
+    raft_id first = writer->order[0];
+    raft_id follower = writer->order[nodes - 1];
+    raft_hunt_step(writer, "partition n%u,n%u", first, follower);
+    write_entries(writer, first, 6);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "elect n%u voters=%s\npartition isolate n%u", writer->order[1],
+                   raft_hunt_names(writer, 2, nodes - 1).text, follower);
+    write_entries(writer, writer->order[1], 1);
+    run_beats(writer, 3);
+    raft_hunt_step(writer, "elect n%u voters=!n%u\npartition %s", first, writer->order[1],
+                   raft_hunt_names(writer, 0, nodes / 2).text);
+    write_entries(writer, first, 1);
+    run_beats(writer, 2);
+}
+
 static void write_round(struct story_writer *writer, void (*write)(struct story_writer *))
 {
-    raft_hunt_shuffle(writer);
     /* Nodes with pre-vote give no vote while they hear their leader. */
     raft_hunt_step(writer, "elect n%u voters=!leader?\nheal", writer->order[0]);
     run_beats(writer, 2);
@@ -182,11 +200,21 @@ void raft_hunt_situations(struct story_writer *writer)
     };
     /* The seeds take them in turn, so that a short search has each of them. */
     uint64_t seed = writer->plan->seed;
+    raft_random_seed(&writer->random, seed); /* Changes of a generator leave these steps alone. */
     const struct situation *chosen = &situations[seed % (sizeof situations / sizeof situations[0])];
     if (raft_hunt_allows(writer, chosen->needs)) {
+        raft_hunt_shuffle(writer);
         write_round(writer, chosen->write);
     }
+    if (writer->plan->nodes >= 5 && raft_hunt_chance(writer, 33)) {
+        raft_hunt_shuffle(writer);
+        write_round(writer, write_second_term);
+    }
     if (writer->plan->snapshot_stagger != 0) {
+        /* The leader has the longest interval, and the follower the shortest. */
+        for (uint32_t place = 0; place < writer->plan->nodes; place++) {
+            writer->order[place] = place == 0 ? writer->plan->nodes : place;
+        }
         write_round(writer, write_unequal_snapshots);
     }
 }

@@ -70,7 +70,7 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
     drawn.nodes = plan->draws_nodes && has_five ? RAFT_HUNT_MORE_NODES : plan->nodes;
     drawn.snapshot_every = plan->draws_snapshots ? interval : plan->snapshot_every;
     if (plan->draws_snapshots && interval != 0 && interval != RARE_SNAPSHOTS) {
-        drawn.snapshot_stagger = raft_hunt_below(&writer, 3);
+        drawn.snapshot_stagger = raft_hunt_chance(&writer, 50) ? interval - 1 : 0;
     }
     return drawn;
 }

@@ -2,6 +2,7 @@
  *
  * The stories of lib/simulator/hunt on our correct Raft, and the shrinking without a cluster.
  */
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "base/file.h"
 #include "base/hash.h"
 #include "hunt/hunt.h"
 #include "player/player.h"
@@ -94,7 +96,7 @@ static void test_a_fault_that_is_not_allowed_is_in_no_story(void **state)
         {RAFT_SIM_FAULT_PAUSE, "\npause "},     {RAFT_SIM_FAULT_LOSS, " loss="},
         {RAFT_SIM_FAULT_DUPLICATE, " dup="},    {RAFT_SIM_FAULT_DUPLICATE, "=duplicate"},
         {RAFT_SIM_FAULT_REORDER, " jitter="},   {RAFT_SIM_FAULT_REORDER, "\nhold "},
-        {RAFT_SIM_FAULT_REORDER, " delay="},
+        {RAFT_SIM_FAULT_REORDER, " delay="},    {RAFT_SIM_FAULT_LOSS, "=drop"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
@@ -121,6 +123,7 @@ static void test_a_seed_draws_only_the_settings_that_are_not_given(void **state)
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct raft_hunt_plan plan = raft_hunt_draw(&given, seed);
         assert_true(plan.nodes == 3 && plan.snapshot_every == 0 && plan.faults == given.faults);
+        assert_int_equal(plan.snapshot_stagger, 0);
         plan = raft_hunt_draw(&open, seed);
         changes[0] += plan.nodes == 5;
         changes[1] += plan.snapshot_every != 0;
@@ -129,6 +132,39 @@ static void test_a_seed_draws_only_the_settings_that_are_not_given(void **state)
     for (size_t i = 0; i < 3; i++) {
         assert_in_range(changes[i], 10, 90);
     }
+}
+
+static bool is_in_a_short_search(const char *steps)
+{
+    struct raft_hunt_plan search = make_plan(0, 3);
+    search.election_timeout = 500 * 1000;
+    search.heartbeat = 100 * 1000;
+    search.draws_nodes = search.draws_snapshots = search.draws_faults = true;
+    bool is_found = false;
+    for (uint64_t seed = 1; seed <= 60 && !is_found; seed++) {
+        struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+        char *story = raft_hunt_write(&plan);
+        is_found = strstr(story, steps) != NULL;
+        free(story);
+    }
+    return is_found;
+}
+
+/* cli/sim_situations.bats finds a planted mistake with each of these files. */
+static void test_a_short_search_has_the_steps_of_each_situation(void **state)
+{
+    glob_t files;
+    (void)state;
+    assert_int_equal(glob(SITUATIONS_FOLDER "/*.story", 0, NULL, &files), 0);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        char text[2000];
+        assert_true(raft_file_read(files.gl_pathv[i], text, sizeof text) > 0);
+        const char *steps = strstr(text, "\nverify all\n");
+        if (steps == NULL || !is_in_a_short_search(steps)) {
+            fail_msg("no seed has the steps of %s", files.gl_pathv[i]);
+        }
+    }
+    globfree(&files);
 }
 
 static bool has_the_steps(void *context, const char *story)
@@ -173,7 +209,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x1a89541d7f5eb9e));
+    assert_int_equal(hash, UINT64_C(0x2bf10031bb25a4a));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
@@ -223,6 +259,7 @@ int main(void)
         cmocka_unit_test(test_a_player_repeats_a_story_step_by_step),
         cmocka_unit_test(test_a_fault_that_is_not_allowed_is_in_no_story),
         cmocka_unit_test(test_a_seed_draws_only_the_settings_that_are_not_given),
+        cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
         cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),

@@ -33,6 +33,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nfor $x in 1..z\nend", "2: not a range: 1..z"},
     {"nodes 3\nfor $x in 1..99999\nend", "2: more than 10000 rounds"},
     {"nodes 3 without=luck", "1: no checker is called luck"},
+    {"nodes 3 stagger=2", "1: stagger= needs snapshot=K, with K up to 2147483647"},
     {"nodes 3 batch=0", "1: not a size: batch=0"},
     {"nodes 3\nuntil leader",
      "2: until campaign, vote, lead, append, confirm, commit or snapshot, not"},
