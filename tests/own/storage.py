@@ -56,8 +56,6 @@ class Sqlite:
         self.db.execute(f"PRAGMA journal_mode={journal}")
         self.db.execute(f"PRAGMA synchronous={synchronous}")
         self.db.execute("CREATE TABLE IF NOT EXISTS state (id INTEGER PRIMARY KEY, data)")
-        # The last process may have ended before it synced the WAL. Its commit is visible anyway.
-        self.db.execute("PRAGMA wal_checkpoint")
 
     def load(self):
         rows = self.db.execute("SELECT data FROM state").fetchall()
@@ -72,21 +70,10 @@ class Lmdb:
         import ctypes
         self.c = ctypes
         self.library = ctypes.CDLL("liblmdb.so.0")
-        if not os.path.exists("db"):  # LMDB does not sync a new file, and refuses a torn one.
-            os.makedirs("new", exist_ok=True)
-            for name in sorted(os.listdir("new")):
-                os.unlink("new/" + name)
-            self.open(b"new")
-            self.call("env_sync", self.env, 1)
-            self.library.mdb_env_close(self.env)
-            os.rename("new", "db")
-        self.open(b"db")
-
-    def open(self, folder):
         self.env = self.c.c_void_p()
         self.call("env_create", self.c.byref(self.env))
         self.call("env_set_mapsize", self.env, self.c.c_size_t(1 << 26))
-        self.call("env_open", self.env, folder, 0, 0o600)
+        self.call("env_open", self.env, b".", 0, 0o600)
 
     def call(self, name, *arguments):
         not_found = -30798

@@ -33,9 +33,47 @@ static void plan_rare_crashes(struct story_writer *writer)
     }
 }
 
-/* Each round makes the nodes save something: entries, a vote, or what they write at a start. */
+/* The node gets many entries in one message, so that its save has several sectors. */
+static void leave_behind(struct story_writer *writer, const char *who)
+{
+    raft_hunt_step(writer, "kill %s%s", who, writer->plan->cuts_power ? " --power" : "");
+    raft_hunt_step(writer, "ask leader? write key=%d count=20", BURST_KEY);
+    raft_hunt_run(writer, 10);
+    raft_hunt_step(writer, "start all");
+}
+
+/* Makes the nodes save something: entries, a vote, or what they write at a start. */
+static void write_round(struct story_writer *writer)
+{
+    struct story_word who = raft_hunt_any_node(writer);
+    if (raft_hunt_chance(writer, writer->plan->tears_writes ? 75 : 25)) {
+        leave_behind(writer, who.text);
+    }
+    bool hits_sync = raft_hunt_chance(writer, writer->plan->cuts_power ? 70 : 30);
+    bool hits_all = raft_hunt_chance(writer, 30);
+    plan_crash(writer, hits_all ? "all" : who.text, hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
+    if (raft_hunt_chance(writer, 25)) {
+        raft_hunt_restart(writer, who.text);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        raft_hunt_put(writer, "leader?");
+        raft_hunt_run(writer, writer->beat_ms + 10);
+    }
+    raft_hunt_step(writer, "until lead");
+}
+
+/* Either all these crashes cut the power, or none does. A mix would demand that a program syncs
+ * what it reads at its start, and even SQLite with synchronous=FULL does not sync its WAL then. */
 void raft_hunt_crashes_in_saves(struct story_writer *writer)
 {
+    const struct raft_hunt_plan *given = writer->plan;
+    struct raft_hunt_plan plan = *given;
+    if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH) && raft_hunt_chance(writer, 33)) {
+        plan.cuts_power = false;
+    } else if (plan.cuts_power) {
+        plan.faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_CRASH);
+    }
+    writer->plan = &plan;
     if (raft_hunt_chance(writer, 75)) { /* Otherwise the first save is hit. */
         raft_hunt_step(writer, "until lead");
         raft_hunt_put(writer, "leader?");
@@ -43,19 +81,7 @@ void raft_hunt_crashes_in_saves(struct story_writer *writer)
     }
     plan_rare_crashes(writer);
     for (unsigned round = 0; round < ROUNDS; round++) {
-        struct story_word who = raft_hunt_any_node(writer);
-        enum raft_file_call call = raft_hunt_chance(writer, 50) ? RAFT_FILE_WRITE : RAFT_FILE_SYNC;
-        plan_crash(writer, raft_hunt_chance(writer, 30) ? "all" : who.text, call);
-        if (raft_hunt_chance(writer, 25)) {
-            raft_hunt_restart(writer, who.text);
-        }
-        if (raft_hunt_chance(writer, 25)) { /* so that one save has several sectors */
-            raft_hunt_step(writer, "ask leader? write key=%d count=20", BURST_KEY);
-        }
-        for (unsigned i = 0; i < 3; i++) {
-            raft_hunt_put(writer, "leader?");
-            raft_hunt_run(writer, writer->beat_ms + 10);
-        }
-        raft_hunt_step(writer, "until lead");
+        write_round(writer);
     }
+    writer->plan = given;
 }

@@ -105,7 +105,8 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
         kind = RAFT_HUNT_BLIND + raft_hunt_below(&writer, last);
     }
     bool restarts = plan->cuts_power || raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH);
-    if (plan->has_files && restarts && plan->seed % SAVES_EVERY == 0) {
+    uint32_t saves_every = plan->tears_writes ? 3 : SAVES_EVERY; /* Only those crashes tear. */
+    if (plan->has_files && restarts && plan->seed % saves_every == 0) {
         raft_hunt_crashes_in_saves(&writer);
     } else {
         generators[kind](&writer);
