@@ -46,7 +46,7 @@ static void leave_stale_tail(struct story_writer *writer)
 static void verify_without_minority(struct story_writer *writer, uint32_t first)
 {
     uint32_t minority = (writer->plan->nodes - 1) / 2;
-    raft_hunt_step(writer, "kill %s\nverify\nstart all",
+    raft_hunt_step(writer, "kill %s\nverify all\nstart all",
                    raft_hunt_names(writer, first, first + minority).text);
 }
 

@@ -12,6 +12,6 @@ elect n2 voters=!n1
 ask n2 write key=new count=1
 run for 210ms
 kill n2
-verify
+verify all
 start all
 verify all

@@ -9,6 +9,6 @@ cut n1>*
 ask n3 write key=3 count=20
 run for 310ms
 kill n2
-verify
+verify all
 start all
 verify all

@@ -209,7 +209,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x2bf10031bb25a4a));
+    assert_int_equal(hash, UINT64_C(0x9651743b32cb0fb9));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
