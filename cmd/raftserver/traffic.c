@@ -125,7 +125,9 @@ static void take_message(struct tap *tap, const struct raft_traffic_reading *rea
         message.meaning.term > traffic.claimed) {
         claim_term(tap, reading, &message);
     }
-    if (raft_traffic_is_mixed(traffic.state)) {
+    if (raft_traffic_is_mixed(traffic.state) && traffic_note_has_verdict()) {
+        raft_traffic_assume_one_group(traffic.state);
+    } else if (raft_traffic_is_mixed(traffic.state)) {
         traffic_note_mixed();
     }
     traffic.has_news = true;

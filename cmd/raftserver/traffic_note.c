@@ -158,6 +158,12 @@ void traffic_note_mixed(void)
     }
 }
 
+bool traffic_note_has_verdict(void)
+{
+    char text[RAFT_SHM_NOTE_BYTES];
+    return raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_ELECTION, text) > 0;
+}
+
 bool traffic_note_shows_group(const char *group)
 {
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX && raft_json_get(note, "group") == NULL; slot++) {

@@ -24,6 +24,8 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
 /* had_messages: the connection has carried messages of Raft, so further ones are missed. */
 void traffic_note_unread(raft_id peer, const char *why, bool had_messages);
 void traffic_note_mixed(void);
+/* Whether any node has proved two leaders in a term. */
+bool traffic_note_has_verdict(void);
 /* Whether this group is shown. The first one that any node has seen is. */
 bool traffic_note_shows_group(const char *group);
 /* Takes over a claim, and compares it with those of the other nodes. */

@@ -4,6 +4,7 @@
  * gets a request line in its place.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "traffic/readers.h"
@@ -87,7 +88,9 @@ static size_t read_status_line(struct raft_traffic_flow *flow, struct raft_span 
     if ((size_t)(end - line) < strlen("HTTP/1.1 200") || memcmp(line, "HTTP/1.", 7) != 0) {
         return raft_traffic_stop(flow, "it has damaged HTTP");
     }
-    raft_text_format(request, sizeof request, "PUT /%.3s HTTP/1.1%s", line + strlen("HTTP/1.1 "),
+    const char *code = line + strlen("HTTP/1.1 ");
+    raft_text_format(request, sizeof request, "PUT /%.*s HTTP/1.1%s",
+                     (int)MIN(strspn(code, "0123456789"), 3), code,
                      end[-1] == '\r' ? "\r\n" : "\n");
     (void)raft_http_reader_take(&flow->http, request, strlen(request));
     flow->http.has_host = true;

@@ -38,6 +38,7 @@ struct raft_traffic_state {
     bool knows_commit;
     raft_id leader;        /* of the newest append that the node has sent or accepted */
     raft_term leader_term; /* the same */
+    bool is_one_group;
     uint32_t returns;
     raft_time returned; /* the time of the last one */
 };
@@ -191,8 +192,6 @@ static void count_return(struct raft_traffic_state *state, const struct raft_mes
         (append->term == state->leader_term && append->from != state->leader)) {
         state->returns = MIN(state->returns + 1, MIXED_RETURNS);
         state->returned = now;
-    } else if (now > state->returned + MIXED_US) {
-        state->returns = 0;
     }
     state->leader = append->from;
     state->leader_term = append->term;
@@ -273,6 +272,16 @@ static void tell_facts(struct raft_facts *facts, const struct raft_traffic_messa
     }
 }
 
+/* While two leaders of one group alternate, a node keeps its role and its leader. Else each
+ * heartbeat would be an event. */
+static bool is_from_rival(const struct raft_traffic_state *state,
+                          const struct raft_message *request)
+{
+    return state->returns == MIXED_RETURNS && request->type == RAFT_MESSAGE_APPEND &&
+           request->term <= state->facts->term && request->from != state->options.self &&
+           request->from != state->facts->leader;
+}
+
 /* request: the message itself, or the one that it answers. */
 static void apply(struct raft_traffic_state *state, const struct raft_traffic_message *message,
                   const struct open_request *request, raft_time now)
@@ -287,6 +296,9 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
     if (state->facts->rules.process == 0) {
         raft_facts_restart(state->facts, &(struct raft_program_promise){.term = 0}, now);
     }
+    if (now > state->returned + MIXED_US) {
+        state->returns = 0;
+    }
     state->has_votes |= meaning->type == RAFT_MESSAGE_VOTE;
     if (is_sent && meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
         state->campaign = MAX(state->campaign, meaning->term);
@@ -297,11 +309,11 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
     if (!is_sent) { /* Observers get a cause before its effect. */
         NOTIFY(state, message, false, &shown);
     }
-    if (!raft_traffic_is_mixed(state)) {
+    if (!raft_traffic_is_mixed(state) && !is_from_rival(state, &request->message.meaning)) {
         tell_facts(state->facts, message, request, now);
-    }
-    if (shows_leader && !raft_traffic_is_mixed(state)) {
-        take_commit(state, &request->message);
+        if (shows_leader) {
+            take_commit(state, &request->message);
+        }
     }
     if (is_sent) {
         NOTIFY(state, message, true, &shown);
@@ -354,7 +366,12 @@ bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_te
 
 bool raft_traffic_is_mixed(const struct raft_traffic_state *state)
 {
-    return state->returns == MIXED_RETURNS;
+    return state->returns == MIXED_RETURNS && !state->is_one_group;
+}
+
+void raft_traffic_assume_one_group(struct raft_traffic_state *state)
+{
+    state->is_one_group = true;
 }
 
 void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status)

@@ -37,6 +37,8 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
 bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term);
 /* Whether the messages alternate as those of several groups would. */
 bool raft_traffic_is_mixed(const struct raft_traffic_state *state);
+/* For a server that is proved to have two leaders in a term: that explains such messages. */
+void raft_traffic_assume_one_group(struct raft_traffic_state *state);
 
 void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status);
 /* As raft_facts_timeout(). */

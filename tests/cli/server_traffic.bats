@@ -1,0 +1,96 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Servers without a probe, whose state is read from their traffic.
+# bats file_tags=tester
+load cli.bash
+
+setup() {
+  cluster_home
+  cd "$BATS_TEST_DIRNAME/../.." || return
+}
+teardown() { raftctl down --all --wipe --yes; }
+
+# up_variant VARIANT [OPTION..]: see servers/variants.py.
+up_variant() {
+  raftctl up 3 -d "${@:2}" -- python3 -S tests/servers/variants.py "$1" '{host}:{port}' '{peers}'
+  need_relay
+}
+
+need_relay() {
+  [[ $(raftctl events --type program) != *'Network faults are off'* ]] || skip 'this system forbids network faults'
+}
+
+# await_text TEXT COMMAND..: repeats the command until it prints the text.
+await_text() {
+  until [[ $(raftctl "${@:2}" 2>&1) == *"$1"* ]]; do poll_pause; done
+}
+
+@test "traffic: the first example of raftctl-servers(7) works" {
+  local line
+  while IFS= read -r line <&9; do
+    eval "$line" >> "$RAFTCTL_HOME/output" 2>&1
+    [[ $line != 'raftctl up'* ]] || { need_relay && wait_for converged; }
+  done 9< <(read_program raftctl-servers.7 "YOUR OWN SERVER" 1)
+  run cat "$RAFTCTL_HOME/output"
+  assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
+  assert_line --regexp '^election_safety +ok'
+  assert_line --regexp '^one_vote +not checked'
+}
+
+@test "traffic: a leader that is cut off is no target, and its new connections are read" {
+  raftctl up 3 -d --each '{port}' -- python3 tests/servers/http_raft.py '{id}' '{all}'
+  need_relay
+  wait_for 'leader & commit>=1'
+  await_text 'roles, terms and commit indexes are read from the traffic (JSON over HTTP)' up -d
+  old=$(leader)
+  raftctl partition "$old"
+  wait_for "leader!=$old"
+  raftctl restart "$old"
+  wait_for "state $old=candidate"
+  raftctl heal
+  wait_for converged
+  raftctl check
+}
+
+@test "traffic: two leaders of a term are quoted" {
+  up_variant two-leaders --frozen
+  raftctl partition isolate all
+  raftctl continue
+  await_text 'both lead term 1' check
+  run -10 raftctl check
+  assert_equal "$(grep -c 'n. to n.: {type: "append_entries", .* term: 1,' <<< "$output")" 2
+}
+
+@test "traffic: up names a missing field, and --fields adds it to the stored cluster" {
+  up_variant round --timing fast
+  await_text 'program_fields: term=NAME' up -d
+  assert_equal "$(raftctl status n1 -o term 2> /dev/null)" -
+  run -2 raftctl up -d --fields term=round
+  assert_output --partial 'end it first'
+  raftctl down
+  raftctl up -d --fields term=round
+  wait_for leader
+}
+
+@test "traffic: of two named groups one is shown" {
+  up_variant groups=shard
+  wait_for converged
+  run -0 raftctl up -d
+  assert_line --regexp '^only the messages with shard [01] are shown and checked$'
+  raftctl check
+}
+
+@test "traffic: wrong names are refused before a cluster is made" {
+  run -2 raftctl up --fields trem=age -- env '{port}'
+  assert_output --partial 'did you mean term=age?'
+  run -2 raftctl up --fields term=age
+  assert_output --partial 'needs a PROGRAM'
+  run -2 raftctl up --proto README.md -- env '{port}'
+  assert_output --partial 'README.md has no service with an rpc'
+  run -2 raftctl up --proto tests/fuzz/corpus/proto/raft.proto
+  assert_output --partial 'needs a server whose traffic is read'
+  run -2 raftctl up -f - <<< $'run: env\nproto: no.proto'
+  assert_output --partial ':2: proto: expected a .proto file that exists'
+  run -0 raftctl ls -q
+  refute_output --partial default
+}

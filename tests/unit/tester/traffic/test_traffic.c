@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * From the bytes of a connection between n1 and n2 to their states, and to the claims of leaders.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/file.h"
+#include "base/reader.h"
+#include "base/text.h"
+#include "checkout.h"
+#include "gate/gate.h"
+#include "raft/known.h"
+#include "traffic/claims.h"
+#include "traffic/state.h"
+
+#define COUNT(list) (sizeof(list) / sizeof(list)[0])
+#define SPAN(text)                                                                                 \
+    {                                                                                              \
+        text, sizeof text - 1                                                                      \
+    }
+#define CORPUS       CHECKOUT "/tests/fuzz/corpus/"
+#define LOG          "'prev_log_index':4,'prev_log_term':6,'entries':[],'leader_commit':3"
+#define APPEND(more) "{'type':'append_entries','term':7," LOG more "}"
+#define ACCEPT       "{'type':'append_entries_reply','term':7,'success':true}"
+
+static struct {
+    struct raft_proto *proto;
+    struct raft_program_names names;
+    struct raft_traffic_layouts layouts;
+    struct raft_traffic_connection *connection;
+    struct raft_traffic_state *states[2];
+    struct raft_json *claim; /* of the last append */
+    raft_time now;
+    char messages[1024]; /* as n1 shows them */
+    char skipped[1024];
+} seen;
+
+static void note_message(void *context, bool is_sent, const struct raft_message *message)
+{
+    char text[RAFT_GATE_TEXT];
+    (void)context;
+    raft_gate_message_text(message, text, sizeof text);
+    raft_text_append(seen.messages, sizeof seen.messages, "%c %s\n", is_sent ? '>' : '<', text);
+}
+
+static void take(void *context, const struct raft_traffic_value *value)
+{
+    const struct raft_traffic_route route = {.from = 1 + value->side, .to = 2 - value->side};
+    struct raft_traffic_reading reading;
+    (void)context;
+    raft_traffic_list_keys(&reading, value, &seen.names, &seen.layouts);
+    const struct raft_traffic_message message =
+        raft_traffic_state_take(seen.states[route.from - 1], &reading, route, ++seen.now);
+    (void)raft_traffic_state_take(seen.states[route.to - 1], &reading, route, seen.now);
+    if (message.meaning.type == RAFT_MESSAGE_APPEND) {
+        raft_json_free(&seen.claim);
+        seen.claim = raft_traffic_claim(
+            &reading, &(struct raft_traffic_claim_options){.append = &message, .port_kind = 1});
+    }
+}
+
+static void note_skipped(void *context, const char *why, bool is_final)
+{
+    (void)context;
+    raft_text_append(seen.skipped, sizeof seen.skipped, "%s%s\n", is_final ? "end: " : "", why);
+}
+
+static int end(void **state)
+{
+    (void)state;
+    if (seen.connection != NULL) {
+        raft_traffic_close(&seen.connection);
+    }
+    raft_traffic_state_destroy(&seen.states[0]);
+    raft_traffic_state_destroy(&seen.states[1]);
+    raft_json_free(&seen.claim);
+    raft_proto_free(&seen.proto);
+    memset(&seen, 0, sizeof seen);
+    return 0;
+}
+
+static void begin(const char *fields, const char *proto)
+{
+    static const struct raft_node_observer observer = {.message = note_message};
+    char why[256];
+    end(NULL);
+    assert_true(raft_program_names_add(&seen.names, fields, why, sizeof why));
+    seen.proto = proto != NULL ? raft_proto_load(proto, why, sizeof why) : NULL;
+    seen.connection =
+        raft_traffic_open(&(struct raft_traffic_sink){take, note_skipped, NULL, seen.proto});
+    for (raft_id i = 0; i < 2; i++) {
+        seen.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
+            .self = i + 1,
+            .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}},
+            .observer = i == 0 ? &observer : NULL});
+    }
+}
+
+/* Sends a text byte by byte, with ' for ". Each | changes the sender; n1 is the first. */
+static void talk(const char *text)
+{
+    for (unsigned side = 0; *text != 0; text++) {
+        if (*text == '|') {
+            side = 1 - side;
+        } else {
+            raft_traffic_feed(seen.connection, side,
+                              (struct raft_span){*text == '\'' ? "\"" : text, 1});
+        }
+    }
+}
+
+/* fuzz_traffic.c describes these files. */
+static void play(const char *name)
+{
+    char path[4096];
+    char bytes[4096];
+    struct raft_reader reader;
+    raft_text_format(path, sizeof path, CORPUS "traffic/%s", name);
+    raft_reader_init(&reader, (struct raft_span){bytes, raft_file_read(path, bytes, sizeof bytes)});
+    while (reader.left > 0) {
+        enum raft_traffic_side side = raft_reader_number(&reader, 1) % 2;
+        for (uint64_t left = raft_reader_number(&reader, 2); left > 0; left--) {
+            raft_traffic_feed(seen.connection, side, raft_reader_span(&reader, 1));
+        }
+    }
+}
+
+/* "L7/3 F7 " is a leader of term 7 with commit index 3, and a follower without a known one. */
+static const char *describe(void)
+{
+    static const char letters[] = {
+        [RAFT_ROLE_FOLLOWER] = 'F', [RAFT_ROLE_CANDIDATE] = 'C', [RAFT_ROLE_LEADER] = 'L'};
+    static char text[64];
+    text[0] = 0;
+    for (size_t i = 0; i < 2; i++) {
+        struct raft_node_status status;
+        raft_traffic_status(seen.states[i], &status);
+        assert_true((status.unknown & RAFT_KNOWN_LOG) != 0);
+        raft_text_append(text, sizeof text, (status.unknown & RAFT_KNOWN_ROLE) ? "-" : "%c%d",
+                         letters[status.core.role], (int)status.core.term);
+        raft_text_append(text, sizeof text, (status.unknown & RAFT_KNOWN_COMMIT) ? " " : "/%d ",
+                         (int)status.core.commit);
+    }
+    return text;
+}
+
+static void each_format_gives_the_same_messages(void **state)
+{
+    static const char *const names[] = {"json_lines",      "json_lengths", "json_tags",  "json_rpc",
+                                        "msgpack_lengths", "hashicorp",    "http",       "net_rpc",
+                                        "net_rpc_http",    "grpc",         "grpc_stream"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(names); i++) {
+        begin("", CORPUS "proto/raft.proto");
+        play(names[i]);
+        if (strcmp(seen.messages, "> term 7, log ends with 4^6\n< term 7, granted\n"
+                                  "> term 7, 2 after 4^6, commit 3\n< term 7, refuses\n") != 0) {
+            fail_msg("%s:\n%s%s", names[i], seen.messages, seen.skipped);
+        }
+        assert_string_equal(seen.skipped, "");
+        assert_string_equal(describe(), "L7/3 F7 ");
+    }
+}
+
+static void grpc_asks_for_its_names(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    play("grpc");
+    assert_non_null(
+        strstr(seen.skipped, "--proto FILE; it begins with \"/demo.v1.Raft/RequestVote"));
+    assert_string_equal(describe(), "- - ");
+}
+
+static void what_cannot_be_read_is_reported_once(void **state)
+{
+    static const struct {
+        struct raft_span first;
+        const char *why;
+    } rows[] = {{SPAN("\x16\x03\x01\x02\x00"), "encrypted with TLS; it begins with \"\\x16\\x03"},
+                {SPAN("\x80\x04\x95"), "format is not known"},
+                {SPAN("{\"term\" 7}"), "damaged JSON"},
+                {SPAN("{\"term\":\""), "more than 2 MiB"},
+                {SPAN("\x81\xa1t\xc1"), "damaged msgpack"},
+                {SPAN("\x81\xa1t\xdd\xff\xff\xff\xff"), "more than 2 MiB"},
+                {SPAN("\x20\xff\x81\x03\x01"), "damaged gob"},
+                {SPAN("POST / HTTP/1.1\r\nContent-Length: 3000000\r\n"), "more than 2 MiB"},
+                {SPAN("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), "more than 2 MiB"}};
+    static char filler[1 << 16];
+    (void)state;
+    memset(filler, 'x', sizeof filler);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        begin("", NULL);
+        raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER, rows[i].first);
+        for (size_t sent = 0; sent <= RAFT_TRAFFIC_BYTES_MAX; sent += sizeof filler) {
+            raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER,
+                              (struct raft_span){filler, sizeof filler});
+        }
+        talk(APPEND(""));
+        if (strstr(seen.skipped, rows[i].why) == NULL) {
+            fail_msg("row %zu: %s", i, seen.skipped);
+        }
+        assert_string_equal(strchr(seen.skipped, '\n'), "\n");
+        assert_string_equal(seen.messages, "");
+    }
+}
+
+static void messages_show_the_state(void **state)
+{
+#define LED APPEND("") "|" ACCEPT
+    static const struct {
+        const char *fields;
+        const char *talk;
+        const char *states;
+    } rows[] = {
+        {"", LED, "L7/3 F7/3 "},
+        {"", APPEND("") "|{'term':9,'success':false}", "L7/3 F9 "},
+        {"", APPEND("") "|{'type':'AppendEntriesRsp','success':true}", "L7/3 F7/3 "},
+        {"", APPEND("") "|{'type':'append_ack','ok':true}", "L7/3 - "},
+        {"", "VOTE {'term':'8','candidate':1}", "C8 - "},
+        {"", "{'class':'RequestVoteMessage','dict':{'term':8,'n':18446744073709551615}}", "C8 - "},
+        {"", "GET /vote?term=8 HTTP/1.0\n\n|HTTP/1.1 0 odd\n\n{'term':9,'granted':false}",
+         "C8 F9 "},
+        /* A pre-vote begins no term. */
+        {"", LED "{'type':'PreVote','term':8,'lastLogTerm':7}|{'term':8,'granted':true}",
+         "L7/3 C7/3 "},
+        {"", LED "{'type':'request_vote','term':8,'dry':true}", "L7/3 C7/3 "},
+        {"", LED "{'type':'request_vote','term':8,'pre_vote':false}", "L7/3 C8/3 "},
+        {"", "{'type':'pre_vote','term':8,'lastLogTerm':7}", "- - "},
+        /* An append that has waited in a buffer. */
+        {"", LED "|{'type':'request_vote','term':8}" APPEND(""), "C8/3 F7/3 "},
+        /* These come from nodes that do not lead. */
+        {"", "{'type':'request_vote','term':7}" LED "{'type':'heartbeat','term':7}|" ACCEPT,
+         "L7/3 F7/3 "},
+        {"", "{'type':'status','term':7,'commit':3,'peers':[1]}", "- - "},
+        {"", "{'type':2,'term':7,'lastLogTerm':0,'success':false," LOG "}", "- - "},
+        /* A follower commits only what it has. */
+        {"", "{'term':7,'prevLogIndex':1,'entries':[1],'commit':9}|" ACCEPT, "L7/9 F7/2 "},
+        {"", "{'term':7,'prevLogIndex':0,'entries':[],'commit':9}|" ACCEPT, "L7/9 F7 "},
+        {"append_entries=2 term=age success=s:fine",
+         "{'t':2,'age':7,'commit':1}|{'age':7,'s':'fine'}", "L7/1 F7/1 "},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        begin(rows[i].fields, NULL);
+        talk(rows[i].talk);
+        if (strcmp(describe(), rows[i].states) != 0) {
+            fail_msg("%s: %s", rows[i].talk, describe());
+        }
+    }
+}
+
+static void the_state_is_unknown_while_leaders_alternate(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    for (int i = 0; i < 8; i++) {
+        talk(LED "{'term':2," LOG "}|{'term':2,'success':true}");
+    }
+    assert_string_equal(describe(), "- - ");
+    raft_traffic_assume_one_group(seen.states[0]);
+    assert_string_equal(describe(), "L7/3 - ");
+    talk(LED);
+    seen.now += 600000000;
+    talk(LED);
+    assert_string_equal(describe(), "L7/3 F7/3 ");
+}
+
+static void two_claims_prove_only_what_no_group_explains(void **state)
+{
+#define POST(path, header) "POST " path " HTTP/1.0\n" header "Content-Length: 102\n\n" APPEND("")
+    static const struct {
+        const char *fields;
+        const char *one;
+        const char *other;
+        const char *doubt;
+    } rows[] = {
+        {"", APPEND(",'leaderId':1,'to':2"), APPEND(",'leaderId':3,'to':1"), ""},
+        {"", "102\n" APPEND(""), "109\n" APPEND(",'id':1"), ""},
+        {"", POST("/a", "Date: 1\n"), POST("/a", "Date: 2\n"), ""},
+        {"", POST("/a/append", ""), POST("/b/append", ""), "ignore=path"},
+        {"", POST("/a?ring=1", "X-Lane: 1\n"), POST("/a?ring=2", ""), "ignore=ring,xlane"},
+        {"", "\1" APPEND(""), "\2" APPEND(""), "ignore=path"},
+        {"", APPEND(",'g':[1]"), APPEND(",'g':[2]"), "ignore=g"},
+        {"", APPEND(",'from':1,'id':1"), APPEND(",'from':3,'id':2"), "ignore=id"},
+        {"", "{'a':" APPEND("") "}", "{'b':" APPEND("") "}", "ignore=a"},
+        {"ignore=g,path", "A" APPEND(",'g':1"), APPEND(""), ""},
+        {"", APPEND(",'leader':1"), APPEND(",'leader':1"), "the same leader"},
+        {"", "{'type':'heartbeat','term':7}", "{'type':'heartbeat','term':7}", "a follower may"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char doubt[256] = "";
+        begin(rows[i].fields, NULL);
+        talk(rows[i].one);
+        struct raft_json *first = seen.claim;
+        seen.claim = NULL;
+        begin(rows[i].fields, NULL);
+        talk(rows[i].other);
+        bool is_proved = raft_traffic_prove(first, seen.claim, doubt, sizeof doubt);
+        if (is_proved != (rows[i].doubt[0] == 0) || strstr(doubt, rows[i].doubt) == NULL) {
+            fail_msg("%s: %s", rows[i].one, doubt);
+        }
+        raft_json_add_integer(first, "port", 2);
+        assert_false(raft_traffic_prove(first, seen.claim, doubt, sizeof doubt));
+        raft_json_free(&first);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_format_gives_the_same_messages),
+        cmocka_unit_test(grpc_asks_for_its_names),
+        cmocka_unit_test(what_cannot_be_read_is_reported_once),
+        cmocka_unit_test(messages_show_the_state),
+        cmocka_unit_test(the_state_is_unknown_while_leaders_alternate),
+        cmocka_unit_test(two_claims_prove_only_what_no_group_explains),
+    };
+    return cmocka_run_group_tests(tests, NULL, end);
+}
