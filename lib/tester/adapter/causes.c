@@ -6,6 +6,11 @@
 #include "base/text.h"
 
 #define RULE(name) RAFT_PROGRAM_RULE_##name
+#define ALWAYS_CUTS                                                                                \
+    "append_entries always cuts the log after the previous entry, also for a message that comes "  \
+    "late"
+#define SNAPSHOT_CUTS                                                                              \
+    "install_snapshot deletes the entries that follow the snapshot, or installs an old one"
 
 static const struct {
     enum raft_program_rule rule;
@@ -24,15 +29,14 @@ static const struct {
     {RULE(TERM_KEPT), 0,
      "the term is not stored and synced before the answer, or is not read at the start"},
     {RULE(TERM_KEPT), 0, "a request of an older term is not refused"},
+    {RULE(LOG_KEPT), RAFT_CLUE_LATE_APPEND, ALWAYS_CUTS},
+    {RULE(LOG_KEPT), RAFT_CLUE_SNAPSHOT_IN_PROOF, SNAPSHOT_CUTS},
     {RULE(LOG_KEPT), 0,
      "entries are not stored and synced before the answer, or are not read at the start"},
     {RULE(LOG_KEPT), 0, "after a snapshot the last index or term is wrong"},
     {RULE(LOG_KEPT), 0, "append_entries answers with success without comparing the previous entry"},
-    {RULE(LOG_CUT), RAFT_CLUE_SNAPSHOT_IN_PROOF,
-     "install_snapshot deletes the entries that follow the snapshot, or installs an old one"},
-    {RULE(LOG_CUT), 0,
-     "append_entries always cuts the log after the previous entry, also for a message that comes "
-     "late"},
+    {RULE(LOG_CUT), RAFT_CLUE_SNAPSHOT_IN_PROOF, SNAPSHOT_CUTS},
+    {RULE(LOG_CUT), 0, ALWAYS_CUTS},
     {RULE(LOG_CUT), 0, "after a snapshot the length of the array is taken for the last index"},
     {RULE(LOG_CUT), 0, "append_entries answers with success without comparing the previous entry"},
     {RULE(UP_TO_DATE), 0,

@@ -24,6 +24,7 @@ enum raft_adapter_clue {
     RAFT_CLUE_SNAPSHOT = 1 << 1,
     RAFT_CLUE_SNAPSHOT_IN_PROOF = 1 << 2,
     RAFT_CLUE_LED_BEFORE = 1 << 3,
+    RAFT_CLUE_LATE_APPEND = 1 << 7, /* the third proof is a shorter append that came late */
     /* In the term of the verdict it has got: */
     RAFT_CLUE_OLD_REPLY = 1 << 4, /* a reply of an older term */
     RAFT_CLUE_COPY = 1 << 5,      /* a second reply to one request */
@@ -46,6 +47,10 @@ void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_m
 /* Checks the answer to the probe. Returns false for any other message. */
 bool raft_adapter_probe_take(struct raft_adapter *adapter,
                              const struct raft_program_message *message);
+
+/* snapshots.c. Call it for each message between nodes or to raftctl, after the facts got it. */
+void raft_adapter_count_snapshots(struct raft_adapter *adapter,
+                                  const struct raft_program_message *message);
 
 /* proofs.c */
 struct raft_adapter_proofs *raft_adapter_proofs_create(void);

@@ -217,10 +217,8 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
             "a node sent heartbeats in a term in which it had not asked for votes; without "
             "prev_log_index they do not prove that it leads (down --wipe forgets this)");
     } else if (check == RAFT_LIVE_COMPLETENESS && adapter->proofs->doubts_commits) {
-        (void)snprintf(
-            why, why_bytes,
-            "not all that n%u was told is understood, and the rest may explain its commits",
-            adapter->id);
+        (void)snprintf(why, why_bytes, "the commits of n%u are not judged: %s", adapter->id,
+                       raft_facts_commit_doubt(adapter->facts));
     } else if ((check == RAFT_LIVE_VOTES || check == RAFT_LIVE_PROMISES) &&
                adapter->proofs->vote_message != NULL) {
         explain_vote_keys(adapter->proofs,
@@ -355,6 +353,10 @@ static uint32_t find_clues(const struct raft_adapter *adapter,
                 clues |= RAFT_CLUE_REFUSAL;
             }
         }
+    }
+    if (verdict->rule == RAFT_PROGRAM_RULE_LOG_KEPT && verdict->proofs[2].from != 0 &&
+        verdict->proofs[2].id >= 0 && (clues & RAFT_CLUE_SNAPSHOT_IN_PROOF) == 0) {
+        clues |= RAFT_CLUE_LATE_APPEND;
     }
     if (old != 0 && (is_election || verdict->rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY)) {
         is_shown[old % RING] = true;

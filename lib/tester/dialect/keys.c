@@ -334,7 +334,8 @@ void raft_program_keys_note_unread(const struct raft_program_keys *keys,
             int64_t number = raft_json_integer(key->object, key->name, 0);
             raft_index index = number < 0 ? 0 : (raft_index)number + (raft_index)shift;
             message->claimed = MAX(message->claimed, index);
-            message->has_commit |= strstr(key->simple, "commit") != NULL;
+            message->has_commit |=
+                strstr(key->simple, "commit") != NULL && !is_given(keys, key, RAFT_PROGRAM_IGNORE);
         }
     }
 }

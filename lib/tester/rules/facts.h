@@ -82,6 +82,8 @@ raft_index raft_facts_stored(struct raft_facts *facts, raft_id id);
 
 /* Returns whether commits cannot be judged, because some message was not understood. */
 bool raft_facts_doubts_commits(const struct raft_facts *facts);
+/* Names that message, and what the user can do. */
+const char *raft_facts_commit_doubt(const struct raft_facts *facts);
 
 /* Returns a sentence if the program has gone back to a lower term without a verdict, else NULL. */
 const char *raft_facts_went_back(const struct raft_facts *facts);

@@ -30,11 +30,12 @@ struct raft_program_peer {
     raft_index match; /* while the program leads */
     raft_index next;
     raft_time heard;
-    raft_term led;      /* the highest term of its appends */
-    bool is_waiting;    /* its last append has no reply */
-    uint64_t ends;      /* bit i = an append from the start of the log ended at index i */
-    raft_index acked;   /* the highest index that it may have acknowledged in this term */
-    raft_index refused; /* the end of entries that it has refused, until they are sent again */
+    raft_term led;       /* the highest term of its appends */
+    bool is_waiting;     /* its last append has no reply */
+    uint64_t ends;       /* bit i = an append from the start of the log ended at index i */
+    raft_term ends_term; /* of these appends */
+    raft_index acked;    /* the highest index that it may have acknowledged in this term */
+    raft_index refused;  /* the end of entries that it has refused, until they are sent again */
     struct raft_program_accepted accepted;
 };
 

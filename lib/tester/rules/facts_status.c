@@ -180,6 +180,11 @@ bool raft_facts_doubts_commits(const struct raft_facts *facts)
     return facts->rules.has_unread_replication || facts->rules.has_unread_commit;
 }
 
+const char *raft_facts_commit_doubt(const struct raft_facts *facts)
+{
+    return facts->rules.commit_doubt;
+}
+
 const char *raft_facts_went_back(const struct raft_facts *facts)
 {
     return facts != NULL && facts->went_back[0] != '\0' ? facts->went_back : NULL;

@@ -170,6 +170,27 @@ static void reject_false_from_zero(struct raft_facts *facts, const struct raft_p
     }
 }
 
+/* Does the append begin with an entry of an older term that the log has at the same index? A leader
+ * sends such entries from any index, while it searches for the end of a follower's log. */
+static bool repeats_old_entry(const struct raft_facts *facts, const struct raft_append *append)
+{
+    const struct raft_entry *sent = &append->entries[0];
+    const struct raft_entry *known = raft_program_log_at(&facts->log, append->prev_index + 1);
+    return known != NULL && known->term == sent->term && sent->term < facts->term &&
+           known->bytes == sent->bytes && sent->bytes > 0 &&
+           memcmp(known->data, sent->data, sent->bytes) == 0;
+}
+
+/* In a new term and after a snapshot, the next append need not follow the earlier ones. */
+static void forget_ends(struct raft_program_peer *peer, const struct raft_message *sent)
+{
+    if (sent->type == RAFT_MESSAGE_SNAPSHOT ||
+        (sent->type == RAFT_MESSAGE_APPEND && sent->term != peer->ends_term)) {
+        peer->ends = 0;
+        peer->ends_term = sent->term;
+    }
+}
+
 /* Returns whether an append that the program sends shows that the assumed first index of its log, 0
  * or 1, is wrong. is_shifted: 0 is assumed, so 1 was added to all its indexes. The assumption comes
  * from the previous index of a "first append", one that begins at the start of the log. But a
@@ -201,6 +222,9 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
          * program, so that it counts from 1. */
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
                last == 0;
+    }
+    if (repeats_old_entry(facts, append)) {
+        return false;
     }
     peer->ends = 0;
     /* The base is wrong if no first append ended at prev, but one ended next to it. */
@@ -290,6 +314,10 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
         message->rest.says_no) {
         message->missing |= BIT(VOTE_GRANTED);
     }
+    if (meaning->type == RAFT_MESSAGE_SNAPSHOT && !is_sent) {
+        /* As after a refusal, earlier entries may come: the leader may repeat its lost requests. */
+        note_answered(&peer->accepted, meaning->term, NULL, false);
+    }
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
         return meaning->type == RAFT_MESSAGE_APPEND && !is_sent &&
                resends_earlier_entries(facts, peer, message);
@@ -338,6 +366,9 @@ static void learn_log_format(struct raft_facts *facts, struct raft_program_names
     char why[128];
     reject_false_from_zero(facts, names, message);
     list_fields(message->from_zero, "from_zero=", lesson->learnt, sizeof lesson->learnt);
+    if (message->from == facts->options.self) {
+        forget_ends(peer, &message->meaning);
+    }
     if (message->from == facts->options.self && message->meaning.type == RAFT_MESSAGE_APPEND &&
         raft_facts_has_prev(message->missing) &&
         contradicts_index_base(facts, peer, &message->meaning.append,

@@ -234,6 +234,12 @@ void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had
     }
 }
 
+/* A program may count the end of its log one higher or lower. */
+static bool is_same_end(raft_index reported, raft_index end)
+{
+    return reported != 0 && reported + 1 >= end && reported <= end + 1;
+}
+
 /* Reports that the program has lost the entry rules.had. `proof` describes the message (from, id)
  * that shows it. The text allows for a program that has the entry but reports a wrong index.
  * `end` is where its log ends now; 0 = not known. */
@@ -250,10 +256,15 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
     }
     bool is_snapshot = had->snapshot != 0 && (had->snapshot == end || had->late < 0);
     int64_t shorter = is_snapshot ? had->snapshot_id : had->late;
-    if (is_same_process && is_snapshot) {
+    /* After a restart, that message is a suspect only if the log ends where the message did. */
+    bool may_have_cut =
+        is_same_process || is_same_end(end, is_snapshot ? had->snapshot : had->late_end);
+    if (!may_have_cut) {
+        shorter = -1;
+    } else if (is_snapshot) {
         (void)snprintf(late, sizeof late, "; between them it got a snapshot up to entry %llu",
                        (ull)had->snapshot);
-    } else if (is_same_process && had->late >= 0) {
+    } else if (had->late >= 0) {
         (void)snprintf(late, sizeof late, "; between them it accepted the shorter message %s",
                        ID_TEXT(had->late));
     }
@@ -431,6 +442,7 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
     bool came_after_ack = request->delivery > had->seq;
     if (is_shorter && came_after_ack) {
         had->late = request->id; /* A wrong program may cut its log after this shorter request. */
+        had->late_end = request->last.index;
     }
     bool has_gone_back = request->term < had->term && message->meaning.term == request->term &&
                          request->seq > had->seq && had->process == facts->rules.process;

@@ -46,6 +46,7 @@ struct raft_program_had {
     uint64_t seq;
     uint32_t process;
     int64_t late; /* msg_id of an older message that came after it and ended earlier; -1 = none */
+    raft_index late_end;
     raft_index snapshot; /* the end of the newest such snapshot; 0 = none */
     int64_t snapshot_id;
 };
@@ -102,6 +103,7 @@ struct raft_program_rules {
     bool is_exact; /* its protocol is known: all nodes vote, and only a log that differs refuses */
     bool has_unread_replication; /* unread messages may carry or acknowledge entries */
     bool has_unread_commit;      /* a message that is not understood may have told a commit index */
+    char commit_doubt[240];      /* why one of these two is set, for the user */
     bool has_unread_votes;       /* unread messages may carry votes */
     bool ignores_replies;        /* see raft_facts_ignores_replies() */
     bool has_acks;               /* an acknowledgement was understood */

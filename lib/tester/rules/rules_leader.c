@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "dialect/keys.h"
 #include "rules/facts_state.h"
 
@@ -93,11 +94,18 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
     enum raft_message_type request = raft_program_requests_type(requests, message->reply_to);
     bool may_replicate = (message->has_term || request == RAFT_MESSAGE_APPEND) &&
                          !raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
-    rules->has_unread_replication |= may_replicate;
     rules->has_unread_votes |= request == RAFT_MESSAGE_VOTE;
     bool is_client_traffic =
         raft_program_matches("read read_ok write write_ok cas cas_ok error", message->type);
-    rules->has_unread_commit |= is_received && !is_client_traffic;
+    bool may_tell_commit = is_received && !is_client_traffic;
+    if ((may_replicate || may_tell_commit) && !raft_facts_doubts_commits(facts)) {
+        raft_text_format(rules->commit_doubt, sizeof rules->commit_doubt,
+                         "the message %s is not understood; if it is one of Raft, name its type "
+                         "in program_fields or --fields",
+                         message->type);
+    }
+    rules->has_unread_replication |= may_replicate;
+    rules->has_unread_commit |= may_tell_commit;
     if (is_received && facts->role == RAFT_ROLE_CANDIDATE) {
         rules->unread_term = facts->term; /* It may be a vote in this term. */
     }
@@ -112,9 +120,19 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
 static void note_unread(struct raft_program_rules *rules,
                         const struct raft_program_message *message)
 {
-    rules->has_unread_replication |= raft_facts_lacks(message->missing, RAFT_PROGRAM_ENTRIES) ||
-                                     raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS);
-    rules->has_unread_replication |= message->has_entries && !raft_facts_has_prev(message->missing);
+    uint32_t needed = RAFT_PROGRAM_BIT(ENTRIES) | RAFT_PROGRAM_BIT(SUCCESS);
+    if (message->has_entries) {
+        needed |= RAFT_PROGRAM_BIT(PREV_LOG_INDEX) | RAFT_PROGRAM_BIT(PREV_LOG_TERM);
+    }
+    uint32_t lacked = needed & message->missing;
+    if (lacked != 0 && !rules->has_unread_replication) {
+        rules->has_unread_replication = true;
+        raft_text_format(rules->commit_doubt, sizeof rules->commit_doubt,
+                         "the field %s of a message %s is missing or does not fit the log; if it "
+                         "has another name, give that in program_fields or --fields",
+                         raft_program_field_name((enum raft_program_field)__builtin_ctz(lacked)),
+                         message->type);
+    }
     rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
 }
 
@@ -169,7 +187,13 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
         }
     }
     note_unread(rules, message);
-    rules->has_unread_commit |= message->has_commit;
+    if (message->has_commit && !rules->has_unread_commit) {
+        rules->has_unread_commit = true;
+        raft_text_format(rules->commit_doubt, sizeof rules->commit_doubt,
+                         "a field of %s with \"commit\" in its name may tell a commit index; if "
+                         "it has no effect, add ignore=FIELD to program_fields or --fields",
+                         message->type);
+    }
 }
 
 /* -- commits ------------------------------------------------------------------------------------*/
@@ -242,7 +266,13 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
      * If it even sends this commit index to a node that has refused, commits are not judged
      * again. */
     if (refusers != 0 && !rules->is_exact) {
-        rules->has_unread_replication = (refusers & raft_facts_bit(facts, message->to)) != 0;
+        if ((refusers & raft_facts_bit(facts, message->to)) != 0) {
+            rules->has_unread_replication = true;
+            raft_text_format(rules->commit_doubt, sizeof rules->commit_doubt,
+                             "it commits entries that n%u seems to have refused; if the reply "
+                             "was misread, name success in program_fields or --fields",
+                             message->to);
+        }
         return;
     }
     rules->explained = commit; /* It is judged only once. */

@@ -511,6 +511,25 @@ static void term_has_one_place_in_arrays(void **state)
     program_end(&p, "");
 }
 
+static void late_append_is_named_after_a_restart_if_the_log_ends_there(void **state)
+{
+    static const char *const requests[] = {
+        "'type': 'request_vote', 'term': 4, 'last_log_index': 4, 'last_log_term': 3",
+        "'type': 'request_vote', 'term': 4, 'last_log_index': 0, 'last_log_term': 0"};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct program p;
+        follow(&p, 3);
+        offer(&p, 12, 3, "{'term': 3}, {'term': 3}, {'term': 3}", true);
+        offer(&p, 11, 3, "{'term': 3}", true);
+        raft_facts_restart(p.facts, &(struct raft_program_promise){.term = 3, .last = 6}, 0);
+        program_sends(&p, 2, requests[i]);
+        assert_non_null(strstr(p.broken, "forgot entry 6"));
+        assert_int_equal(strstr(p.broken, "the shorter message 11") != NULL, i == 0);
+        raft_facts_destroy(&p.facts);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -538,6 +557,7 @@ int main(void)
         cmocka_unit_test(inconsistent_sender_proves_nothing),
         cmocka_unit_test(stray_index_does_not_shift_the_log),
         cmocka_unit_test(term_has_one_place_in_arrays),
+        cmocka_unit_test(late_append_is_named_after_a_restart_if_the_log_ends_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -316,6 +316,65 @@ static void pre_vote_has_the_id_of_an_old_request(void **state)
     program_end(&p, "");
 }
 
+static void an_append_need_not_follow_the_first_entries(void **state)
+{
+    enum { NEW_TERM, SNAPSHOT, OLD_ENTRY, NO_REASON };
+    (void)state;
+    for (int reason = NEW_TERM; reason <= NO_REASON; reason++) {
+        program_start(&p, 1, 3, NULL);
+        program_sends(&p, 2,
+                      APPEND "'term': 2, 'prev_index': 0, 'prev_term': 0, 'entries': "
+                             "[{'term': 1, 'op': 5}, {'term': 1, 'op': 6}]");
+        if (reason == SNAPSHOT) {
+            program_sends(&p, 2,
+                          "'type': 'install_snapshot', 'term': 2, 'last_included_index': 1, "
+                          "'last_included_term': 1");
+        }
+        program_sends(&p, 2,
+                      TEXT(APPEND "'term': %d, 'prev_index': 1, 'prev_term': 1, 'entries': "
+                                  "[{'term': 1, 'op': %d}]",
+                           reason == NEW_TERM ? 4 : 2, reason == OLD_ENTRY ? 6 : 7));
+        assert_string_equal(p.lesson.learnt, reason == NO_REASON ? " from_zero=unknown" : "");
+        program_end(&p, "");
+    }
+}
+
+static void a_lost_append_is_repeated_after_a_snapshot(void **state)
+{
+    (void)state;
+    program_start(&p, 1, 3, NULL);
+    program_gets(&p, 2,
+                 "'type': 'install_snapshot', 'msg_id': 10, 'term': 3, 'last_included_index': 3, "
+                 "'last_included_term': 3");
+    offer(&p, 11, 3, "{'term': 3}", true);
+    offer(&p, 12, 1, "{'term': 3}", true);
+    assert_false(raft_facts_ignores_replies(&p.names));
+    program_end(&p, "");
+}
+
+static void a_doubt_names_its_message_and_a_remedy(void **state)
+{
+    static const char *const rows[][3] = {
+        {"'type': 'sync', 'term': 3", "the message sync is not", ""},
+        {ANSWER "'term': 3, 'xyz': true, 'w': false",
+         "field success of a message append_entries_res", "success=xyz"},
+        {VOTE LAST "'term': 3, 'my_commit': 3", "a field of request_vote", "ignore=my_commit"}};
+    char why[128];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        follow(&p, 3);
+        program_gets(&p, 3, rows[i][0]);
+        assert_non_null(strstr(raft_facts_commit_doubt(p.facts), rows[i][1]));
+        program_end(&p, "");
+
+        follow(&p, 3);
+        assert_true(raft_program_names_add(&p.names, rows[i][2], why, sizeof why));
+        program_gets(&p, 3, rows[i][0]);
+        assert_int_equal(raft_facts_doubts_commits(p.facts), rows[i][2][0] == 0);
+        program_end(&p, "");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +398,9 @@ int main(void)
         cmocka_unit_test(commit_index_beyond_an_empty_log),
         cmocka_unit_test(log_is_repaired_after_a_pre_vote),
         cmocka_unit_test(pre_vote_has_the_id_of_an_old_request),
+        cmocka_unit_test(an_append_need_not_follow_the_first_entries),
+        cmocka_unit_test(a_lost_append_is_repeated_after_a_snapshot),
+        cmocka_unit_test(a_doubt_names_its_message_and_a_remedy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
