@@ -160,6 +160,18 @@ static bool has_member_faults(const struct raft_sim_swarm *swarm)
     return (swarm->faults >> RAFT_SIM_FAULT_MEMBER & 1) != 0;
 }
 
+/* The upgrade of the cluster may have ended since the healing. A learner that still runs the old
+ * version is ignored from then on, so it restarts with the new one. */
+static void upgrade_healed(struct raft_sim *sim, uint64_t set)
+{
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if ((set >> (id - 1) & 1) != 0 && raft_sim_process(sim, id)->node != NULL) {
+            raft_sim_stop_old_version(sim, id);
+            raft_sim_start(sim, id);
+        }
+    }
+}
+
 /* Begins the next phase. Returns whether that has changed something in the world. Where members
  * change, the quorums are not known beforehand: all nodes are healed at once. */
 static bool end_phase(struct raft_sim_play *play)
@@ -179,6 +191,7 @@ static bool end_phase(struct raft_sim_play *play)
         return true;
     case PHASE_WORK:
         raft_sim_clients_rest(sim, true);
+        upgrade_healed(sim, play->set);
         stop_removed(sim, &play->swarm);
         play->phase = PHASE_REST;
         play->until = play->end - play->half / 2;

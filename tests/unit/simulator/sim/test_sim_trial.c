@@ -322,6 +322,19 @@ static void only_the_checkers_of_a_healed_cluster_give_not_live(void **state)
     assert_int_equal(not_live, 2);
 }
 
+/* In this seed the upgrade is committed just after the healing has started an empty learner. */
+static void a_learner_of_the_old_version_is_upgraded_after_the_healing(void **state)
+{
+    struct raft_sim_trial trial = {.seed = 10431};
+    struct raft_sim_result result;
+    char why[200];
+    (void)state;
+    assert_true(raft_sim_trial_parse(&trial, "nodes=2 time=20000ms faults=all", why, sizeof why));
+    raft_sim_trial_run(&trial, &result);
+    assert_non_null(strstr(result.world, "founding upgrade"));
+    assert_string_equal(result.sentence, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +352,7 @@ int main(void)
         cmocka_unit_test(a_short_trial_gives_healed_nodes_more_time),
         cmocka_unit_test(note_and_command_have_each_field_of_a_trial),
         cmocka_unit_test(only_the_checkers_of_a_healed_cluster_give_not_live),
+        cmocka_unit_test(a_learner_of_the_old_version_is_upgraded_after_the_healing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
