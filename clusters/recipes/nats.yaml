@@ -1,6 +1,7 @@
 # NATS 2.9 with JetStream: raftctl up 3 --like nats
 # The roles are those of the Raft group that manages the streams. The stream kv, which has the data, is another group.
 # voters finds the word "unknown" for a voter whose name NATS does not know yet.
+# It reads only the answer of the leader, whose replicas lack the leader. In NATS 2.15 a follower lists its peers too.
 # Each request has its own reply subject: NATS sends an answer to all clients that subscribe to it.
 # get has its key also as a queue name, where raftctl refuses the wildcards * and >.
 # With no_responders, a put is refused at once while the stream has no leader.
@@ -9,7 +10,7 @@ package: apt-get install nats-server
 each: nats://{host}:{port}
 client: nats://{host}:{port2}
 election_timeout_ms: 4000
-probe: [{http: 'GET {port3}/varz', self: .server_name}, {http: 'GET {port3}/jsz', leader: .meta_cluster.leader, voters: '"leader": "([^"]+)"(?=[^]]*"replicas")|"name": "(?:Server name )?([^" ]+)[^"]*",\s*"current"'}]
+probe: [{http: 'GET {port3}/varz', self: .server_name}, {http: 'GET {port3}/jsz', leader: .meta_cluster.leader, voters: '"leader": "([^"]+)"(?=[^]]*"replicas")(?![^]]*"name": "\1",\s*"current")|\G(?!\A)[^]]*?"name": "(?:Server name )?([^" ]+)[^"]*",\s*"current"'}]
 put: {tcp: '{port2}', send: "CONNECT {\"headers\":true,\"no_responders\":true}\r\nSUB r.{random} 1\r\nPUB kv.{key} r.{random} {bytes}\r\n{body}\r\n", until: '^H?MSG r\..*\n.*\n',
   body: '{value}', ok: '"seq": ?[1-9]', refused: '^NATS/1.0 503'}
 get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r.{random} {bytes}\r\n{body}\r\n", until: '^MSG r\..*\n.*\n',

@@ -139,18 +139,19 @@ static void describe_answer(int step, const struct raft_probe_answer *answer, bo
     if (answer->text.status != 0) {
         (void)snprintf(status, sizeof status, "HTTP %ld ", answer->text.status);
     }
-    if (answer->failure != NULL) {
-        (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verbs[step], adapter.common.id,
-                       answer->failure);
+    const char *failure = answer->text.has_hit_limit ? RAFT_PROBE_LIMIT : answer->failure;
+    if (failure != NULL) {
+        (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verbs[step], adapter.common.id, failure);
     } else {
         (void)snprintf(text, TEXT_BYTES, "n%u answered %s with %s'%s'", adapter.common.id,
                        verbs[step], status, said);
     }
 }
 
+/* After a rule was given up no later one counts, because that rule may have overruled it. */
 static bool matches(int step, enum raft_recipe_rule rule, struct raft_probe_answer *answer)
 {
-    return answer->failure == NULL &&
+    return answer->failure == NULL && !answer->text.has_hit_limit &&
            raft_probe_field_holds(rules[step].fields[rule], &answer->text);
 }
 
@@ -379,10 +380,12 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         describe_answer(step, answer, true, text);
         finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
     } else if (step != RAFT_KV_GET) {
+        describe_answer(step, answer, false, text); /* A rule may have hit a limit. */
         finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
-    } else if (!finish_get(request, answer)) {
+    } else if (answer->text.has_hit_limit || !finish_get(request, answer)) {
         /* NULL = try again. A too large answer is final, and its text says so itself. */
-        const char *why = answer->is_too_large ? "" : find_lasting_failure(answer->text.status);
+        bool is_too_large = answer->is_too_large || answer->text.has_hit_limit;
+        const char *why = is_too_large ? "" : find_lasting_failure(answer->text.status);
         if (why != NULL) {
             describe_answer(step, answer, true, text);
             refuse_get(request, why, text);

@@ -35,6 +35,7 @@ enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 1
 
 struct probe_run {
     bool is_asking;
+    bool has_hit_limit;       /* a rule was given up, and the user was told */
     uint32_t awaited_answers; /* of the cluster probe, before this one is asked again */
     uint64_t began_ms;
     uint64_t due_ms;
@@ -57,6 +58,14 @@ static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
 static struct raft_node_status told; /* the status that the observers were last told */
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
+
+static void tell_limit(struct probe_run *run, const struct raft_probe_text *text)
+{
+    if (text->has_hit_limit && !run->has_hit_limit) {
+        run->has_hit_limit = true;
+        adapter_tell(&adapter.common, 0, "probe: " RAFT_PROBE_LIMIT);
+    }
+}
 
 static bool reads_output(uint32_t index)
 {
@@ -263,6 +272,7 @@ static void read_lines(uint32_t index, struct raft_span piece)
                 save_answer(run, text.bytes);
                 tell_observers();
             }
+            tell_limit(run, &text);
             raft_json_free(&text.json);
             run->line_bytes = 0;
         }
@@ -398,6 +408,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     } else {
         pause = is_early ? AGAIN_MS : 1; /* else a new leader, which must be read twice */
     }
+    tell_limit(run, &answer->text);
     /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;

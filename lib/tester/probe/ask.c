@@ -385,6 +385,7 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     } else if (got == 0 || error != NULL) {
         set_outcome(ask, error != NULL ? error : "the server has closed the connection", false);
     }
+    ask->answer.text.has_hit_limit = text.has_hit_limit;
     raft_json_free(&text.json);
 }
 

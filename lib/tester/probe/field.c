@@ -119,9 +119,10 @@ static int count_step(pcre2_callout_block *block, void *context)
  * or the whole match if the pattern has no group. Returns the value of the last match; its data is
  * NULL if nothing matches or the search hits a limit. Adds each value to `all` unless it is NULL.
  */
-static struct raft_span find_last(const pcre2_code *code, struct raft_span text,
+static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text *answer,
                                   struct raft_probe_list *all)
 {
+    const struct raft_span text = answer->bytes;
     pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
     const char *data = text.bytes > 0 ? text.data : "";
@@ -155,6 +156,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_span text,
     }
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
+    answer->has_hit_limit |= has_failed;
     return !has_failed && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
 }
 
@@ -162,7 +164,7 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
                             size_t *bytes)
 {
     if (field != NULL && field->code != NULL) {
-        struct raft_span found = find_last(field->code, text->bytes, NULL);
+        struct raft_span found = find_last(field->code, text, NULL);
         *bytes = found.bytes;
         return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
     }
@@ -193,7 +195,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
     bool is_found = false;
     list->words[0] = 0;
     if (field != NULL && field->code != NULL) {
-        is_found = find_last(field->code, text->bytes, list).data != NULL;
+        is_found = find_last(field->code, text, list).data != NULL;
     } else if (field != NULL && field->status == 0) {
         char *value = read_path(field->rule, text);
         is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */

@@ -8,18 +8,23 @@
  *   others   a regular expression; the value is the first group of its last match that took part,
  *            or the whole match. ^ and $ match at each line
  *
- * An answer may be any bytes. A search that takes 0.1 s of processor time finds nothing.
+ * An answer may be any bytes. A search that needs over 0.1 s of processor time or 16 MiB finds
+ * nothing, and sets has_hit_limit.
  */
 #ifndef RAFT_PROBE_FIELD_H
 #define RAFT_PROBE_FIELD_H
 
 #include "json/json.h"
 
+#define RAFT_PROBE_LIMIT                                                                           \
+    "a regular expression of the recipe needs over 0.1 s or 16 MiB for the answer; simplify it"
+
 struct raft_probe_field;
 
 struct raft_probe_text {
     struct raft_span bytes;
     long status;            /* of HTTP; 0 = none */
+    bool has_hit_limit;     /* a rule was given up, so it is not known whether it matches */
     bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
 };

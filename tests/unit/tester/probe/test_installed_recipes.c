@@ -112,12 +112,50 @@ static void a_voter_of_nats_without_a_name_still_counts(void **state)
     raft_probe_field_free(&field);
 }
 
+static void zookeeper_gives_a_value_of_one_megabyte(void **state)
+{
+    static char value[1000001];
+    static char answer[sizeof value + 400];
+    (void)state;
+    for (size_t i = 0; i + 1 < sizeof value; i++) {
+        value[i] = i % 1000 == 500 ? '\n' : 'x';
+    }
+    (void)snprintf(answer, sizeof answer, CONNECTED "%s" STAT(1000000), value);
+    load(CHECKOUT "/clusters/recipes/zookeeper.yaml");
+    expect_get(RAFT_RECIPE_VALUE, answer, value);
+}
+
+static void the_peers_of_a_follower_of_nats_are_not_the_voters(void **state)
+{
+    static const char *const leaders[] = {"\"leader\": \"n1\",", ""};
+    static struct raft_probe_list voters;
+    char answer[256];
+    char why[256];
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/nats.yaml");
+    struct raft_probe_field *field =
+        raft_probe_field_make(recipe.probes[1].rules[RAFT_RECIPE_VOTERS], why, sizeof why);
+    for (size_t i = 0; i < 2; i++) {
+        (void)snprintf(answer, sizeof answer,
+                       "{\"meta_cluster\": {%s \"replicas\": ["
+                       "{\"name\": \"n3\", \"current\": true},"
+                       "{\"name\": \"n1\", \"current\": true}]}}",
+                       leaders[i]);
+        struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
+        assert_false(raft_probe_field_list(field, &text, &voters));
+        assert_false(text.has_hit_limit);
+    }
+    raft_probe_field_free(&field);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(zookeeper_gives_the_whole_value_or_none),
         cmocka_unit_test(a_value_of_zookeeper_cannot_hide_its_key),
         cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
+        cmocka_unit_test(zookeeper_gives_a_value_of_one_megabyte),
+        cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -103,7 +103,12 @@ static void test_a_slow_search_ends(void **state)
     static char text[1 << 20];
     (void)state;
     memset(text, 'a', sizeof text - 1);
-    expect("(\\w+)+\\s", text, "(none)");
+    char why[128];
+    struct raft_probe_field *field = raft_probe_field_make("(\\w+)+\\s", why, sizeof why);
+    struct raft_probe_text answer = {.bytes = {text, sizeof text - 1}};
+    assert_false(raft_probe_field_holds(field, &answer));
+    assert_true(answer.has_hit_limit);
+    raft_probe_field_free(&field);
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
