@@ -175,6 +175,19 @@ static int get_fd(const struct raft_node *node)
     return adapter.lines.ready;
 }
 
+/* The note sums up all processes of the node. */
+static void count_situation(struct raft_adapter *common, enum raft_situation situation)
+{
+    const char *key = raft_situation_key(situation);
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_COVERAGE, adapter.slot);
+    (void)common;
+    if (note == NULL) {
+        note = raft_json_object();
+    }
+    raft_json_add_integer(note, key, raft_json_integer(note, key, 0) + 1);
+    (void)adapter_write_note(RAFT_SHM_NOTE_COVERAGE, adapter.slot, note); /* It is a lower bound. */
+}
+
 const struct raft_adapter_host adapter_host = {
     .write = write_line,
     .log = log_line,
@@ -184,6 +197,7 @@ const struct raft_adapter_host adapter_host = {
     .leads = adapter_compare_leaders,
     .entry = adapter_note_entry,
     .applied = adapter_take_applied,
+    .count = count_situation,
     .broken = adapter_tell_broken,
 };
 

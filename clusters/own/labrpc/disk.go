@@ -5,7 +5,6 @@ package labrpc
 import (
 	"bytes"
 	"encoding/gob"
-	"log"
 	"os"
 	"path/filepath"
 )
@@ -30,7 +29,7 @@ type state struct {
 func (d *disk) open(path string, empty interface{}) {
 	usual, isUsual := empty.(persister)
 	if !isUsual {
-		log.Fatal("raftctl needs the lab's Persister: ReadRaftState() []byte, ReadSnapshot() []byte")
+		logger.Fatal("raftctl needs the lab's Persister: ReadRaftState() []byte, ReadSnapshot() []byte")
 	}
 	d.path, d.persister = path, usual
 	file, err := os.Open(path)

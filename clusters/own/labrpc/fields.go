@@ -14,7 +14,6 @@ import (
 	"bytes"
 	"encoding/gob"
 	"encoding/json"
-	"log"
 	"reflect"
 	"sort"
 	"strings"
@@ -195,7 +194,7 @@ func warnOfLowerCase(t reflect.Type) {
 	}
 	for i := 0; i < t.NumField(); i++ {
 		if t.Field(i).PkgPath != "" {
-			log.Printf("the field %s of %s is not sent: its name must begin with a capital letter",
+			logger.Printf("the field %s of %s is not sent: its name must begin with a capital letter",
 				t.Field(i).Name, t)
 		}
 	}

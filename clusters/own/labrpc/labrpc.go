@@ -45,6 +45,9 @@ const waitingMax = 256
 // sources is a checksum that build.sh sets and later looks for in the program. Run must use it.
 var sources string
 
+// logger is not the standard one, and does not use os.Stderr: a solution may silence both.
+var logger = log.New(os.NewFile(2, "stderr"), "", log.LstdFlags)
+
 type node struct {
 	name  string
 	peers map[string]bool
@@ -63,7 +66,8 @@ type node struct {
 	disk  disk
 	outMu sync.Mutex // for the two above
 
-	store store
+	store   store
+	skipped sync.Map // the texts that skip has sent
 }
 
 type call struct {
@@ -96,7 +100,7 @@ func Run(makeRaft interface{}, output int, like tester) {
 		}
 		switch err = parse(line, &m); {
 		case err != nil:
-			log.Printf("this is not a message: %s", line)
+			logger.Printf("this is not a message: %s", line)
 		case m.Body["in_reply_to"] != nil:
 			n.takeAnswer(m.Src, m.Body)
 		case n.peers[m.Src]:
@@ -125,7 +129,7 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 	n.name = init.Body.NodeID
 	t := makeRaft.Type()
 	if t.NumIn() != 4 || t.NumOut() != 1 {
-		log.Fatal("raftctl calls Make(peers, me, persister, applyCh), but your Make differs")
+		logger.Fatal("raftctl calls Make(peers, me, persister, applyCh), but your Make differs")
 	}
 	me := 0
 	ends := reflect.MakeSlice(t.In(0), 0, 0)
@@ -152,21 +156,62 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 	go n.store.run(applyCh, init.Body.SnapshotEvery)
 	go n.keepSaving()
 	go func() {
-		late := time.AfterFunc(3*time.Second, func() { log.Print("Make() has not returned after 3 s") })
+		late := time.AfterFunc(3*time.Second, func() { logger.Print("Make() has not returned after 3 s") })
 		parameters := []reflect.Value{ends, reflect.ValueOf(me), persister, applyCh}
 		n.raft = makeRaft.Call(parameters)[0].Interface()
 		late.Stop()
 		n.methods = findHandlers(reflect.ValueOf(n.raft))
 		close(n.ready)
+		n.findSnapshot() // A short run makes no snapshot, but must show that the method is missing.
 		n.watchState()
 	}()
+}
+
+// skip tells the user, once, that a step of the lab's tester is left out.
+func (n *node) skip(text string) {
+	if _, isTold := n.skipped.LoadOrStore(text, true); !isTold {
+		n.send("raftctl", object{"type": "lab_skipped"}, object{"text": text})
+	}
+}
+
+// findMethod returns a function that calls a method of Raft, or nil if there is no method for
+// arguments like these. The types may have other names, and the method may have any results.
+func (n *node) findMethod(name string, like ...interface{}) func(...interface{}) []reflect.Value {
+	method := reflect.ValueOf(n.raft).MethodByName(name)
+	if !method.IsValid() || method.Type().NumIn() != len(like) {
+		return nil
+	}
+	for i, value := range like {
+		if !reflect.TypeOf(value).ConvertibleTo(method.Type().In(i)) {
+			return nil
+		}
+	}
+	return func(values ...interface{}) []reflect.Value {
+		arguments := make([]reflect.Value, len(values))
+		for i, value := range values {
+			arguments[i] = reflect.ValueOf(value).Convert(method.Type().In(i))
+		}
+		return method.Call(arguments)
+	}
+}
+
+func (n *node) findSnapshot() func(...interface{}) []reflect.Value {
+	snapshot := n.findMethod("Snapshot", 0, []byte{})
+	if snapshot == nil {
+		n.skip("no snapshot is taken: Raft has no method Snapshot(int, []byte)")
+	}
+	return snapshot
 }
 
 // watchState reports each change of what GetState returns. It asks twice, because a solution may
 // read its term and its role one after the other.
 func (n *node) watchState() {
 	raft, exists := n.raft.(interface{ GetState() (int, bool) })
-	for toldTerm, toldLeads := -1, true; exists; {
+	if !exists {
+		n.skip("GetState is not checked: Raft has no method GetState() (int, bool)")
+		return
+	}
+	for toldTerm, toldLeads := -1, true; ; {
 		time.Sleep(200 * time.Millisecond)
 		term, leads := raft.GetState()
 		if term == toldTerm && leads == toldLeads {
@@ -262,7 +307,7 @@ func (n *node) serve(from string, body object) {
 	kind := fmt.Sprint(body["type"])
 	method, exists := n.methods[kind]
 	if !exists {
-		log.Printf("%s has called %s, but Raft has no such method (args, *reply)", from, kind)
+		n.skip("a call of " + kind + " is lost: Raft has no such method (args, *reply)")
 		return
 	}
 	args, reply := reflect.New(method.Type().In(0)), reflect.New(method.Type().In(1).Elem())

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"fmt"
 	"hash/fnv"
-	"log"
 	"reflect"
 	"sync"
 	"time"
@@ -107,7 +106,7 @@ func (s *store) compareIndexes(id string, note func(*indexes)) {
 		return
 	}
 	if *known.started != *known.applied {
-		log.Fatalf("Start() returned index %d, but applyCh brought its command with index %d",
+		logger.Fatalf("Start() returned index %d, but applyCh brought its command with index %d",
 			*known.started, *known.applied)
 	}
 	delete(s.indexes, id)
@@ -159,6 +158,11 @@ func (s *store) run(applyCh reflect.Value, snapshotEvery int) {
 		}
 		m := structFields(reflect.Indirect(value))
 		index := toInt(m["CommandIndex"])
+		// Until 2020 each solution had its own way to send a snapshot on applyCh.
+		hasSnapshots := m["SnapshotValid"].IsValid()
+		if !hasSnapshots {
+			s.node.skip("no snapshot is taken: ApplyMsg has no field SnapshotValid")
+		}
 		switch {
 		case isTrue(m["SnapshotValid"]):
 			s.takeSnapshot(toInt(m["SnapshotTerm"]), toInt(m["SnapshotIndex"]), m["Snapshot"].Bytes())
@@ -166,8 +170,7 @@ func (s *store) run(applyCh reflect.Value, snapshotEvery int) {
 			for s.now.Index+1 < index && s.invalid[s.now.Index+1] { // entries of Raft itself
 				s.apply(s.now.Index+1, reflect.Value{})
 			}
-			// Until 2020 each solution had its own way to send a snapshot on applyCh.
-			isDue := m["SnapshotValid"].IsValid() && index > 0 && (index+1)%snapshotEvery == 0
+			isDue := hasSnapshots && index > 0 && (index+1)%snapshotEvery == 0
 			if s.apply(index, m["Command"]) && isDue {
 				s.makeSnapshot()
 			}
@@ -245,23 +248,51 @@ func summarize(request object) string {
 
 // ---- Snapshots
 
-// findRaft returns nil if Make has not returned in time: it may itself wait to send on applyCh.
-func (s *store) findRaft() interface{} {
+// awaitMake returns false if Make has not returned in time: it may itself wait to send on applyCh.
+func (s *store) awaitMake(method string) bool {
 	select {
 	case <-s.node.ready:
-		return s.node.raft
+		return true
 	case <-time.After(time.Second):
-		return nil
+		s.node.skip("a call of " + method + " was left out: Make() had not returned")
+		return false
 	}
 }
 
 func (s *store) makeSnapshot() {
-	if raft, exists := s.findRaft().(interface{ Snapshot(int, []byte) }); exists {
-		if data := snapshotMark + toJSON(s.now); len(data) <= snapshotMax {
-			raft.Snapshot(s.now.Index, []byte(data))
-			s.hasSnapshot = s.hasSnapshot || len(s.node.disk.persister.ReadSnapshot()) > 0
-		}
+	if !s.awaitMake("Snapshot") {
+		return
 	}
+	snapshot := s.node.findSnapshot()
+	if snapshot == nil {
+		return
+	}
+	data := snapshotMark + toJSON(s.now)
+	if len(data) > snapshotMax {
+		s.node.skip("no snapshot is taken while the store has more than 1 MiB")
+		return
+	}
+	snapshot(s.now.Index, []byte(data))
+	if len(s.node.disk.persister.ReadSnapshot()) > 0 { // The Snapshot of the skeleton does nothing.
+		s.hasSnapshot = true
+		s.node.send("raftctl", object{"type": "snapshot_taken"}, object{"index": s.now.Index})
+	}
+}
+
+// mayInstall calls CondInstallSnapshot, if the tester of this lab does.
+func (s *store) mayInstall(term, index int, data []byte) bool {
+	const name = "CondInstallSnapshot"
+	if !s.asksToInstall || !s.awaitMake(name) {
+		return true
+	}
+	if ask := s.node.findMethod(name, term, index, data); ask != nil {
+		results := ask(term, index, data)
+		return len(results) == 0 || results[0].Kind() != reflect.Bool || results[0].Bool()
+	}
+	if reflect.ValueOf(s.node.raft).MethodByName(name).IsValid() {
+		s.node.skip(name + " is not called: it does not take (int, int, []byte)")
+	}
+	return true
 }
 
 // takeSnapshot handles a snapshot on applyCh. It ends the program where the lab's tester fails.
@@ -269,17 +300,16 @@ func (s *store) takeSnapshot(term, index int, data []byte) {
 	if len(data) == 0 && index <= 0 { // Raft has started without a snapshot.
 		return
 	}
-	raft, canAsk := s.findRaft().(interface{ CondInstallSnapshot(int, int, []byte) bool })
-	if canAsk && s.asksToInstall && !raft.CondInstallSnapshot(term, index, data) {
+	if !s.mayInstall(term, index, data) {
 		return
 	}
 	saved, isValid := readSnapshot(data)
 	if !isValid {
-		log.Fatalf("applyCh: the snapshot for index %d has %d bytes that Snapshot() never got",
+		logger.Fatalf("applyCh: the snapshot for index %d has %d bytes that Snapshot() never got",
 			index, len(data))
 	}
 	if s.isStrict && saved.Index != index {
-		log.Fatalf("applyCh: SnapshotIndex is %d, but this snapshot was made at index %d",
+		logger.Fatalf("applyCh: SnapshotIndex is %d, but this snapshot was made at index %d",
 			index, saved.Index)
 	}
 	s.install(saved)

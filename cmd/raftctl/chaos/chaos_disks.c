@@ -4,6 +4,7 @@
  */
 #include "chaos/chaos_disks.h"
 
+#include "chaos/chaos_record.h"
 #include "common/disk_faults.h"
 #include "faults/disks.h"
 #include "shm/event_fields.h"
@@ -43,11 +44,11 @@ bool chaos_disks_has_cut(const struct chaos *chaos)
 
 void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
 {
-    struct raft_shm_cursor cursor = {.next = chaos->run_seq + 1};
+    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
     struct raft_shm_event event;
     struct raft_json *lost = raft_json_add_object(json, "lost");
     bool is_shown = !raft_json_bool(json, "ok", false) || chaos->call->verbose;
-    while (raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
+    while (chaos_record_next(record, &event)) {
         bool is_unchecked = event.power_cut.is_blind || event.power_cut.unchecked > 0;
         if (event.data.change == RAFT_SHM_CHANGE_POWER_CUT &&
             (event.power_cut.files > 0 || is_unchecked)) {
@@ -62,6 +63,7 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
             }
         }
     }
+    raft_archive_close(&record);
     for (size_t i = 0; is_shown && !chaos->call->json && raft_json_key(lost, i) != NULL; i++) {
         printf("  %s: %s\n", raft_json_key(lost, i),
                raft_json_string(lost, raft_json_key(lost, i), ""));

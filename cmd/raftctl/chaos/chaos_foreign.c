@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/chaos_record.h"
 #include "faults/disks.h"
 #include "shm/event_text.h"
 
@@ -160,11 +161,10 @@ static bool is_mild(const struct raft_view *view, uint64_t id)
 }
 
 /* Describes the first fault that was made during the test and may explain a standstill. */
-static bool find_event(const struct chaos *chaos, char *text)
+static bool find_event(const struct chaos *chaos, struct raft_archive *record, char *text)
 {
-    struct raft_shm_cursor cursor = {.next = chaos->test_seq + 1};
     struct raft_shm_event event;
-    while (raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
+    while (chaos_record_next(record, &event)) {
         if (event.type == RAFT_SHM_EVENT_PROCESS && is_halted(event.process.state) &&
             takes_part(chaos, event.node)) {
             (void)snprintf(text, CHAOS_FOREIGN_BYTES, "n%u was %s", event.node,
@@ -197,7 +197,9 @@ int chaos_foreign_judge(const struct chaos *chaos)
     if (find_present(chaos, text)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: %s", text);
     }
-    bool is_event = find_event(chaos, text);
+    struct raft_archive *record = chaos_record_open(chaos, chaos->test_seq);
+    bool is_event = find_event(chaos, record, text);
+    raft_archive_close(&record);
     if (!is_event && !chaos->is_excused) {
         if (find_link(chaos, true, text)) {
             say(chaos->call, "%s. A cluster must work with such a link", text);

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "chaos/chaos_disks.h"
+#include "chaos/chaos_record.h"
 #include "chaos/fault_make.h"
 #include "status/status_json.h"
 
@@ -296,9 +297,14 @@ void chaos_report(struct chaos *chaos, int code)
     if (chaos_is_safety_unknown(chaos)) {
         raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
     }
+    const struct coverage coverage = chaos_record_coverage(chaos);
+    coverage_add(&coverage, json);
     if (call->json) {
         print_object(json);
         return;
+    }
+    if (code == EXIT_DONE) {
+        coverage_print(&coverage, "also tried", "not tried");
     }
     chaos_print_verdict(chaos, code, json);
     if (chaos->failed_before == 0) {

@@ -9,6 +9,7 @@
 #include "chaos/chaos_clients.h"
 #include "chaos/chaos_plan.h"
 #include "chaos/chaos_restore.h"
+#include "common/coverage.h"
 #include "spec/recipe.h"
 #include "status/check_results.h"
 
@@ -60,6 +61,7 @@ struct chaos {
     uint64_t test_seq;                       /* of the last event before the latest test */
     char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (chaos_foreign.h); "" = none */
     bool is_excused;                         /* that fault can explain a standstill */
+    uint64_t situations_before[RAFT_SITUATION_COUNT]; /* see chaos_record_begin() */
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */

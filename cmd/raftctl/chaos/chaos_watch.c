@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "chaos/chaos_causes.h"
 #include "chaos/chaos_choose.h"
+#include "chaos/chaos_record.h"
 #include "chaos/chaos_writes.h"
 #include "common/exit_watcher.h"
 #include "shm/cause.h"
@@ -102,16 +103,17 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
 /* For a node that has died. If it has been started again, only an event shows the cause. */
 static bool is_killed_by_breakpoint(const struct chaos *chaos, const struct raft_view_node *node)
 {
-    struct raft_shm_cursor cursor = {.next = chaos->run_seq + 1};
+    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
     struct raft_shm_event event;
     bool is_restarted = node->service.restarts > chaos->services[node->slot].restarts;
-    while (is_restarted && raft_shm_event_next(chaos->call->shm, &cursor, &event)) {
-        if (event.type == RAFT_SHM_EVENT_BREAK && event.node == node->id &&
-            event.data.action == RAFT_BREAK_KILL) {
-            return true;
-        }
+    bool is_killed =
+        raft_view_is_current(node) && node->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    while (is_restarted && !is_killed && chaos_record_next(record, &event)) {
+        is_killed = event.type == RAFT_SHM_EVENT_BREAK && event.node == node->id &&
+                    event.data.action == RAFT_BREAK_KILL;
     }
-    return raft_view_is_current(node) && node->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    raft_archive_close(&record);
+    return is_killed;
 }
 
 int chaos_look_for_deaths(const struct chaos *chaos)

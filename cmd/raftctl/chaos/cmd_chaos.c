@@ -18,6 +18,7 @@
 #include "chaos/chaos_foreign.h"
 #include "chaos/chaos_healed.h"
 #include "chaos/chaos_progress.h"
+#include "chaos/chaos_record.h"
 #include "chaos/chaos_trial.h"
 #include "chaos/chaos_watch.h"
 #include "chaos/chaos_writes.h"
@@ -280,6 +281,7 @@ static void record_state_before(struct chaos *chaos)
     chaos->plan.count = nodes->count;
     chaos->before.fault = call->view->faults.next_id;
     chaos->run_seq = call->view->seq;
+    chaos_record_begin(chaos);
     if (call->view->frozen) {
         fatal(call, EXIT_REFUSED, "the cluster is frozen (raftctl thaw lets it go on)");
     }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -36,9 +37,11 @@ static const struct {
 
 struct finding {
     struct sim_search *search;
-    double found_after; /* seconds */
-    double shrink_end;  /* sim_report_clock() */
-    char *story;        /* owned; NULL = there is none */
+    double found_after;  /* seconds */
+    double shrink_end;   /* sim_report_clock() */
+    double play_seconds; /* of the shortest story that fails */
+    bool is_late;        /* the time for shrinking is used up */
+    char *story;         /* owned; NULL = there is none */
     uint32_t steps;
     char path[PATH_BYTES]; /* "" = it was not written */
     char page[PATH_MAX];
@@ -79,6 +82,15 @@ void sim_print_run(const struct sim_run *run)
            verdicts[run->verdict].word, (double)run->counts.time / 1e6, run->counts.packets,
            run->counts.hash, run->text[0] != '\0' ? "" : "\n");
     print_lines(stdout, ": ", run->text, 1);
+    char checks[256] = "";
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (run->unread[check][0] != '\0') {
+            append(checks, sizeof checks, " %s", raft_live_name(check));
+        }
+    }
+    if (run->verdict == SIM_HELD && checks[0] != '\0') {
+        printf("  not checked:%s\n", checks);
+    }
 }
 
 /* -- shrinking and saving ---------------------------------------------------------------------- */
@@ -89,6 +101,29 @@ static bool is_same_rule(const struct sim_run *one, const struct sim_run *other)
            strcmp(one->checker, other->checker) == 0;
 }
 
+/* Stops the run as Ctrl-C does, but with another value. */
+static void note_alarm(int number)
+{
+    if (raft_guest_is_interrupted == 0) {
+        raft_guest_is_interrupted = number;
+    }
+}
+
+/* A run of a program that takes longer is cut short. */
+static void play_within(struct sim_search *search, const char *story, double seconds,
+                        struct sim_run *run)
+{
+    const struct sigaction action = {.sa_handler = note_alarm, .sa_flags = SA_RESTART};
+    long us = 1 + (long)(seconds * 1e6);
+    sigaction(SIGALRM, &action, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
+    sim_play(search, story, NULL, run);
+    alarm(0);
+    if (raft_guest_is_interrupted == SIGALRM) {
+        raft_guest_is_interrupted = 0;
+    }
+}
+
 /* Plays a candidate of the shrinker. If it breaks the same rule, its run becomes search->worst. */
 static bool still_fails(void *context, const char *story)
 {
@@ -96,17 +131,22 @@ static bool still_fails(void *context, const char *story)
     struct sim_search *search = finding->search;
     struct sim_run run;
     char text[80] = "";
-    if (sim_report_clock() > finding->shrink_end || raft_guest_is_interrupted) {
+    double begin = sim_report_clock();
+    /* The result is played twice more: for the verdict, and for the page. */
+    double left = finding->shrink_end - begin - 2 * finding->play_seconds;
+    finding->is_late = left <= 0;
+    if (finding->is_late || raft_guest_is_interrupted) {
         return false;
     }
     append(text, sizeof text, "shrunk to %u lines, at most %.0f s more", search->worst.line,
-           finding->shrink_end - sim_report_clock());
+           finding->shrink_end - begin);
     sim_show_progress(search, text);
-    sim_play(search, story, NULL, &run);
+    play_within(search, story, left, &run);
     run.seed = search->worst.seed;
     bool is_same = is_same_rule(&run, &search->worst);
     if (is_same) {
         search->worst = run;
+        finding->play_seconds = sim_report_clock() - begin;
     }
     return is_same;
 }
@@ -120,11 +160,10 @@ static bool shrink(struct finding *finding, const char *story)
         .fails = still_fails, .context = finding, .played = search->worst.line};
     bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     struct sim_run again;
-    finding->shrink_end = sim_report_clock() + SHRINK_SECONDS;
     finding->story = raft_hunt_shrink(&how, story);
     finding->steps = how.steps;
     sim_show_progress(search, "");
-    if (sim_report_clock() > finding->shrink_end || raft_guest_is_interrupted) {
+    if (finding->is_late || raft_guest_is_interrupted) {
         say(call, "the story may have needless steps: shrinking ended early");
     }
     FILE *trace = call->json ? stderr : stdout;
@@ -342,6 +381,8 @@ static void print_json(const struct finding *finding)
     raft_json_add_count(json, "power_cuts", counts->cuts);
     sim_report_add_hash(json, counts->hash);
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
+    const struct coverage coverage = sim_coverage(search);
+    coverage_add(&coverage, json);
     print_object(json);
 }
 
@@ -361,12 +402,16 @@ static void shrink_and_save(struct finding *finding, const char *story)
     struct sim_search *search = finding->search;
     struct sim_run *worst = &search->worst;
     struct sim_run unused;
+    double begin = sim_report_clock();
+    double seconds = search->shrink_seconds > 0 ? search->shrink_seconds : SHRINK_SECONDS;
+    finding->shrink_end = begin + seconds;
     say(search->call,
         search->failed_without_faults ? "the run without faults fails"
                                       : "seed %" PRIu64
-                                        " fails; shrinking its story for at most %d s",
-        worst->seed, SHRINK_SECONDS);
+                                        " fails; shrinking its story for at most %g s",
+        worst->seed, seconds);
     char *seed_story = story == NULL ? sim_play_seed(search, worst->seed, NULL, &unused) : NULL;
+    finding->play_seconds = sim_report_clock() - begin;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
     bool may_be_cut = search->time != 0 && raft_guest_is_interrupted;
     if (seed_story != NULL && !may_be_cut) {

@@ -69,6 +69,19 @@ static void examine(struct sim_search *search, enum sim_verdict verdict)
     }
 }
 
+static void count_situations(const struct sim_search *search, const struct raft_sim *sim,
+                             uint64_t counts[RAFT_SITUATION_COUNT])
+{
+    if (search->guest == NULL) {
+        counts[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
+        counts[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
+        return;
+    }
+    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+        counts[i] = raft_guest_report(search->guest)->situations[i];
+    }
+}
+
 /* Writes the counts and the verdict of the story to `run`, and frees the story. */
 static void end_story(struct sim_search *search, struct raft_story *story, struct sim_run *run)
 {
@@ -92,6 +105,7 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
             append(run->unchecked_files, sizeof run->unchecked_files, "%s",
                    raft_guest_report(search->guest)->unchecked_files);
         }
+        count_situations(search, sim, run->counts.situations);
         run->has_absent = raft_story_asked(story)->has_absent;
         run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
         for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
@@ -184,6 +198,9 @@ static void count_unchecked(struct sim_search *search, const struct sim_run *run
             if (unread->runs == 0 || strcmp(why, unread->why) < 0) {
                 (void)snprintf(unread->why, sizeof unread->why, "%s", why);
             }
+            if (unread->runs < SIM_SEEDS_NAMED) {
+                unread->seeds[unread->runs] = run->seed;
+            }
             unread->runs++;
         }
         if (unread->runs > 0) {
@@ -222,6 +239,9 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     sum->elections += run->counts.elections;
     sum->crashes += run->counts.crashes;
     sum->cuts += run->counts.cuts;
+    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+        sum->situations[i] += run->counts.situations[i];
+    }
     sum->requests += run->counts.requests;
     sum->kept += run->counts.kept;
     sum->unread += run->counts.unread;

@@ -15,6 +15,7 @@
 
 #include "check/audit.h"
 #include "common/command.h"
+#include "common/coverage.h"
 #include "guest/guest.h"
 #include "hunt/hunt.h"
 
@@ -29,7 +30,7 @@
     X(REFUSED, "inconclusive", "refused", INCONCLUSIVE) /* it cannot run in virtual time */        \
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
-enum { SIM_FOR_DEFAULT_MS = 60 * 1000 };
+enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8 };
 
 enum sim_verdict {
 #define X(name, json, word, code) SIM_##name,
@@ -48,6 +49,7 @@ struct sim_counts {
     uint64_t elections;
     uint64_t crashes;
     uint64_t cuts; /* of the power */
+    uint64_t situations[RAFT_SITUATION_COUNT];
     uint64_t requests;
     uint64_t kept;      /* keys that were written once, and read at the end */
     uint64_t unread;    /* those whose read got no result */
@@ -82,6 +84,7 @@ struct sim_search {
     struct raft_hunt_plan plan;
     uint64_t named_faults; /* those that --faults names, also if a search lacks them */
     raft_time time;        /* of one seed, at least */
+    double shrink_seconds; /* the time for shrinking and saving a finding; 0 = the default */
     uint32_t seed_offset;  /* as in struct raft_story */
     char name[64];         /* of the files of a finding */
     char words[PATH_MAX];  /* the arguments that run the same nodes again */
@@ -95,6 +98,7 @@ struct sim_search {
     uint64_t verdicts[SIM_FAILED + 1];
     struct sim_unread {
         uint64_t runs; /* that could not make a check which the run without faults made */
+        uint64_t seeds[SIM_SEEDS_NAMED]; /* of the first of them */
         char why[RAFT_LIVE_WHY_BYTES];
     } unread[RAFT_LIVE_COUNT];
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* of all runs, the last in the alphabet */
@@ -137,6 +141,7 @@ void sim_print_notices(const struct sim_search *search);
 void sim_print_summary(const struct sim_search *search);
 /* Returns the latter as an array of texts. */
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons);
+struct coverage sim_coverage(const struct sim_search *search);
 
 /* -- sim_search.c -- */
 

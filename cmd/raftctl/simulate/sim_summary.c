@@ -22,6 +22,21 @@ static void add_item(const struct unchecked_list *list, const char *what, const 
     raft_json_add_string(list->texts, NULL, text);
 }
 
+/* Appends the seeds that could not make a check, unless no seed could. */
+static void name_seeds(const struct sim_search *search, const struct sim_unread *unread, char *text,
+                       size_t bytes)
+{
+    if (unread->runs == search->counts.runs) {
+        return;
+    }
+    for (uint64_t i = 0; i < unread->runs && i < SIM_SEEDS_NAMED; i++) {
+        append(text, bytes, "%s %" PRIu64, i == 0 ? "; seeds:" : ",", unread->seeds[i]);
+    }
+    if (unread->runs > SIM_SEEDS_NAMED) {
+        append(text, bytes, " and %" PRIu64 " more", unread->runs - SIM_SEEDS_NAMED);
+    }
+}
+
 /* Adjacent checks with one reason share a text. */
 static void add_rules(const struct unchecked_list *list, const struct sim_search *search)
 {
@@ -38,7 +53,10 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
                 append(text, sizeof text, " (in %" PRIu64 " of %" PRIu64 " runs)", runs,
                        search->counts.runs);
             }
-            add_item(list, text, why);
+            char reason[2 * RAFT_LIVE_WHY_BYTES] = "";
+            append(reason, sizeof reason, "%s", why);
+            name_seeds(search, &search->unread[check], reason, sizeof reason);
+            add_item(list, text, reason);
             text[0] = '\0';
         }
     }
@@ -114,6 +132,41 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     return list.texts;
 }
 
+static const char *explain_no_snapshot(const struct sim_search *search)
+{
+    if (search->guest == NULL) {
+        return "search longer";
+    }
+    if (options_given(&search->call->options, "lab")) {
+        return "Snapshot() has stored none; --snapshot-every 3 calls it most often";
+    }
+    return "none was seen; if the program takes some, let it follow snapshot_every of init";
+}
+
+struct coverage sim_coverage(const struct sim_search *search)
+{
+    const struct sim_counts *counts = &search->counts;
+    struct coverage coverage = {.counts = {0}};
+    const char **advice = coverage.advice;
+    memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
+    advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
+    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] =
+        counts->situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0
+            ? "a follower must fall behind a snapshot: search longer, with all faults"
+            : explain_no_snapshot(search);
+    if (search->guest == NULL) {
+        return coverage; /* The checkers see the disks of our own nodes directly. */
+    }
+    advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
+        search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
+    if (!options_given(&search->call->options, "lab")) {
+        advice[RAFT_SITUATION_DATA_LOST] = search->plan.cuts_power || counts->cuts > 0
+                                               ? COVERAGE_NO_LOSS
+                                               : "add --faults all,power";
+    }
+    return coverage;
+}
+
 static void print_checked(const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
@@ -126,6 +179,10 @@ static void print_checked(const struct sim_search *search)
     }
     if (counts->caught_up > 0) {
         printf("Runs in which all nodes were seen to catch up: %" PRIu64 ".\n", counts->caught_up);
+    }
+    if (counts->runs > 0) {
+        const struct coverage coverage = sim_coverage(search);
+        coverage_print(&coverage, "Tried", "Not tried");
     }
     for (size_t i = 0; i < count; i++) {
         (void)fputs(i == 0 || is_verbose ? "Not checked: " : "; ", stdout);

@@ -5,11 +5,13 @@
 #include "status/check_results.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/text.h"
 #include "common/print.h"
+#include "common/run.h"
 #include "status/status_json.h"
 
 enum raft_live_state check_worst(const struct raft_view_checks *checks)
@@ -116,26 +118,52 @@ void check_print_unchecked(const struct raft_view_checks *checks)
     }
 }
 
+static void print_and_free(FILE *file, const char *before, struct raft_json *json)
+{
+    char *text = raft_json_text(json);
+    fprintf(file, "%s%s", before, text);
+    free(text);
+    raft_json_free(&json);
+}
+
+/* Prints the events one by one, because the record of a long run may not fit into memory. */
+static void print_evidence(const struct call *call, const struct raft_view_checks *checks,
+                           FILE *file)
+{
+    const struct raft_archive_source source = run_present(call);
+    struct raft_archive *record = raft_archive_open(&source);
+    struct raft_archive_item item;
+    struct raft_json *gaps = raft_json_array();
+    const char *separator = "";
+    fprintf(file, "{\"schema\":\"raftctl.evidence/1\"");
+    print_and_free(file, ",\"checks\":", status_json_checks(checks));
+    print_and_free(file, ",\"status\":", status_json(call->view, NULL));
+    fprintf(file, ",\"events\":[");
+    while (raft_archive_next(record, &item)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT) {
+            print_and_free(file, separator, status_json_event(&item.event));
+            separator = ",";
+        } else if (item.kind == RAFT_ARCHIVE_GAP) {
+            struct raft_json *gap = raft_json_add_object(gaps, NULL);
+            raft_json_add_count(gap, "first", item.gap.first);
+            raft_json_add_count(gap, "last", item.gap.last);
+            run_warn(call, &item.gap);
+        }
+    }
+    print_and_free(file, "],\"gaps\":", gaps);
+    fprintf(file, "}\n");
+    raft_archive_close(&record);
+}
+
 int check_save(struct call *call, const struct raft_view_checks *checks, const char *path)
 {
-    struct raft_json *json = new_object("raftctl.evidence/1", NULL);
-    struct raft_json *events = raft_json_array();
-    struct raft_shm_cursor cursor = {.next = 1};
-    struct raft_shm_event event;
-    while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        raft_json_add(events, NULL, status_json_event(&event));
-    }
-    raft_json_add(json, "checks", status_json_checks(checks));
-    raft_json_add(json, "status", status_json(call->view, NULL));
-    raft_json_add(json, "events", events);
     FILE *file = fopen(path, "we");
     bool is_written = file != NULL;
     if (is_written) {
-        raft_json_print(json, file, false);
+        print_evidence(call, checks, file);
         is_written = ferror(file) == 0;
         is_written &= fclose(file) == 0;
     }
-    raft_json_free(&json);
     if (!is_written) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }

@@ -28,7 +28,8 @@ enum raft_shm_note_kind {
     /* Why a node has ended. 0: its leader lacked a committed entry; 1: its term had two leaders. */
     RAFT_SHM_NOTE_CONTRADICTED,
     RAFT_SHM_NOTE_PROGRESS, /* a node's slot: the last index that its program reported as applied */
-    RAFT_SHM_NOTE_ADVICE    /* a node's slot: what it waits for, and what to do */
+    RAFT_SHM_NOTE_ADVICE,   /* a node's slot: what it waits for, and what to do */
+    RAFT_SHM_NOTE_COVERAGE  /* a node's slot: how often its program was in each rare situation */
 };
 
 /* The notes of applied commands and of entries are small and many. */

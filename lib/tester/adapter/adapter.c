@@ -101,6 +101,7 @@ void raft_adapter_finish(struct raft_adapter *adapter)
     adapter->probe = NULL;
     adapter->proofs = NULL;
     adapter->led = 0;
+    adapter->snapshot = adapter->offered = 0;
     adapter->promised = (struct raft_program_promise){.term = 0};
 }
 
@@ -268,6 +269,7 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
             raft_adapter_probe_note(adapter, &message, line);
             raft_adapter_remember(adapter, &message, line);
             raft_facts_received(adapter->facts, &message, adapter->now);
+            raft_adapter_count_snapshots(adapter, &message);
             (void)write_line(adapter, line); /* It reports a loss itself. */
         }
     }
@@ -302,8 +304,12 @@ static void pass_report(struct raft_adapter *adapter, const struct raft_program_
                     "a report of the type applied is not compared: it needs an index that is "
                     "an integer from 0 on, and a command or a digest");
     }
-    adapter->has_snapshot |=
-        raft_json_bool(raft_json_get(message->json, "body"), "snapshot", false);
+    const struct raft_json *body = raft_json_get(message->json, "body");
+    if (strcmp(message->type, "lab_skipped") == 0) {
+        adapter->host->notice(adapter, RAFT_ADAPTER_SKIPPED, raft_json_string(body, "text", ""));
+    }
+    adapter->has_snapshot |= raft_json_bool(body, "snapshot", false);
+    raft_adapter_count_snapshots(adapter, message);
     adapter->host->applied(adapter, message);
 }
 
@@ -335,6 +341,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_adapter_probe_note(adapter, message, line);
         raft_adapter_tell_entries(adapter, message);
         raft_facts_sent(adapter->facts, message, adapter->now);
+        raft_adapter_count_snapshots(adapter, message);
     }
     bool is_first_append_of_term =
         message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led;

@@ -8,11 +8,13 @@
  * virtual time. The host's struct for a node begins with the adapter.
  *
  * adapter.c passes messages, requests.c translates the commands of clients, probe.c tests whether a
- * restart has lost a vote, and proofs.c keeps the messages that prove a verdict.
+ * restart has lost a vote, snapshots.c counts snapshots, and proofs.c keeps the messages that prove
+ * a verdict.
  */
 #ifndef RAFT_ADAPTER_ADAPTER_H
 #define RAFT_ADAPTER_ADAPTER_H
 
+#include "live/coverage.h"
 #include "live/live.h"
 #include "node/kind.h"
 #include "rules/facts.h"
@@ -26,7 +28,8 @@ enum raft_adapter_notice {
     RAFT_ADAPTER_DEBUG_OUTPUT,
     RAFT_ADAPTER_BAD_MESSAGE,
     RAFT_ADAPTER_LONG_LINE,
-    RAFT_ADAPTER_BAD_REPORT
+    RAFT_ADAPTER_BAD_REPORT,
+    RAFT_ADAPTER_SKIPPED /* a step of the lab's tester is left out; the host gets each one */
 };
 
 struct raft_adapter;
@@ -49,6 +52,8 @@ struct raft_adapter_host {
     void (*entry)(struct raft_adapter *adapter, uint64_t hash, const char *note);
     /* Gets a message that the program has addressed to raftctl. */
     void (*applied)(struct raft_adapter *adapter, const struct raft_program_message *message);
+    /* The program has been in this situation once more. */
+    void (*count)(struct raft_adapter *adapter, enum raft_situation situation);
     /* Gets a broken rule of Raft. */
     void (*broken)(void *adapter, const struct raft_program_verdict *verdict, const char *text);
 };
@@ -83,6 +88,8 @@ struct raft_adapter {
     bool has_sent_other;                  /* one of them was no message of Raft */
     bool has_snapshot;                    /* it has sent, got or reported one */
     bool has_restarted;                   /* an earlier process has promised something */
+    raft_index snapshot; /* the end of the newest one that it is known to have; 0 = none */
+    raft_index offered;  /* the end of one that it needs and has got, until it has installed it */
     struct raft_adapter_requests *requests;
     struct raft_adapter_probe *probe;
     struct raft_adapter_proofs *proofs;

@@ -44,6 +44,8 @@ struct raft_adapter_probe {
     raft_id voted_for;              /* the candidate that has the vote in that term */
     raft_id first_candidate;        /* the candidate of the first probe */
     raft_time granted_at;           /* when the first probe was granted; 0 = it was not */
+    raft_time sent_at;              /* of the first probe */
+    bool is_open;                   /* its outcome is not known yet */
     raft_id pending_candidate;      /* of the newest probe; 0 after its answer */
     int64_t pending_id;             /* msg_id of that probe, or UNCLEAR_ID */
 };
@@ -258,6 +260,8 @@ void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft
     probe->probe_term = term;
     probe->voted_for = vote;
     probe->granted_at = 0;
+    probe->sent_at = adapter->now;
+    probe->is_open = true;
     probe->pending_candidate = 0;
     probe->first_candidate = find_other_member(adapter, vote);
     if (vote == 0 || !send_probe(adapter, probe->first_candidate, PROBE_ID)) {
@@ -312,6 +316,24 @@ void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_m
     }
 }
 
+/* A vote is probed when the program has answered, or has gone on for a while without an answer:
+ * some programs refuse by silence. */
+static void count_probe(struct raft_adapter *adapter, const struct raft_program_message *message)
+{
+    struct raft_adapter_probe *probe = adapter->probe;
+    bool is_answer = message->reply_to == PROBE_ID || message->reply_to == UNCLEAR_ID;
+    if (!probe->is_open || (!is_answer && adapter->now <= probe->sent_at + ANSWER_US)) {
+        return;
+    }
+    probe->is_open = false;
+    bool is_read = message->reply_to == PROBE_ID &&
+                   message->meaning.type == RAFT_MESSAGE_VOTE_REPLY &&
+                   (message->missing & RAFT_PROGRAM_BIT(VOTE_GRANTED)) == 0;
+    if (is_read || !is_answer) {
+        adapter->host->count(adapter, RAFT_SITUATION_VOTE_PROBED);
+    }
+}
+
 /* Judges the answers to the probes. Returns true for such an answer, which no node may get. */
 bool raft_adapter_probe_take(struct raft_adapter *adapter,
                              const struct raft_program_message *message)
@@ -322,6 +344,7 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
     if (probe->probe_term == 0) {
         return is_answer;
     }
+    count_probe(adapter, message);
     if (message->reply_to == PROBE_ID && is_vote && message->meaning.vote_reply.granted) {
         probe->granted_at = adapter->now;
         if (!send_probe(adapter, find_other_member(adapter, probe->first_candidate),

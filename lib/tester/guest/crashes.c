@@ -46,6 +46,7 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
         raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", loss.text);
     }
     if (loss.files > 0) {
+        guest->report.situations[RAFT_SITUATION_DATA_LOST]++;
         add_line(guest->report.losses, id, loss.text);
     }
 }

@@ -235,6 +235,11 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     raft_adapter_newest(adapter, first->line, sizeof first->line);
 }
 
+static void count_situation(struct raft_adapter *adapter, enum raft_situation situation)
+{
+    guest_of(adapter)->report.situations[situation]++;
+}
+
 /* Keeps the text of an append with a new entry, so that add_proof() can quote it. */
 static void remember_append(struct raft_adapter *adapter, uint64_t hash, const char *note)
 {
@@ -292,6 +297,7 @@ static void begin_world(void *context, struct raft_sim *sim)
                                                   .leads = check_single_leader,
                                                   .entry = remember_append,
                                                   .applied = compare_applied,
+                                                  .count = count_situation,
                                                   .broken = stop_at_rule};
     struct raft_guest *guest = context;
     end_world(guest);

@@ -64,6 +64,7 @@ struct raft_guest_report {
     char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
     uint32_t cuts;
+    uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_leader;
     bool has_entry;       /* in an append; one of term 0 does not count */
     bool has_commit;      /* of such an entry */

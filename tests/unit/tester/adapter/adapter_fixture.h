@@ -31,6 +31,7 @@ static struct {
     char told[1024]; /* one word for each other call of the host */
     int unread;      /* calls that say that the unread fields have changed */
     int packets;
+    int situations[RAFT_SITUATION_COUNT];
     struct raft_packet packet; /* the last one */
     char result[256];          /* in the last reply */
     char verdicts[1024];
@@ -111,6 +112,12 @@ static void count_unread(struct raft_adapter *from)
     host.unread++;
 }
 
+static void count_situation(struct raft_adapter *from, enum raft_situation situation)
+{
+    (void)from;
+    host.situations[situation]++;
+}
+
 static inline void expect_told(const char *wanted)
 {
     assert_string_equal(host.told, wanted);
@@ -171,6 +178,7 @@ static inline void begin(void)
                                                        .applied = note_applied,
                                                        .unread = count_unread,
                                                        .leads = note_leader,
+                                                       .count = count_situation,
                                                        .broken = note_broken};
     static const struct raft_node_kind kind = {.receive = raft_adapter_receive,
                                                .status = raft_adapter_status};

@@ -328,6 +328,48 @@ static void few_answers_prove_no_linearizability(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+static void a_pass_counts_only_the_situations_of_its_run(void **state)
+{
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_TRACE, .node = 1, .trace.code = RAFT_TRACE_SNAPSHOT_TAKEN};
+    (void)state;
+    chaos.has_digests = true;
+    chaos.run_seq = raft_shm_event_write(fixture.shm, 0, &event);
+    (void)raft_shm_event_write(fixture.shm, 0, &event);
+    report(0, false);
+    expect_output("\nalso tried: snapshots taken 1\nnot tried: snapshots installed (");
+    expect_output("\nnot tried: power cuts that took data (it needs up --disk-faults");
+    chaos.recipe = &recipe;
+    report(0, true);
+    expect_output("'coverage':{'snapshots_taken':null,");
+}
+
+static void the_evidence_names_the_events_that_it_lacks(void **state)
+{
+    static char text[1 << 24];
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = 1};
+    struct raft_json *json = NULL;
+    char path[32];
+    char why[128];
+    FILE *file = tmpfile();
+    (void)state;
+    assert_non_null(file);
+    for (int i = 0; i < 20000; i++) { /* more than a ring holds */
+        (void)raft_shm_event_write(fixture.shm, 0, &event);
+    }
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(file));
+    output_begin();
+    int code = check_save(&call, &chaos.checks, path);
+    output_end();
+    assert_int_equal(code, 0);
+    expect_output("the record lacks");
+    size_t bytes = fread(text, 1, sizeof text, file);
+    assert_int_equal(raft_json_parse(text, bytes, &json, why, sizeof why), RAFT_OK);
+    assert_int_equal(raft_json_count(raft_json_get(json, "gaps")), 1);
+    raft_json_free(&json);
+    assert_int_equal(fclose(file), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +386,10 @@ int main(void)
         TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
         TEST(a_pass_names_a_foreign_fault),
         TEST(few_answers_prove_no_linearizability),
+        cmocka_unit_test_setup_teardown(a_pass_counts_only_the_situations_of_its_run, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_evidence_names_the_events_that_it_lacks, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

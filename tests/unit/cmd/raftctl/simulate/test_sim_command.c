@@ -76,7 +76,8 @@ static void each_verdict_has_its_exit_code(void **state)
         {{SIM_HELD, SIM_HELD, SIM_CUT},
          0,
          "'not_checked':['the ends of 1 runs that needed too much work','lost writes (no write",
-         " s, 15 requests, 9 elections, 12 crashes.\nNot checked: the ends of 1 runs"},
+         " s, 15 requests, 9 elections, 12 crashes.\nNot tried: snapshots taken, snapshots "
+         "installed (search longer)\nNot checked: the ends of 1 runs"},
         {{SIM_HELD, SIM_CUT, SIM_CUT},
          11,
          "'verdict':'inconclusive'",
@@ -123,8 +124,8 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
                   "catching up. -v says more");
     call.verbose = true;
     assert_int_equal(conclude(NULL), 0);
-    expect_output(
-        "Not checked: election_safety (never).\nNot checked: one_vote (in 3 of 4 runs, a).\n");
+    expect_output("Not checked: election_safety (never).\nNot checked: one_vote (in 3 of 4 runs, "
+                  "a; seeds: 0, 2, 3).\n");
 }
 
 static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
@@ -387,7 +388,8 @@ static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state
             count(1, results[i]);
         }
         sim_play_seeds(&search, 5, UINT32_MAX, results[i] == SIM_HELD ? 1e-6 : 1e6);
-        assert_int_equal(search.counts.runs, 1);
+        /* At the time limit, the runs that a worker has finished meanwhile count too. */
+        assert_in_range(search.counts.runs, 1, results[i] == SIM_HELD ? UINT32_MAX - 1 : 1);
         assert_int_equal(search.worst.verdict, results[i]);
         assert_true(waitpid(-1, NULL, WNOHANG) < 0); /* No worker is left. */
     }
@@ -423,6 +425,36 @@ static int replay(char **argv)
     return strstr(output, "swarm.2 1\n1\n") != NULL ? EXIT_CRASHED : EXIT_VIOLATED;
 }
 
+static void a_pass_sums_up_what_it_has_tried(void **state)
+{
+    const struct sim_run run = {.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = 3};
+    (void)state;
+    begin_search("");
+    sim_count(&search, &run);
+    sim_count(&search, &run);
+    assert_int_equal(conclude(NULL), 0);
+    expect_output("\nTried: snapshots taken 6\nNot tried: snapshots installed (a follower must");
+    call.json = true;
+    assert_int_equal(conclude(NULL), 0);
+    expect_output("'coverage':{'snapshots_taken':6,'snapshots_installed':0,'votes_probed':null,"
+                  "'cuts_with_loss':null},'not_tried':{'snapshots_installed':'a follower");
+}
+
+static void a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it(void **state)
+{
+    static const char story[] =
+        "nodes 1\nstart all\nheal\nuntil commit\nput 1 7\nrun for 9ms\nverify\n";
+    struct sim_run run;
+    (void)state;
+    begin_search("");
+    search.shrink_seconds = 1e-12;
+    sim_play(&search, story, NULL, &run);
+    sim_count(&search, &run);
+    assert_int_equal(conclude(story), 10);
+    expect_output("shrinking ended early");
+    expect_output("5 steps show it");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -441,6 +473,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(liveness_has_held_only_if_it_was_checked_for_each_cluster),
         cmocka_unit_test(a_search_ends_at_its_time_limit_or_when_it_has_a_result),
         cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
+        cmocka_unit_test(a_pass_sums_up_what_it_has_tried),
+        cmocka_unit_test(a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it),
     };
     return argc > 3 ? replay(argv) : cmocka_run_group_tests(tests, enter_folder, leave_folder);
 }
