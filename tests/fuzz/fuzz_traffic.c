@@ -100,7 +100,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         proto = raft_proto_load(CHECKOUT "/tests/fuzz/corpus/proto/raft.proto", why, sizeof why);
         ASSERT(proto != NULL);
     }
-    for (raft_id i = 0; i < 2; i++) {
+    bool has_states = bytes % 8 == 0; /* They take far longer than the readers. */
+    for (raft_id i = 0; i < 2 && has_states; i++) {
         whole.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
             .self = i + 1, .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}}});
     }

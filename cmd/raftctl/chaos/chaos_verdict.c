@@ -6,6 +6,7 @@
 #include "chaos/chaos_disks.h"
 #include "chaos/chaos_report.h"
 #include "cluster/lab.h"
+#include "view/traffic.h"
 
 /* A run with fewer faults or changes of the leader proves little. */
 enum { FAULTS_ENOUGH = 10, CHANGES_ENOUGH = 3 };
@@ -200,7 +201,10 @@ static void print_passed(const struct chaos *chaos)
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,
            RAFT_LIVE_COUNT - 1);
-    if (is_only_alive) {
+    const struct raft_view *view = chaos->call->view;
+    if (is_only_alive && raft_view_reads_traffic(view) && raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
+        printf("  raftctl check says why the traffic does not show whether elections are safe\n");
+    } else if (is_only_alive) {
         printf(
             "  to judge safety, the recipe needs a probe that reads each node's role and term from "
             "one answer or line, or put and get with reads: linearizable\n");
