@@ -63,12 +63,26 @@ play() {
 @test "sim: the results of a lab's Start and GetState are checked" {
   plant start_returns_length
   sed -i 's/return r.Term, r.role == "leader"/return r.Term, r.role == "candidate"/' lab/solution/raft.go
+  printf '%s\n' 'package raft' 'import ("io"; "log")' 'func init() { log.SetOutput(io.Discard) }' > lab/solution/quiet.go
   play 13 3 'elect n1' 'ask n1 write count=10' verify
   assert_line --regexp '^CRASHED: .*Start\(\) returned index [0-9], but applyCh .* index 1[0-9]'
   play 12 '3 snapshot=1000' 'elect n1' 'verify all'
   assert_line --partial 'GetState() does not show one term and one leader: n1 (1, false)'
   play 10 3 'cut *>*' 'run for 5s'
   assert_line --regexp '^UNSAFE: GetState\(\) says that n. and n. both lead'
+}
+
+@test "sim: a lab's Snapshot may have a result, its processors do not spin, and a skipped step is named" {
+  cp -r "$root/tests/own/lab" lab
+  sed -e 's/^func (r \*Raft) Snapshot(.*/func (r *Raft) Snapshot(i int64, d []byte) bool { r.cut(int(i), d); return true }\nfunc (r *Raft) cut(index int, data []byte) {/' \
+    -e 's/) GetState()/) State()/' -e 's|r.due = time.Time{} // The next.*|r.heartbeat()|' \
+    -e 's/^\t"sync"/\t"runtime"\n&/' -e 's/^func Make(.*/&\n\truntime.GOMAXPROCS(8)/' lab/solution/raft.go > lab/raft/raft.go
+  # shellcheck disable=SC2016
+  printf '%s\n' 'nodes 3 T=300ms beat=100ms snapshot=5' 'start all' 'elect n2 voters=n3' heal \
+    'for $i in 1..6' 'ask n2 write key=3 count=130' 'run for 300ms' end > s.story
+  run -0 raftctl sim --json --story s.story --lab lab
+  assert_output --regexp '"snapshots_taken": ?[1-9]'
+  assert_line --partial 'GetState is not checked: Raft has no method GetState() (int, bool)'
 }
 
 @test "sim: a node that hangs shows its stacks" {

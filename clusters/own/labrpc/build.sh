@@ -176,6 +176,15 @@ disconnect_tester() {
   } | replace $file
 }
 
+# sim runs one thread at a time. With several processors Go's garbage collector would wait for
+# another thread without end, so the solution may only read their number.
+keep_processors() {
+  for file in "$raft"/*.go; do
+    ! grep -q 'runtime\.GOMAXPROCS(' "$file" ||
+      sed 's/runtime\.GOMAXPROCS(/func(int) int { return &0) }(/g' "$file" | replace "$file"
+  done
+}
+
 add_main() {
   for file in "$here"/*.go; do
     sed 's/^package labrpc/package main/' "$file" | replace "raftctl/${file##*/}" "$file"
@@ -243,6 +252,7 @@ build() {
   choose_layout
   connect_labrpc
   disconnect_tester
+  keep_processors
   add_main
   printf '{"Replace": {%s}}\n' "$(paste -s -d , "$work/replaced")" >"$work/overlay.json"
   modfile=

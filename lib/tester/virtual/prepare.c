@@ -42,7 +42,7 @@ static void free_list(char **list)
     free((void *)list);
 }
 
-/* Copies an environment without PWD and OLDPWD, and with this folder as TMPDIR. */
+/* Copies an environment without PWD, OLDPWD and GOMAXPROCS, and with this folder as TMPDIR. */
 static char **copy_environment(char *const *from, const char *folder)
 {
     size_t count = 0;
@@ -53,7 +53,8 @@ static char **copy_environment(char *const *from, const char *folder)
     char **to = list;
     for (; *from != NULL; from++) {
         if (strncmp(*from, "TMPDIR=", 7) != 0 && strncmp(*from, "PWD=", 4) != 0 &&
-            strncmp(*from, "OLDPWD=", 7) != 0 && strncmp(*from, "PYTHONFAULTHANDLER=", 19) != 0) {
+            strncmp(*from, "OLDPWD=", 7) != 0 && strncmp(*from, "GOMAXPROCS=", 11) != 0 &&
+            strncmp(*from, "PYTHONFAULTHANDLER=", 19) != 0) {
             *to++ = raft_strdup(*from);
         }
     }

@@ -198,8 +198,11 @@ static bool makes_progress(const struct raft_channel *channel, uint32_t limit_ms
     if (used_ns > progress->used_ns + limit_ms * UINT64_C(1000000)) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_SPINS,
                                  "the program spins: it has computed for %g s without a system "
-                                 "call\nif a loop waits for something, put a short sleep into it",
-                                 limit_ms / 1e3);
+                                 "call\nif a loop waits for something, put a short sleep into it%s",
+                                 limit_ms / 1e3,
+                                 channel->is_go ? "\nif it calls runtime.GOMAXPROCS, remove that: "
+                                                  "it makes Go's own runtime spin here"
+                                                : "");
     }
     return (progress->slept_ms <= limit_ms && progress->passed_ms < STUCK_MS) ||
            raft_virtual_fail(end, RAFT_VIRTUAL_BLOCKS,
