@@ -66,10 +66,15 @@ static long map_memory(const union shim_word *a)
         return NOT_OURS;
     }
     if (a[0].n != 0) {
-        at = REAL(mmap, a[0].n & -PAGE, a[1].n, a[2].n, a[3].n | MAP_FIXED_NOREPLACE, a[4].n,
-                  a[5].n);
+        const union shim_word flags = {a[3].n | MAP_FIXED_NOREPLACE};
+        at = disk_call(SYS_mmap,
+                       (union shim_word[]){{a[0].n & -PAGE}, a[1], a[2], flags, a[4], a[5]});
     }
-    return at >= 0 ? at : REAL(mmap, next_address(a[1].n), a[1].n, a[2].n, a[3].n, a[4].n, a[5].n);
+    if (at >= 0) {
+        return at;
+    }
+    return disk_call(SYS_mmap,
+                     (union shim_word[]){{next_address(a[1].n)}, a[1], a[2], a[3], a[4], a[5]});
 }
 
 static long answer_sigaction(const union shim_word *a)

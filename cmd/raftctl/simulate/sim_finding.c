@@ -286,11 +286,12 @@ static void print_hints(const struct sim_search *search, const char *story)
     if (!has_file && (restarts || (killed && (bad_answer || lost_state)))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
-    if (strstr(story, " --before ") != NULL && find_crashes(search)[0] != '\0') {
+    bool is_torn = strstr(story, " --torn") != NULL;
+    if (!is_torn && strstr(story, " --before ") != NULL && find_crashes(search)[0] != '\0') {
         printf("  hint:    a crash can come between any two calls of a save: append to the file, "
                "or write a new one, fsync it, and then rename it\n");
     }
-    if (strstr(story, " --torn") != NULL) {
+    if (is_torn) {
         printf("  hint:    a torn write leaves old bytes or zeros in some sectors: at the start, "
                "drop the last save if it is damaged\n");
     } else if (find_losses(search)[0] != '\0') {
