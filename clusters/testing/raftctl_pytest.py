@@ -118,7 +118,8 @@ class Cluster:
 
 
 def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> None:
-    print(made.run("status").stdout, *made.run("events").stdout.splitlines()[-15:], sep="\n")
+    events = made.run("events", "--type", "command,process,fault,role,cause,program")
+    print(made.run("status").stdout, *events.stdout.splitlines()[-15:], sep="\n")
     parent = made.env.get("RAFTCTL_TEST_ARTIFACTS") or "raftctl-failures"
     title = re.sub(r"[^A-Za-z0-9_]+", "-", request.node.name)[:80]
     folder = request.config.invocation_params.dir / parent / f"{title}.{secrets.token_hex(3)}"

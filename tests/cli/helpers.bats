@@ -96,6 +96,8 @@ END
   assert_output --partial '1 failed, 1 passed'
   assert_output --partial 'get nothing: exit code 1'
   assert_output --partial 'default: healthy'
+  assert_output --partial 'leader in term 1'
+  refute_output --partial ' substate '
   assert_line "The logs and a report are in $(echo "$(pwd -P)"/kept/*)"
   assert_equal "$(find homes -name cluster.json)" ''
   cd kept/test_failure.*/default
