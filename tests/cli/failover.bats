@@ -31,7 +31,7 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line --regexp '^  --by +kill +partition +partition$'
   assert_line 'next write with result: not compared with a,<b>: each needs 6 rounds'
   assert_line --regexp '^default: 1 kill, 1 over 0.001 s, '
-  grep -q 'a,&#60;b&#62;, 1 round</text>' page.html
+  grep -q 'a,&#60;b&#62; (1 round)</text>' page.html
   grep -q "UTC &middot; $(raftctl version)" page.html
 }
 
@@ -103,8 +103,9 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
 @test "bench failover --vary copies the settings, lists what differs, and leaves the cluster alone" {
   cluster_up 3 --timing 200
   RAFTCTL_TIMING=wan run -0 raftctl bench failover --vary pre_vote=true,false --times 1 --report both.json
-  assert_line --regexp '^  election_timeout_ms +200-300 +200-400$'
-  assert_equal "$(json '["differing_settings"]' < both.json)" "['election_timeout_ms', 'pre_vote']"
+  assert_line '  3 nodes, election timeout 200-300 ms, heartbeat 20 ms, no pre-vote'
+  assert_line --regexp '^  pre_vote +true +false$'
+  assert_equal "$(json '["differing_settings"]' < both.json)" "['pre_vote']"
   run -0 raftctl bench failover --times 0 --compare both.json --compare ./both.json
   assert_line --regexp '^false #4: 1 kill, .*no acknowledged write was lost$'
   for values in nodes nodes=3,x 'nodes=3,' nods=3 like=nothing; do run -2 raftctl bench failover --vary "$values"; done

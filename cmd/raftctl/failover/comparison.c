@@ -62,6 +62,63 @@ struct failover_difference failover_compare(const struct failover_comparison *al
     return failover_difference(&sample, &base);
 }
 
+static bool is_same_in_all(const struct failover_result *results, uint32_t results_count,
+                           const char *name, const char *value)
+{
+    for (uint32_t i = 0; i < results_count; i++) {
+        const struct raft_json *settings = results[i].settings;
+        if (settings != NULL && strcmp(raft_json_string(settings, name, ""), value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_listed(const char *const *names, uint32_t count, const char *name)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(names[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint32_t find_differing(const struct failover_result *results, uint32_t results_count,
+                               const char *names[FAILOVER_SETTINGS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < results_count; i++) {
+        const struct raft_json *settings = results[i].settings;
+        for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
+            const char *name = raft_json_key(settings, k);
+            if (count < FAILOVER_SETTINGS_MAX && !is_listed(names, count, name) &&
+                !is_same_in_all(results, results_count, name,
+                                raft_json_string(settings, name, ""))) {
+                names[count++] = name;
+            }
+        }
+    }
+    return count;
+}
+
+uint32_t failover_find_differing(const struct failover_comparison *all,
+                                 const char *names[FAILOVER_SETTINGS_MAX])
+{
+    return find_differing(all->results, all->count, names);
+}
+
+/* A reader would otherwise attribute the difference to the one setting in the results' names. */
+static void add_causes(const struct failover_result pair[2], char text[FAILOVER_TEXT])
+{
+    const char *names[FAILOVER_SETTINGS_MAX];
+    uint32_t count = find_differing(pair, 2, names);
+    if (count > 1) {
+        raft_text_append(text, FAILOVER_TEXT, "; %u settings differ, and each may be the cause",
+                         count);
+    }
+}
+
 /* Describes a difference that was seen. Its size counts in the direction of the word. */
 static void describe_seen(const char *word, const char *base, double ms,
                           struct failover_interval interval, char text[FAILOVER_TEXT])
@@ -98,55 +155,19 @@ const char *failover_compare_text(const struct failover_comparison *all, uint32_
     case FAILOVER_NOT_SEEN:
         if (isfinite(interval.low) && isfinite(interval.high)) {
             failover_interval_text(interval, range);
+            raft_text_append(range, sizeof range, " ms");
         }
         raft_text_format(text, FAILOVER_TEXT, "no difference from %s was seen (%s)", base, range);
         break;
     case FAILOVER_SOONER:
         describe_seen("sooner", base, fabs(difference.ms),
                       (struct failover_interval){0 - interval.high, 0 - interval.low}, text);
+        add_causes(&all->results[i - 1], text);
         break;
     case FAILOVER_LATER:
         describe_seen("later", base, difference.ms, interval, text);
+        add_causes(&all->results[i - 1], text);
         break;
     }
     return text;
-}
-
-static bool is_same_in_all(const struct failover_comparison *all, const char *name,
-                           const char *value)
-{
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct raft_json *settings = all->results[i].settings;
-        if (settings != NULL && strcmp(raft_json_string(settings, name, ""), value) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool is_listed(const char *const *names, uint32_t count, const char *name)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (strcmp(names[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-uint32_t failover_find_differing(const struct failover_comparison *all,
-                                 const char *names[FAILOVER_SETTINGS_MAX])
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct raft_json *settings = all->results[i].settings;
-        for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
-            const char *name = raft_json_key(settings, k);
-            if (count < FAILOVER_SETTINGS_MAX && !is_listed(names, count, name) &&
-                !is_same_in_all(all, name, raft_json_string(settings, name, ""))) {
-                names[count++] = name;
-            }
-        }
-    }
-    return count;
 }

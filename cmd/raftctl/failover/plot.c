@@ -115,11 +115,11 @@ static void write_line(FILE *file, const struct time_axis *axis,
     char name[FAILOVER_NAME];
     uint32_t count = failover_sort(result, phase, ms).count;
     uint32_t legend_y = LEGEND + ROW * number;
-    size_t letters = (size_t)(axis->right - LEFT) / LETTER - strlen(", 5000 rounds");
+    size_t letters = (size_t)(axis->right - LEFT) / LETTER - strlen(" (5000 rounds)");
     raft_text_format(name, letters < sizeof name ? letters : sizeof name, "%s", result->name);
     fprintf(file, "<text x='%d' y='%u'>", LEFT + 30, legend_y + 4);
     failover_write_text(file, name);
-    fprintf(file, ", %u round%s</text>\n", count, count == 1 ? "" : "s");
+    fprintf(file, " (%u round%s)</text>\n", count, count == 1 ? "" : "s");
     if (count == 0) {
         return;
     }

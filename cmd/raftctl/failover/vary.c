@@ -104,8 +104,12 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
     while (*at != 0) {
         at += 1 + strspn(at + 1, " ");
         size_t bytes = measure_value(at);
-        if (bytes == 0 || bytes >= sizeof value) {
-            fatal(call, EXIT_USAGE, "--vary %s: value %u must have 1 to %zu bytes", all->field,
+        if (bytes == 0) {
+            fatal(call, EXIT_USAGE, "--vary %s: value %u is empty", all->field,
+                  variants->count + 1);
+        }
+        if (bytes >= sizeof value) {
+            fatal(call, EXIT_USAGE, "--vary %s: value %u is longer than %zu bytes", all->field,
                   variants->count + 1, sizeof value - 1);
         }
         if (variants->count == FAILOVER_RESULTS_MAX) {

@@ -243,6 +243,11 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
     if (strcmp(field, "timing") == 0) {
         return raft_timing_read(value, spec, message, message_bytes);
     }
+    if (strcmp(field, "pre_vote") == 0) {
+        /* The default range of timeouts depends on it. Keep the range, in whole milliseconds. */
+        spec->election_timeout_max = raft_timing_longest(spec) / 1000 * 1000;
+        snprintf(spec->timing, sizeof spec->timing, "%s", RAFT_TIMING_CUSTOM);
+    }
     size_t room = strlen(field) + strlen(value) + sizeof ": ";
     char *line = raft_malloc(room);
     snprintf(line, room, "%s: %s", field, value);

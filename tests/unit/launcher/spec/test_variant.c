@@ -46,7 +46,7 @@ static void a_field_changes_and_the_others_stay(void **state)
     begin(NULL, "");
     assert_true(make_with("election_timeout_ms", "700") && settings_have("700-1050"));
     assert_true(made.heartbeat_interval == 50000 && !made.has_own_ports);
-    assert_true(make_with("pre_vote", "false") && settings_have("700-1400"));
+    assert_true(make_with("pre_vote", "false") && settings_have("700-1050"));
     assert_true(make_with("nodes", "5") && made.founders_count == 5 && made.next_id == 6);
     assert_true(make_with("delay", "5ms") && make_with("delay", "7ms") && made.faults_count == 1);
     assert_true(make_with("delay", "0") && made.faults_count == 0);

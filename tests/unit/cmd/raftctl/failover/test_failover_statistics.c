@@ -116,7 +116,7 @@ static void the_words_claim_only_what_the_rounds_show(void **state)
         {5, 1000, {100, 900}, "not compared with a: each needs 6 rounds"},
         {6, 1000, {100, 300}, "200 ms later than a (170 to 230)"},
         {6, 1000, {300, 100}, "200 ms sooner than a (170 to 230)"},
-        {6, 1000, {100, 105}, "no difference from a was seen (-25 to 35)"},
+        {6, 1000, {100, 105}, "no difference from a was seen (-25 to 35 ms)"},
         {6, 1000, {2000, 100}, "at least 860 ms sooner than a"},
         {6, 1000, {2000, 3000}, "no difference from a was seen (many were over)"},
         {20, 1000, {910, 2000}, "later than a (too many were over to say how much)"},
@@ -135,12 +135,37 @@ static void the_words_claim_only_what_the_rounds_show(void **state)
     }
 }
 
+static void a_finding_says_if_several_settings_differ(void **state)
+{
+    static const char *const settings[][2] = {
+        {"true", "500-750"}, {"false", "500-1000"}, {"true", "500-1000"}};
+    char text[FAILOVER_TEXT];
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        struct failover_result *result = begin_result(i, NO_LIMIT);
+        result->settings = raft_json_object();
+        raft_json_add_string(result->settings, "pre_vote", settings[i][0]);
+        raft_json_add_string(result->settings, "election_timeout_ms", settings[i][1]);
+        while (result->count < FAILOVER_SAMPLE_MIN) {
+            add_round(result, 200 * i + 10 * result->count);
+        }
+    }
+    assert_string_equal(
+        failover_compare_text(&all, 1, text),
+        "200 ms later than a (170 to 230); 2 settings differ, and each may be the cause");
+    assert_string_equal(failover_compare_text(&all, 2, text), "200 ms later than b (170 to 230)");
+    for (uint32_t i = 0; i < all.count; i++) {
+        raft_json_free(&all.results[i].settings);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(equal_distributions_seldom_differ),
         cmocka_unit_test(intervals_contain_the_true_values),
         cmocka_unit_test(the_words_claim_only_what_the_rounds_show),
+        cmocka_unit_test(a_finding_says_if_several_settings_differ),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
