@@ -334,9 +334,56 @@ static void a_first_start_without_space_leaves_no_damage(void **state)
 #test " (journal)", test, setup_journal, teardown, NULL                                    \
     }
 
+/* A write into a hole needs disk space, although the file does not grow. */
+static int lose_space_of_holes(struct fixture *fixture)
+{
+    char ballast[128];
+    if (!mount_disk(fixture, "size=32m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture)) {
+        return 1;
+    }
+    raft_index last = 0;
+    while (last < 700 && append_one(fixture->log, last + 1, 1, LARGE_BYTES) == RAFT_OK) {
+        last++;
+    }
+    const struct raft_snapshot snapshot = {.index = last, .term = 1, .bytes = 1};
+    if (commit(fixture->log, last) != RAFT_OK ||
+        raft_log_compact(fixture->log, &snapshot, "x", last + 1) != RAFT_OK ||
+        append_one(fixture->log, ++last, 1, LARGE_BYTES) != RAFT_OK ||
+        raft_store_trim(((struct raft_log_journal *)fixture->log)->store) != RAFT_OK) {
+        return 2;
+    }
+    snprintf(ballast, sizeof ballast, "%s/ballast", fixture->directory);
+    int fd = open(ballast, O_CREAT | O_RDWR | O_CLOEXEC, 0600);
+    if (posix_fallocate(fd, 0, 30 * MEGABYTE) != 0) {
+        return 3;
+    }
+    last = fill(fixture, last, LARGE_BYTES);
+    if (append_one(fixture->log, last + 1, 1, LARGE_BYTES) != RAFT_FULL) {
+        return 4;
+    }
+    if (ftruncate(fd, 0) != 0 || fill(fixture, last, LARGE_BYTES) < last + 700) {
+        return 5;
+    }
+    return read_one(fixture->log, last, LARGE_BYTES) == RAFT_OK ? 0 : 6;
+}
+
+static void a_full_disk_is_no_failure_after_space_was_given_back(void **state)
+{
+    int step = run_in_child(lose_space_of_holes, *state);
+    if (step == CHILD_SKIPS) {
+        skip();
+    }
+    assert_int_equal(step, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_full_disk_is_no_failure_after_space_was_given_back,
+                                        setup_journal, teardown),
         BOTH(a_full_disk_refuses_and_recovers),
         BOTH(a_limit_of_file_sizes_refuses_and_recovers),
         cmocka_unit_test_setup_teardown(a_journal_above_the_limit_is_not_used, setup_journal,
