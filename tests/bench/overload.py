@@ -52,7 +52,9 @@ async def offer(address, value, rate, seconds):
     began = time.monotonic()
     tasks = []
     for number in range(round(rate * seconds)):
-        await asyncio.sleep(began + number / rate - time.monotonic())
+        pause = began + number / rate - time.monotonic()
+        if pause > 0:  # Even a sleep of 0 would keep a late client from catching up.
+            await asyncio.sleep(pause)
         tasks.append(asyncio.create_task(put(address, number % KEYS, value)))
     return await asyncio.gather(*tasks)
 
