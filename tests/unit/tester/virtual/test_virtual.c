@@ -171,7 +171,7 @@ static void each_life_reads_an_open_file_from_the_same_place(void **state)
 
 static void a_kill_can_come_between_a_line_and_a_save(void **state)
 {
-    const struct raft_virtual_turn turn = {0, SECOND, {"save state", 10}, true};
+    const struct raft_virtual_turn turn = {0, SECOND, {"save state", 10}, .stops_at_line = true};
     struct raft_virtual_output output;
     (void)state;
     begin(WORDS(probe));
@@ -187,7 +187,7 @@ static void a_kill_can_come_between_a_line_and_a_save(void **state)
 static void a_long_line_stays_whole(void **state)
 {
     static char line[3 * RAFT_CHANNEL_OUTPUT] = "say ";
-    struct raft_virtual_turn turn = {0, SECOND, {line, sizeof line}, false};
+    struct raft_virtual_turn turn = {0, SECOND, {line, sizeof line}, .stops_at_line = false};
     struct raft_virtual_output output;
     (void)state;
     memset(line + 4, 'x', sizeof line - 4);
@@ -216,8 +216,9 @@ static void each_change_of_a_file_after_a_line_ends_the_turn(void **state)
     begin(WORDS(probe));
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
         size_t bytes = (size_t)snprintf(line, sizeof line, "late %d @. 0 @.", calls[i]);
-        assert_true(raft_virtual_run(cluster, 0,
-                                     &(struct raft_virtual_turn){now, now, {line, bytes}, true}));
+        assert_true(raft_virtual_run(
+            cluster, 0,
+            &(struct raft_virtual_turn){now, now, {line, bytes}, .stops_at_line = true}));
         assert_true(raft_virtual_is_stopped(cluster, 0));
         order("");
     }

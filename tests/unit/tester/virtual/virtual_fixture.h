@@ -81,7 +81,7 @@ static inline void begin(char *const *argv)
 /* Gives a node a line, and turns until it waits for more than `ns`. */
 static inline const char *order_to(uint32_t node, const char *line, uint64_t ns)
 {
-    struct raft_virtual_turn turn = {now, now + ns, {line, strlen(line)}, false};
+    struct raft_virtual_turn turn = {now, now + ns, {line, strlen(line)}, .stops_at_line = false};
     struct raft_virtual_output output;
     lines[0] = trace[0] = 0;
     do {
