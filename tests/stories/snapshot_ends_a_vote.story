@@ -51,12 +51,12 @@ expect n3 last=2 commit=1
 heal
 trace +logs +commits +world +why
 run until converged
-[   22.000] n1 snapshot taken of entry 9 -> the log begins at 9
 [   22.000] n2 commit index moved to 10
 [   22.000] n2 commit 9 -> 10, applied 10
-[   23.000] n2 snapshot taken of entry 9 -> the log begins at 9
+[   23.000] n1 snapshot taken of entry 9 -> the log begins at 9
 [   23.000] n2 commit index moved to 11
 [   23.000] n2 commit 10 -> 11, applied 11
+[   24.000] n2 snapshot taken of entry 9 -> the log begins at 9
 [   27.000] n3 append refused: entry 11 of n1 does not fit -> try 2
 [   28.000] n1 append denied by follower n3 at entry 11 -> it may have 2
 [   28.000] n1 peer is probed: n3 from entry 3

@@ -161,14 +161,15 @@ void raft_members_truncate(struct raft *r, raft_index first)
     }
 }
 
-/* Whether a voter of `from` is no member of `to`, while this node and the leader stay. If the
- * leader leaves, an election follows with its own writes. */
+/* Whether a voter of `from` is removed or demoted in `to`, while this node and the leader stay. If
+ * the leader leaves, an election follows with its own writes. */
 static bool removes_other_voter(const struct raft *r, const struct raft_config *from,
                                 const struct raft_config *to)
 {
     for (uint32_t i = 0; i < from->count; i++) {
         const struct raft_member *member = &from->members[i];
-        if ((member->flags & ANY_VOTER) != 0 && raft_config_flags(to, member->id) == 0) {
+        bool keeps_vote = (raft_config_flags(to, member->id) & ANY_VOTER) != 0;
+        if ((member->flags & ANY_VOTER) != 0 && !keeps_vote) {
             return raft_config_flags(to, r->options.id) != 0 &&
                    raft_config_flags(to, r->leader) != 0;
         }

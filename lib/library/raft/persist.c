@@ -72,8 +72,8 @@ bool raft_persist_is_installing(const struct raft *r)
     return r->persists.install_seq > r->persists.completed;
 }
 
-/* The commit index is usually stored with the next entry. After a removal it gets its own persist:
- * a host must know after a restart that it need not wait for the removed voter. */
+/* The commit index is usually stored with the next entry. After the removal or demotion of a voter
+ * it gets its own persist: a host must know after a restart that this vote no longer counts. */
 void raft_persist_removal(struct raft *r)
 {
     r->persists.commit_dirty = r->persists.has_removal && r->persists.count == 0 && !r->disk_full;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Copies of data folders in a simulated cluster whose newest entry removes a voter.
+ * Copies of data folders in a simulated cluster whose newest entry removes or demotes a voter.
  */
 #include "unit/simulator/sim/founding_fixture.h"
 
@@ -117,6 +117,46 @@ static void after_a_removal_two_voters_survive_an_old_copy_or_a_lost_disk(void *
     }
 }
 
+/* Each of the two is the survivor once. The leader may be the demoted node too. */
+static void after_a_demotion_two_voters_survive_a_lost_disk(void **state)
+{
+    for (raft_id demoted = 1; demoted <= 3; demoted++) {
+        for (raft_id step = 0; step < 2; step++) {
+            raft_id lost = (demoted + step) % 3 + 1;
+            raft_id kept = 1 + 2 + 3 - demoted - lost;
+            (void)begin(state);
+            raft_index written = write_one();
+            change(demoted, RAFT_MEMBER_LEARNER);
+            raft_sim_crash(sim, kept, 0);
+            raft_sim_wipe(sim, lost);
+            restart(kept);
+            restart(lost);
+            run_for(3 * SECOND);
+            assert_true(write_one() > written);
+        }
+    }
+}
+
+/* The demoted voter goes on with the follower, and is then the only node with their write. */
+static void an_open_demotion_and_a_lost_disk_lose_no_write(void **state)
+{
+    (void)state;
+    raft_sim_partition(sim, 1U << (leader - 1));
+    change(dropped, RAFT_MEMBER_LEARNER);
+    raft_index written = write_one();
+    raft_sim_crash(sim, dropped, 0);
+    raft_sim_crash(sim, leader, 0);
+    raft_sim_wipe(sim, follower);
+    raft_sim_partition(sim, 0);
+    restart(leader);
+    restart(follower);
+    run_for(3 * SECOND);
+    assert_int_equal(raft_sim_leader(sim), 0);
+    restart(dropped);
+    run_for(3 * SECOND);
+    assert_true(write_one() > written);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +164,8 @@ int main(void)
         cmocka_unit_test_setup(copies_finish_an_open_removal_if_the_voter_has_nothing_newer, begin),
         cmocka_unit_test(moved_folders_with_an_open_removal_do_not_wait_for_the_voter),
         cmocka_unit_test(after_a_removal_two_voters_survive_an_old_copy_or_a_lost_disk),
+        cmocka_unit_test(after_a_demotion_two_voters_survive_a_lost_disk),
+        cmocka_unit_test_setup(an_open_demotion_and_a_lost_disk_lose_no_write, begin),
     };
     return cmocka_run_group_tests(tests, NULL, destroy);
 }
