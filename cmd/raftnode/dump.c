@@ -51,7 +51,7 @@ static enum raft_error print_range(struct raft_log *log, const struct node_optio
 }
 
 /* Prints {"term": 2, "last": 45, "lost": 51}: entries 46 to 51 are missing; lost is 0 if none is,
- * and null if it is not known how many. */
+ * and null if it is not known how many. A log that is only a snapshot also gets "snapshot_term". */
 static void print_lost(const struct raft_log_state *state)
 {
     struct raft_json *json = raft_json_object();
@@ -61,6 +61,9 @@ static void print_lost(const struct raft_log_state *state)
         raft_json_add_null(json, "lost");
     } else {
         raft_json_add_integer(json, "lost", (int64_t)state->lost.index);
+    }
+    if (state->last > 0 && state->first > state->last) {
+        raft_json_add_integer(json, "snapshot_term", (int64_t)state->snapshot.term);
     }
     raft_json_print(json, stdout, false);
     raft_json_free(&json);

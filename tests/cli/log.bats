@@ -141,6 +141,10 @@ await_stored() {
   until raftctl snapshot n2 --keep 0 && run -11 raftctl log n2 --diff n3 && [[ ${lines[1]} == "  n2: no entries" ]]; do
     poll_pause
   done
+  raftctl down
+  run -0 raftctl log n1 --diff n1
+  assert_output --regexp "the same log, up to index [1-9]"
+  run -11 raftctl log n2 --diff n3
 }
 
 @test "log --diff: an empty log is the beginning of every log" {
@@ -155,6 +159,9 @@ await_stored() {
   assert_line --index 2 "  n3: ends at 0"
   run -0 raftctl log n3 --diff n3 --json
   assert_equal "$(json '["equal"]' <<< "$output")" True
+  raftctl down
+  run -0 raftctl log n1 --diff n3
+  assert_line --index 2 "  n3: ends at 0"
 }
 
 @test "log --diff compares long values to their end" {

@@ -217,12 +217,9 @@ static bool is_inferred(const struct call *call)
 }
 
 /* Whether the node has neither entries nor a snapshot. Its log is the beginning of every log. */
-static bool is_empty(const struct call *call, raft_id id, const struct raft_json *entries)
+static bool is_empty(const struct raft_json *entries)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    bool has_published = node != NULL && node->node.written != 0;
-    return first_index(entries) == 0 && has_published && !is_inferred(call) &&
-           raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.last == 0;
+    return first_index(entries) == 0 && is_snapshot(raft_json_at(entries, 0));
 }
 
 static void print_side(const struct call *call, raft_id id, const struct raft_json *entries,
@@ -240,8 +237,8 @@ static void print_side(const struct call *call, raft_id id, const struct raft_js
 
 /* Prints the JSON of --diff. The comparison began at the index `from`. has_conflict: both logs have
  * an entry at differ_at. */
-static void print_json(const struct call *call, const raft_id ids[2], struct raft_json *logs[2],
-                       int64_t from, bool has_conflict, int64_t differ_at)
+static void print_json(struct raft_json *logs[2], int64_t from, bool has_conflict,
+                       int64_t differ_at)
 {
     struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
     if (differ_at == NOT_COMPARED) {
@@ -253,7 +250,7 @@ static void print_json(const struct call *call, const raft_id ids[2], struct raf
     }
     raft_json_add_known(json, "differ_at", differ_at != NOT_COMPARED, differ_at);
     for (int i = 0; i < 2; i++) {
-        bool is_known = last_index(logs[i]) > 0 || is_empty(call, ids[i], logs[i]);
+        bool is_known = last_index(logs[i]) > 0 || is_empty(logs[i]);
         raft_json_add_known(json, i == 0 ? "last" : "other_last", is_known, last_index(logs[i]));
     }
     raft_json_add_known(json, "compared_from", differ_at != NOT_COMPARED, from);
@@ -287,7 +284,7 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
         raft_text_append(since, sizeof since, " in what was read");
     }
     if (call->json) {
-        print_json(call, ids, logs, from, has_conflict, equal ? NO_DIFFERENCE : index);
+        print_json(logs, from, has_conflict, equal ? NO_DIFFERENCE : index);
     } else if (equal) {
         printf("n%u and n%u have the same log%s, up to index %" PRId64 "\n", ids[0], ids[1], since,
                common_last);
@@ -316,28 +313,40 @@ static int compare(const struct call *call, const raft_id ids[2], struct raft_js
     return has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
-static bool can_compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
+static bool can_compare(struct raft_json *logs[2])
 {
     bool overlap = first_index(logs[0]) > 0 && first_index(logs[1]) > 0 &&
                    first_index(logs[0]) <= last_index(logs[1]) &&
                    first_index(logs[1]) <= last_index(logs[0]);
-    bool is_empty_a = is_empty(call, ids[0], logs[0]);
-    bool is_empty_b = is_empty(call, ids[1], logs[1]);
+    bool is_empty_a = is_empty(logs[0]);
+    bool is_empty_b = is_empty(logs[1]);
     /* An empty log can be compared with any log whose end is known. */
     return overlap || (is_empty_a && (is_empty_b || last_index(logs[1]) > 0)) ||
            (is_empty_b && last_index(logs[0]) > 0);
 }
 
-/* A log that has only a snapshot gets the snapshot's last entry, of which index and term are known.
- */
-static void add_snapshot(const struct call *call, raft_id id, struct raft_json *entries)
+/* Finds where a log without entries ends. Returns false if that is not known. */
+static bool find_end(const struct call *call, raft_id id, struct raft_last *end)
 {
     const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    if (node != NULL && first_index(entries) == 0 && !is_inferred(call) &&
-        node->node.snapshot_index != 0 && node->node.snapshot_index == node->node.last) {
+    if (node == NULL || node->process == RAFT_SHM_PROCESS_DOWN) {
+        *end = log_fetch_end(call, id);
+        return true;
+    }
+    *end = (struct raft_last){node->node.snapshot_index, node->node.snapshot_term};
+    bool is_known = node->node.written != 0 && raft_view_knows(node, RAFT_KNOWN_LOG);
+    return end->index == node->node.last && (end->index != 0 || is_known);
+}
+
+/* A log without entries gets its snapshot's last entry, of which index and term are known. For an
+ * empty log that index is 0. */
+static void add_snapshot(const struct call *call, raft_id id, struct raft_json *entries)
+{
+    struct raft_last end;
+    if (first_index(entries) == 0 && !is_inferred(call) && find_end(call, id, &end)) {
         struct raft_json *entry = raft_json_add_object(entries, NULL);
-        raft_json_add_count(entry, "index", node->node.snapshot_index);
-        raft_json_add_count(entry, "term", node->node.snapshot_term);
+        raft_json_add_count(entry, "index", end.index);
+        raft_json_add_count(entry, "term", end.term);
         raft_json_add_string(entry, "type", "snapshot");
         raft_json_add_bool(entry, "is_snapshot", true);
     }
@@ -347,7 +356,7 @@ static int report_not_compared(const struct call *call, const raft_id ids[2],
                                struct raft_json *logs[2])
 {
     if (call->json) {
-        print_json(call, ids, logs, 0, false, NOT_COMPARED);
+        print_json(logs, 0, false, NOT_COMPARED);
         return EXIT_INCONCLUSIVE;
     }
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);
@@ -384,8 +393,7 @@ static int diff(struct call *call, raft_id id, const char *other)
     logs[1] = log_fetch_to_compare(call, ids[1]);
     add_snapshot(call, ids[0], logs[0]);
     add_snapshot(call, ids[1], logs[1]);
-    int code = can_compare(call, ids, logs) ? compare(call, ids, logs)
-                                            : report_not_compared(call, ids, logs);
+    int code = can_compare(logs) ? compare(call, ids, logs) : report_not_compared(call, ids, logs);
     raft_json_free(&logs[0]);
     raft_json_free(&logs[1]);
     return code;

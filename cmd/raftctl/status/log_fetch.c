@@ -41,6 +41,24 @@ struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
     return entries;
 }
 
+struct raft_last log_fetch_end(const struct call *call, raft_id id)
+{
+    char directory[PATH_MAX];
+    char what[PATH_MAX + 64];
+    struct raft_json *lines = NULL;
+    raft_paths_node_data(&call->paths, id, directory, sizeof directory);
+    snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
+    char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
+    must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : EXIT_INCONCLUSIVE);
+    int64_t last = raft_json_integer(raft_json_at(lines, 0), "last", -1);
+    int64_t term = raft_json_integer(raft_json_at(lines, 0), "snapshot_term", 0);
+    raft_json_free(&lines);
+    if (last != 0 && term == 0) {
+        fatal(call, EXIT_INCONCLUSIVE, "the log of n%u changes while it is read: try again", id);
+    }
+    return (struct raft_last){.index = (raft_index)last, .term = (raft_term)term};
+}
+
 /* Adds an entry in the form of --json. */
 static void add_entry(struct raft_json *entries, raft_id id, const struct raft_json *from)
 {

@@ -26,6 +26,10 @@ int log_try_fetch(struct call *call, raft_id id, const struct log_range *range,
  * EXIT_FALSE, which would say that the logs differ. */
 struct raft_json *log_fetch_to_compare(struct call *call, raft_id id);
 
+/* For the stored log of a node that is down, if it has no entries: returns the last entry of its
+ * snapshot, or index 0 if it is empty. An error ends the program with EXIT_INCONCLUSIVE. */
+struct raft_last log_fetch_end(const struct call *call, raft_id id);
+
 /* log_terms.c: prints the logs of all nodes side by side. The cluster must be open; it may be
  * stopped. */
 int log_terms(struct call *call);
