@@ -334,6 +334,14 @@ static const char *name_error_file(const struct node_options *options, struct pa
     return bytes > 0 && (size_t)bytes < sizeof parts->error_file ? parts->error_file : NULL;
 }
 
+static enum raft_advice_host find_host(const struct node_options *options)
+{
+    if (options->config != NULL) {
+        return RAFT_ADVICE_CONFIG;
+    }
+    return options->table != NULL ? RAFT_ADVICE_SUPERVISED : RAFT_ADVICE_RAFTNODE;
+}
+
 static void fill_server_options(const struct node_options *options, struct parts *parts)
 {
     const struct raft_spec *spec = &parts->spec;
@@ -348,6 +356,8 @@ static void fill_server_options(const struct node_options *options, struct parts
     open->transport = spec->transport;
     open->socket = options->udp_fd;
     open->key_file = options->key;
+    open->host = find_host(options);
+    open->spec_file = options->spec;
     open->options.node = make_node_options(options, parts);
     open->options.slot = parts->self->slot;
     open->options.shm = parts->shm;

@@ -177,7 +177,7 @@ await_vote() {
   "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 --recover former
   run raftctl up -d
   wait_for leader
-  until [[ $(raftctl status 2>&1) == *"n3: it and another node have the data of different foundings"* ]]; do
+  until [[ $(raftctl status 2>&1) == *"n3: n1 has the data of another founding"*"This node has /"*/n3* ]]; do
     raftctl assert 'up n1,n3'
   done
   run raftctl status

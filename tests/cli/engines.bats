@@ -70,9 +70,9 @@ members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorizatio
   update "shop-4.$PODS" 1 2 3 4
 }
 
-# type_line NUMBER: runs a line of the commands for Kubernetes in the manual.
-type_line() {
-  read_program raftctl-hosts.7 "IN CONTAINERS" 3 | sed -n "$1{s/^kubectl/& -n default/; s/ -i / /; p}" > "$ENGINE/line"
+# type_block NUMBER: runs commands for Kubernetes from the manual.
+type_block() {
+  read_program raftctl-hosts.7 "IN CONTAINERS" "$1" | sed 's/kubectl/& -n default/; s/ -i / /' > "$ENGINE/line"
   (cd "$ENGINE" && PATH=$ENGINE/mocks:$PATH bash -e line)
 }
 
@@ -81,16 +81,10 @@ type_line() {
   touch "$ENGINE/stop"
   wait "$WRITER"
   engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-2.$PODS"
-  type_line 1
-  for id in 1 2 3; do engine stop "$id"; done
-  rm -r "$ENGINE"/*.volume
-  engine start 1
-  until engine check 1; do engine running 1; poll_pause; done
-  type_line 2 || [[ $? == 137 ]]
-  engine stop 1
-  engine start 1
-  engine start 2
-  engine start 3
+  type_block 4
+  type_block 5
+  type_block 6 || [[ $? == 137 ]]
+  type_block 7
   until members | grep -E '"n3", ?"as": ?"voter"'; do engine running 3; poll_pause; done
   engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-3.$PODS"
 }

@@ -371,7 +371,7 @@ SH
 }
 
 @test "export: the manual's backup of a container keeps the last one if it fails" {
-  for block in 2 3; do
+  for block in 2 4; do
     line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -En '1s/^(docker|kubectl) /engine /p')
     bash -c "engine() { echo $block; }; $line"
     run -64 bash -c "engine() { return 64; }; $line"

@@ -134,10 +134,34 @@ check_writes() {
   done
 }
 
-# install_node HOST: copies the files of the cluster to a host, installs them there, and starts its node.
+# step SECTION NUMBER HOST..: runs a block of the page on each of these hosts, for its node.
+step() {
+  local host
+  for host in "${@:3}"; do type_on "$host" "$1" "$2" "s/n1/n$host/g"; done
+}
+
+# install_files HOST..: copies the files of the cluster to the hosts, and installs them there.
+install_files() {
+  local host
+  for host; do cp -r "$DIR/0/home/shop" "$DIR/$host/home"; done
+  step "START A CLUSTER" 3 "$@"
+}
+
 install_node() {
-  cp -r "$DIR/0/home/shop" "$DIR/$1/home"
-  type_on "$1" "START A CLUSTER" 3 "s/n1/n$1/"
+  install_files "$1"
+  step "START A CLUSTER" 4 "$1"
+}
+
+# says HOST TEXT: the /health of its node has this text.
+says() { type_on 0 "START A CLUSTER" 6 "s/10.9.0.1/${ADDRESS[$1]}/" | grep -F -- "$2"; }
+
+status_says() { on 0 raftctl status 2>&1 | grep -F -- "$1"; }
+
+# await_advice HOST TEXT: the node's /health, its log and raftctl status have this text.
+await_advice() {
+  until_true says "$@"
+  until_true grep -F -- "$2" "$DIR/$1/lib/shop-n$1.log"
+  until_true status_says "$2"
 }
 
 # start_cluster [EDIT]: EDIT changes the description of the page.
@@ -149,7 +173,7 @@ start_cluster() {
     [[ -z ${RAFTCTL_FORMER-} ]] || install_programs "$host" "$RAFTCTL_FORMER"
     install_node "$host"
   done
-  until_true type_on 0 "START A CLUSTER" 4
+  until_true type_on 0 "START A CLUSTER" 5
   : > "$DIR/acknowledged"
   write_on 3>&- &
   WRITER=$!
@@ -228,6 +252,7 @@ export_again() {
 add_node() {
   export_again "\$a\\$(sed "$FORM" <<< "  - {id: $1, host: 10.9.0.$1, port: 9100}")"
   install_node "$1"
+  until_true says "$1" "raftctl member add n$1 "
   type_on 0 "ADD OR REMOVE A HOST" 2 "s/n4/n$1/; s/0\.4:/0.$1:/; ${2-}"
   until_true is_voter "$1"
 }
@@ -253,8 +278,10 @@ lose_host() {
 
 # replace_host HOST
 replace_host() {
+  step "REPLACE A DISK OR HOST" 1 "$1"
   lose_host "$1"
-  install_node "$1"
+  install_files "$1"
+  step "REPLACE A DISK OR HOST" 2 "$1"
   until_true is_voter "$1"
 }
 
@@ -285,22 +312,49 @@ back_up() {
   wait "$WRITER"
   find_leader 1 2 3 4
   await_copy "$1"
-  type_on "$1" "BACKUP AND RESTORE" 1 "s/n2/n$1/"
+  step "BACK UP" 1 "$1"
   mv "$DIR/$1/home/shop.backup" "$DIR/0/home"
 }
 
-# restore HOST OTHER..: all are stopped, and the first one founds the cluster.
-restore() {
+# prepare_restore HOST..: the first three steps. No node would start at a reboot.
+prepare_restore() {
   local host
-  cp "$DIR/0/home/shop.backup" "$DIR/$1/home"
-  type_on "$1" "BACKUP AND RESTORE" 3 "s/n1/n$1/; s/id 1/id $1/" > "$DIR/recovered"
-  for host in "${@:2}"; do
+  step "RESTORE THE CLUSTER" 1 "$@"
+  step "RESTORE THE CLUSTER" 2 "$@"
+  install_files "$@"
+  for host; do run -1 on "$host" systemctl is-enabled "shop-n$host"; done
+}
+
+# restore SOURCE HOST OTHER..: the first host recovers from SOURCE.
+restore() {
+  local source=$1 host
+  shift
+  prepare_restore "$@"
+  type_on "$1" "RESTORE THE CLUSTER" 3 "s|shop.backup|$source|"
+  type_on "$1" "RESTORE THE CLUSTER" 4 "s/n1/n$1/; s/id 1/id $1/; s|shop.backup|$source|" > "$DIR/recovered"
+  for host; do
     grep -q "^n$host is expected at .*:9100" "$DIR/recovered"
-    on "$host" systemctl start "shop-n$host"
+    step "RESTORE THE CLUSTER" 5 "$host"
+    until_true says "$host" '{"healthy":true}'
   done
-  for host in "$@"; do until_true is_voter "$host"; done
+  for host; do until_true is_voter "$host"; done
   check_writes "$@"
 }
+
+# copy_folders HOST..: stops their nodes, and copies each folder to copy/ on its host.
+copy_folders() {
+  local host
+  for host; do on "$host" systemctl stop "shop-n$host"; done
+  for host; do on "$host" sh -c 'rm -rf copy && cp -a /var/lib/raftctl/shop copy'; done
+}
+
+put_copies_back() {
+  prepare_restore "$@"
+  step "PUT FILE COPIES BACK" 1 "$@"
+  step "PUT FILE COPIES BACK" 2 "$@"
+}
+
+lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { print $1 }' | xargs) == "$*" ]]; }
 
 @test "hosts: a cluster outlives a cut host, an upgrade, a new key, and hosts that are replaced, added, removed and moved" {
   add_host 5
@@ -338,19 +392,52 @@ restore() {
   [[ -z ${RAFTCTL_FORMER-} ]] || upgrade
   add_node 4
   back_up 4
-  for host in 1 2 3 4; do type_on "$host" "BACKUP AND RESTORE" 2 "s/n1/n$host/"; done
-  restore 4 1 2 3
+  restore "$DIR/0/home/shop.backup" 4 1 2 3
   back_up 2
   export_again 's/10.9.0.\(.\),/10.9.0.1\1,/'
   for host in 1 2 3 4; do
     lose_host "$host"
     move "$host" "10.9.0.1$host"
-    cp -r "$DIR/0/home/shop" "$DIR/$host/home"
-    type_on "$host" "START A CLUSTER" 3 "s/n1/n$host/; /restart/d"
   done
-  restore 1 2 3 4
+  restore "$DIR/0/home/shop.backup" 1 2 3 4
   move_host 2 10.9.0.22
   until_true has_moved_http
+}
+
+@test "hosts: nodes name the way out after two lost disks, moved folders, and copies from before a host was replaced" {
+  local recover="raftnode --spec /etc/raftctl/shop/cluster.json --id 2 --data /var/lib/raftctl/shop/n2 --recover"
+  start_cluster 's/^app/timing: fast\n&/'
+  [[ -z ${RAFTCTL_FORMER-} ]] || upgrade
+  check_writes 1
+  find_leader 1 2 3
+  await_copy 1
+  step "REPLACE A DISK OR HOST" 1 2 3
+  step "REPLACE A DISK OR HOST" 2 2 3
+  await_advice 2 "$recover"
+  restore "/var/lib/raftctl/former.*/n1" 1 2 3
+  until_true lists_voters n1 n2 n3
+
+  copy_folders 1 2 3
+  put_copies_back 1 2 3
+  for host in 1 2 3; do until_true is_voter "$host"; done
+
+  copy_folders 1 2 3 # These two are as good as moved.
+  put_copies_back 1 2
+  await_advice 2 "touch /var/lib/raftctl/shop/n2/trust_once"
+  step "MOVE A DATA FOLDER" 1 1 2
+  until_true is_voter 2
+
+  until_true lists_voters n1 n2 n3
+  add_node 4
+  on 0 raftctl member remove n3
+  export_again "/id: 3,/d"
+  step "REPLACE A DISK OR HOST" 1 4
+  put_copies_back 1 2
+  step "REPLACE A DISK OR HOST" 2 4
+  await_advice 2 "if n3 is gone for good, restore the cluster"
+  restore copy/n2 2 1 4
+  until_true lists_voters n1 n2 n4
+  assert_equal "$(on 0 raftctl get 0)" 0
 }
 
 @test "hosts: raftctl alone watches three hosts, and replaces one that is lost" {

@@ -10,7 +10,7 @@
 
 #include "recorder/elections.h"
 
-enum { RAFT_REASONS_TEXT = RAFT_SHM_CAUSE_TEXT + 64 }; /* room for three node names and a cause */
+enum { RAFT_REASONS_TEXT = 256 };
 
 /* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
  * then have answered all of its heartbeats. */
@@ -31,9 +31,9 @@ enum raft_reason_kind {
 
 struct raft_reason {
     enum raft_reason_kind kind;
-    char text[RAFT_REASONS_TEXT];     /* at most 60 characters, except for long names of causes */
-    char more[RAFT_SHM_FAILURE + 16]; /* a second sentence, what helps; "" = nothing */
-    raft_id node;                     /* whose failure (DOWN) or cause it quotes; 0 = none */
+    char text[RAFT_SHM_CAUSE_TEXT + 64]; /* at most 60 characters, or three names and a cause */
+    char more[RAFT_SHM_FAILURE + 16];    /* a second sentence, what helps; "" = nothing */
+    raft_id node;                        /* whose failure (DOWN) or cause it quotes; 0 = none */
 };
 
 /* Finds why there is no leader, why no write is committed, or which node has trouble. `elections`

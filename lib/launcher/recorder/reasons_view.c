@@ -78,13 +78,10 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
         return false;
     }
     bool is_copy = raft_view_find(view, voteless_id)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
-    if (is_copy) {
-        set_advice(reason, "Start all nodes, or see COPIES in raftctl-hosts(7).");
-    } else if (can_return) {
+    if (can_return && !is_copy) {
         set_advice(reason, "The other voters must elect a leader: bring them back.");
     } else {
-        set_advice(reason, "See LOST DISKS and COPIES in raftctl-hosts(7), and "
-                           "raftctl-troubleshooting(7).");
+        set_advice(reason, "Each node without a vote says what to do, in raftctl status.");
     }
     return set_reason(
         reason, RAFT_REASON_DOWN,
@@ -169,10 +166,11 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        /* For SILENT and the kinds after it, the texts must be equal too. */
+        /* For advice, and for SILENT and the kinds after it, the texts must be equal too. */
+        bool is_general = node->cause.kind < RAFT_SHM_CAUSE_SILENT &&
+                          !raft_shm_cause_has_advice(&node->cause, &node->node);
         bool is_same = node->cause.kind == worst->cause.kind &&
-                       (node->cause.kind < RAFT_SHM_CAUSE_SILENT ||
-                        strcmp(node->cause.text, worst->cause.text) == 0);
+                       (is_general || strcmp(node->cause.text, worst->cause.text) == 0);
         if (raft_view_is_up(node) && is_same && ++count <= 3) {
             raft_text_append(names, sizeof names, "%sn%u", count > 1 ? ", " : "", node->id);
         }

@@ -261,12 +261,26 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
     return best;
 }
 
+/* A raftnode that runs elsewhere says in its /status how it gets a vote. */
+static void read_advice(const struct raft_shm *shm, struct raft_view_node *node)
+{
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
+    const char *advice = raft_json_string(note, "cause", "");
+    if (advice[0] != 0) {
+        snprintf(node->cause.text, sizeof node->cause.text, "%s", advice);
+    }
+    raft_json_free(&note);
+}
+
 /* The "note" is a JSON text in the status table; cmd/raftserver/probes.c writes it. The cause is
  * the first of these: the one that the note gives, the trouble of a probe, an unknown leader. */
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
     bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;
-    if (raft_view_is_polled(node) && (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
+    if (raft_view_is_polled(node) && node->cause.kind == RAFT_SHM_CAUSE_NO_VOTE) {
+        read_advice(shm, node);
+    } else if (raft_view_is_polled(node) &&
+               (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
         if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
             node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "comms/endpoint.h"
 
 static raft_field_function print_name, print_process, print_state, print_substate, print_log;
@@ -354,7 +355,7 @@ static void print_cause(const struct raft_field_cell *cell)
 {
     const char *failure = raft_view_is_down(cell->node) ? cell->node->service.failure : "";
     const char *text = cell->node->cause.text[0] != '\0' ? cell->node->cause.text : failure;
-    write_text(cell, "%s", text[0] != '\0' ? text : "-");
+    raft_text_format(cell->text, cell->bytes, "%s", text[0] != '\0' ? text : "-"); /* marks a cut */
 }
 
 /* Messages and other inputs that wait: "3", or "1024, 5 lost". */
@@ -389,7 +390,7 @@ static void print_faults(const struct raft_field_cell *cell)
 static void add_field(const struct raft_field *field, struct raft_json *json,
                       const struct raft_view *view, const struct raft_view_node *node)
 {
-    char text[RAFT_FIELD_TEXT_BYTES];
+    char text[RAFT_SHM_CAUSE_TEXT]; /* A cause is longer than its column. */
     uint64_t value = read_value(field, node);
     if (!is_known(field, view, node)) {
         raft_json_add_null(json, field->key);

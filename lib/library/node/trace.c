@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes the sentences that users see for a trace of the core, a difference (difference.h) and a
- * wait (wait.h). Tests and event lists compare them, so their wording is an interface. Nodes that
- * run a user's program have traces too, but some of their numbers are not known.
+ * Writes the sentences that users see for a trace of the core and a difference (difference.h).
+ * Tests and event lists compare them, so their wording is an interface. Nodes that run a user's
+ * program have traces too, but some of their numbers are not known.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "node/node.h"
-#include "node/wait.h"
 #include "raft/known.h"
 #include "raft/vote_refusal.h"
 
@@ -184,70 +183,4 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                        ". Replace n%u, but keep its data: the others may be wrong",
                        difference->node);
     }
-}
-
-#define RESTORE "restore the cluster with raftnode --recover"
-#define VOUCH                                                                                      \
-    "If a folder DIR has all that its node ever wrote, touch DIR/trust_once and restart that node"
-
-void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes)
-{
-    static const char *const texts[] = {
-        [RAFT_WAIT_NOTHING] = "",
-        [RAFT_WAIT_LISTENS] = "this node is empty, and listens for a cluster before it founds one",
-        [RAFT_WAIT_MAJORITY] = "this node is empty, and founds a cluster when a majority of the "
-                               "founders says the same: $n has not. Start it",
-        [RAFT_WAIT_ALL] = "this node is empty, and founds a cluster when all nodes say the "
-                          "same: $n has not. Start it",
-        [RAFT_WAIT_LEADER] = "this node's data folder has no vote. It waits for a leader: start "
-                             "the nodes that have data. If half or more have lost it, " RESTORE,
-        [RAFT_WAIT_VOTE] = "this node's data folder has no vote until $n has sent it all entries",
-        [RAFT_WAIT_VOTERS] = "the data folder of $n has no vote. Start the nodes that have data. "
-                             "If half or more have lost it, " RESTORE,
-        [RAFT_WAIT_COPY] =
-            "the data folder of $n may be an older copy, and has no vote: start all nodes. " VOUCH,
-        [RAFT_WAIT_ALONE] =
-            "with copies: assume, the only member $n waits for nodes that may have joined later. "
-            "Start them. If the cluster has only this node, set copies: detect",
-        [RAFT_WAIT_ABSENT] =
-            "data folders may be older copies, and $n does not answer: start it. " VOUCH,
-        [RAFT_WAIT_SILENT] = "the members known here may be old, and $n may have newer writes: "
-                             "start it. Only if you have removed it, or never added it, delete it "
-                             "from the list of nodes and restart this node",
-        [RAFT_WAIT_AHEAD] =
-            "data folders may be older copies, and $n has newer entries. Start all nodes. If they "
-            "elect no leader, take the newest data and " RESTORE,
-        [RAFT_WAIT_JOINS] = "this node joins, and waits for entries from $n",
-        [RAFT_WAIT_FOREIGN] = "$n has the data of another founding of this cluster, and is "
-                              "ignored. Stop the nodes whose data you do not want, mv their "
-                              "folders away and start them",
-        [RAFT_WAIT_RECOVERED] =
-            "this node was recovered, and listens for a running cluster before it serves",
-        [RAFT_WAIT_RIVAL] = "this node was recovered, but $n has another history. To join that, "
-                            "stop this node, mv its folder away and start it. To keep the backup, "
-                            "stop all other nodes, then do so with them",
-        [RAFT_WAIT_YIELDED] = "this node was recovered, and has heard another history: start the "
-                              "other nodes. If they are lost for good, rm other_history in this "
-                              "node's folder and restart it",
-        [RAFT_WAIT_BACKUP] = "the recovery has not finished: stop this node and run raftnode "
-                             "--recover again. To begin empty, stop all nodes, rm data.mdb.part in "
-                             "this node's folder and start them",
-        [RAFT_WAIT_OLDER] = "$n has no id of its data folder, and is ignored: upgrade it",
-        [RAFT_WAIT_ELECTED] =
-            "all members have elected this node, because their data folders may be copies or new. "
-            "If a majority of them was old or empty, writes can be lost",
-        [RAFT_WAIT_RESTORES] = "all other voters are empty and wait for this node: it founds the "
-                               "cluster anew from its own data",
-        [RAFT_WAIT_UPGRADE] = "the upgrade is not complete, so a lost disk can lose writes: start "
-                              "$n with this version, or remove it",
-        [RAFT_WAIT_OVERSIZE] =
-            "the snapshot of $n is larger than 4 GiB, so this node does not fetch it and stays "
-            "behind: make the state smaller, and take a new snapshot",
-        [RAFT_WAIT_UNUSABLE] =
-            "this node cannot load the snapshot of $n, and stays behind: check that both run the "
-            "same app, and that app.restore accepts its images",
-    };
-    const uint64_t no_numbers[2] = {0, 0};
-    text[0] = '\0';
-    expand_template(texts[wait->kind], wait->peer, no_numbers, text, bytes);
 }

@@ -32,6 +32,8 @@ enum raft_wait_kind {
     RAFT_WAIT_RIVAL,     /* it was recovered, and peer has another history that can serve */
     RAFT_WAIT_YIELDED,   /* the same, but that history is silent and may return */
     RAFT_WAIT_BACKUP,    /* it is empty, because its recovery has not finished */
+    RAFT_WAIT_EMPTY,     /* it is empty, is no founder, and knows no leader; set by the server */
+    RAFT_WAIT_REPAIRS,   /* its disk has lost entries, and no leader is known; set by the server */
     RAFT_WAIT_OVERSIZE,  /* the snapshot of peer is too large to fetch; only for observers */
     RAFT_WAIT_UNUSABLE   /* it cannot load the snapshot of peer; only for observers */
 };
@@ -66,6 +68,7 @@ uint64_t raft_node_founding(const struct raft_node *node);
 void raft_node_recall_rival(struct raft_node *base, uint64_t founding);
 
 enum { RAFT_NODE_WAIT_TEXT = 192 };
+/* Writes what is missing. advice.h adds what to do. */
 void raft_node_wait_text(const struct raft_node_wait *wait, char *text, size_t bytes);
 
 /* As raft_node_query(), but the app is not asked, and the result is empty. */

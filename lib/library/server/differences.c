@@ -164,12 +164,11 @@ static void note_waits(void *context, const struct raft_node_wait *wait)
     } else if (wait->kind == RAFT_WAIT_NOTHING) {
         remove_file(server, rival_file);
     }
-    if (wait->kind == RAFT_WAIT_FOREIGN) {
+    if (wait->kind == RAFT_WAIT_FOREIGN) { /* These have no room for the advice; waits.c logs it. */
         raft_errors_handled(server->errors, RAFT_TROUBLE_OTHER_FOUNDING, text);
         publish(server, text);
-    } else if (wait->kind != RAFT_WAIT_NOTHING && wait->kind != RAFT_WAIT_LISTENS &&
-               wait->kind != RAFT_WAIT_RECOVERED) {
-        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+    } else {
+        raft_waits_log(server, wait);
     }
 }
 
@@ -254,7 +253,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         check_key(server);
     } else if (code == RAFT_TRACE_CONFIG_COMMITTED) {
         /* A wait of copies ends with such a commit. An unused file must not get into a backup. */
-        remove_file(server, RAFT_SERVER_TRUST_FILE);
+        raft_waits_remove_trust(server);
     } else if (code == RAFT_TRACE_SNAPSHOT_DAMAGED) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR,
                         "the stored snapshot is damaged: check the disk. Do not stop this node "

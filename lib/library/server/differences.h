@@ -12,8 +12,6 @@ struct raft_server_publisher;
 
 /* While the data folder has this file, the node does not start. */
 #define RAFT_SERVER_COMMIT_LOST_FILE "commit_lost"
-/* With this file, the data folder does not count as a copy at the next start. */
-#define RAFT_SERVER_TRUST_FILE "trust_once"
 
 /* Begins to observe the node. */
 void raft_server_differences_init(struct raft_server *server);

@@ -28,14 +28,14 @@ struct raft_server_errors {
     uint64_t count; /* since the list was cleared, also those no longer kept */
 };
 
-/* The program may change its directory later. The caller frees the result. */
-static char *make_absolute(const char *path)
+void raft_errors_make_absolute(const char *path, char whole[PATH_MAX])
 {
     char here[PATH_MAX];
-    char whole[PATH_MAX];
     bool is_joined = path[0] != '/' && getcwd(here, sizeof here) != NULL &&
-                     snprintf(whole, sizeof whole, "%s/%s", here, path) < PATH_MAX;
-    return raft_strdup(is_joined ? whole : path);
+                     snprintf(whole, PATH_MAX, "%s/%s", here, path) < PATH_MAX;
+    if (!is_joined) {
+        raft_text_format(whole, PATH_MAX, "%s", path);
+    }
 }
 
 struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
@@ -44,7 +44,11 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
     struct raft_server_errors *errors = raft_calloc(1, sizeof *errors);
     errors->self = self;
     errors->lines = *lines;
-    errors->path = path != NULL ? make_absolute(path) : NULL;
+    if (path != NULL) { /* The program may change its directory later. */
+        char whole[PATH_MAX];
+        raft_errors_make_absolute(path, whole);
+        errors->path = raft_strdup(whole);
+    }
     int failed = pthread_mutex_init(&errors->lock, NULL);
     ASSERT(failed == 0);
     return errors;
@@ -68,7 +72,7 @@ const char *raft_errors_path(const struct raft_server_errors *errors)
 void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_level level,
                      const char *format, ...)
 {
-    char text[512];
+    char text[RAFT_ADVICE_TEXT];
     va_list list;
     va_start(list, format);
     (void)vsnprintf(text, sizeof text, format, list);

@@ -7,6 +7,8 @@
 #ifndef RAFT_SERVER_ERRORS_H
 #define RAFT_SERVER_ERRORS_H
 
+#include <limits.h>
+
 #include "server/embed.h"
 
 struct raft_server_errors;
@@ -22,6 +24,9 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
 
 /* Returns NULL if there is no error file. */
 const char *raft_errors_path(const struct raft_server_errors *errors);
+
+/* Makes a path fit for a message. It stays relative if the working directory is not known. */
+void raft_errors_make_absolute(const char *path, char whole[PATH_MAX]);
 
 /* Logs a line: to the callback `lines` if there is one, else to stderr with the node's name. */
 void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_level level,

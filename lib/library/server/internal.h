@@ -21,6 +21,7 @@
 #include "server/http/admission.h"
 #include "server/log_thread.h"
 #include "server/monitor.h"
+#include "server/waits.h"
 #include "server/watchdog.h"
 #include "shm/cause.h"
 #include "shm/messages.h"
@@ -254,6 +255,7 @@ struct raft_server {
         uint64_t dropped;  /* count of messages with another key, when `received` last changed */
         bool differ;       /* since then, only messages with another key have arrived */
     } keys;
+    struct raft_server_waits waits;
     struct raft_server_changes changes;
     struct raft_server_errors *errors;
     struct raft_server_watchdog watchdog;

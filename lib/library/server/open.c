@@ -2,14 +2,9 @@
 /* Opens the UDP or TCP transport and creates a server on it. */
 #include "server/open.h"
 
-#include <libgen.h>
-#include <limits.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/text.h"
 #include "comms/key.h"
-#include "log/directory.h"
 #include "node/founding/folders.h"
 #include "server/http/http.h"
 #include "server/internal.h"
@@ -62,18 +57,6 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
     return error;
 }
 
-/* With the file trust_once, an operator says that the data folder is not old. It is removed before
- * it counts, so that no later copy of the folder has it. */
-static bool take_trust(const char *error_file)
-{
-    char copy[PATH_MAX];
-    char path[PATH_MAX];
-    raft_text_format(copy, sizeof copy, "%s", error_file);
-    const char *folder = dirname(copy);
-    raft_text_format(path, sizeof path, "%s/" RAFT_SERVER_TRUST_FILE, folder);
-    return unlink(path) == 0 && raft_directory_sync(folder) == RAFT_OK;
-}
-
 enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct raft_server **server,
                                       char *message, size_t message_bytes)
 {
@@ -84,13 +67,14 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
     if (error != RAFT_OK) {
         return error;
     }
-    if (parts->options.error_file != NULL && take_trust(parts->options.error_file)) {
+    if (parts->options.error_file != NULL && raft_waits_take_trust(parts->options.error_file)) {
         parts->options.node.copies = RAFT_COPIES_TRUST;
     }
     *server = raft_server_make(&parts->options, &parts->maker);
     if (parts->awaits_recovery) {
         raft_node_await_recovery((*server)->node);
     }
+    raft_waits_init(*server, parts);
     (*server)->lacks_key = lacks_key;
     (*server)->http->cluster = parts->cluster;
     for (uint32_t i = 0; i < parts->nodes.count; i++) {

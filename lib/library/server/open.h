@@ -5,6 +5,7 @@
 #ifndef RAFT_SERVER_OPEN_H
 #define RAFT_SERVER_OPEN_H
 
+#include "node/advice.h"
 #include "node/kind.h"
 #include "server/discovery.h"
 #include "server/embed.h"
@@ -20,6 +21,8 @@ struct raft_server_parts {
     const char *key_file;                  /* NULL = none */
     const struct raft_server_names *names; /* only for embed.c */
     bool awaits_recovery;                  /* see raft_node_await_recovery() */
+    enum raft_advice_host host;            /* for the advice of a waiting node */
+    const char *spec_file;                 /* the same; NULL = none */
 };
 
 /* server.c: as raft_server_new(), with any kind of node. */

@@ -88,6 +88,7 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
     uint64_t delay = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
     sleep = MIN(sleep, delay); /* until a bad link sends a delayed packet */
     raft_server_publish(&server->publisher, server->now);
+    raft_waits_turn(server);
     if (server->publisher.wake_pending && sleep > WAKE_RETRY_NS) {
         sleep = WAKE_RETRY_NS;
     } else if (server->publisher.is_late && sleep > LATE_NS) {

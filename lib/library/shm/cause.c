@@ -10,9 +10,11 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "raft/known.h"
 #include "raft/persist.h"
 #include "shm/layout.h"
+#include "shm/notes.h"
 
 enum {
     PPM = 1000000, /* the unit of the clock's rate */
@@ -87,13 +89,13 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
 
 /* -- the cause ----------------------------------------------------------------------------------*/
 
-/* Writes a text, which may be cut. */
-__attribute__((format(printf, 2, 3))) static void write_text(char text[RAFT_SHM_CAUSE_TEXT],
+/* Writes a short text, which may be cut. */
+__attribute__((format(printf, 2, 3))) static void write_text(char text[RAFT_SHM_CAUSE_MORE],
                                                              const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    (void)vsnprintf(text, RAFT_SHM_CAUSE_TEXT, format, list);
+    (void)vsnprintf(text, RAFT_SHM_CAUSE_MORE, format, list);
     va_end(list);
 }
 
@@ -140,6 +142,24 @@ static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
     }
 }
 
+bool raft_shm_cause_has_advice(const struct raft_shm_cause *cause,
+                               const struct raft_shm_node *record)
+{
+    return cause->kind == RAFT_SHM_CAUSE_NO_VOTE || cause->kind == RAFT_SHM_CAUSE_JOINS ||
+           (cause->kind == RAFT_SHM_CAUSE_FOREIGN && record->waiting != RAFT_SHM_WAITS_AHEAD) ||
+           (cause->kind == RAFT_SHM_CAUSE_REPAIRS && record->leader == 0);
+}
+
+/* Replaces the general sentences by the node's own advice, if it has published one. */
+static void read_advice(const struct raft_shm *shm, uint32_t slot, struct raft_shm_cause *cause)
+{
+    char advice[RAFT_SHM_NOTE_BYTES];
+    if (raft_shm_note_read(shm, RAFT_SHM_NOTE_ADVICE, slot, advice) > 0) {
+        raft_text_format(cause->text, sizeof cause->text, "%s", advice);
+        cause->more[0] = '\0';
+    }
+}
+
 void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft_shm_node *record,
                     struct raft_shm_cause *cause)
 {
@@ -164,16 +184,9 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     } else if (raft_shm_lacks_vote(record) && record->lost == 0) {
         cause->kind = RAFT_SHM_CAUSE_NO_VOTE;
         write_text(cause->text, "the data folder is new or may be a copy, and has no vote");
-        write_text(
-            cause->more,
-            "It votes when a leader has sent it all entries. Without a leader, "
-            "start all nodes, or see trust_once and raftnode --recover in raftctl-hosts(7).");
     } else if (record->waiting == RAFT_SHM_WAITS_FOREIGN) {
         cause->kind = RAFT_SHM_CAUSE_FOREIGN;
         write_text(cause->text, "it and another node have the data of different foundings");
-        write_text(
-            cause->more,
-            "Stop the nodes whose data you do not want, mv their folders away and start them.");
     } else if (record->waiting == RAFT_SHM_WAITS_AHEAD) {
         cause->kind = RAFT_SHM_CAUSE_FOREIGN;
         write_text(cause->text,
@@ -189,11 +202,12 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_REPAIRS;
         write_text(cause->text, "the disk has lost entries up to %" PRIu64, record->lost);
         write_text(cause->more, "The leader sends them again.");
-    } else if (record->unknown == 0 && record->election_timeout != 0 && record->last == 0 &&
-               record->config.count == 0 && record->leader == 0) {
+    } else if (raft_shm_awaits_log(record)) {
         cause->kind = RAFT_SHM_CAUSE_JOINS;
         write_text(cause->text, "it is empty, and waits for a leader to send it the log");
-        write_text(cause->more, "A leader must have it as a member, and reach it.");
+    }
+    if (raft_shm_cause_has_advice(cause, record)) {
+        read_advice(shm, slot, cause);
     }
     diagnose_disk(shm, slot, record, cause);
 }

@@ -41,6 +41,13 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
     return record->waiting == RAFT_SHM_WAITS_FOR_VOTE || record->waiting == RAFT_SHM_WAITS_AS_COPY;
 }
 
+/* Whether the node is empty, is no founder, and knows no leader. */
+static inline bool raft_shm_awaits_log(const struct raft_shm_node *record)
+{
+    return record->unknown == 0 && record->election_timeout != 0 && record->last == 0 &&
+           record->config.count == 0 && record->leader == 0;
+}
+
 /* The next bits of the mask `unknown` stand for no field; they describe a probed server. SILENT:
  * the server does not answer, so its record is old. */
 #define RAFT_SHM_SILENT (UINT32_C(1) << 31)
@@ -62,17 +69,20 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 /* Special value of the field exit_reason: a breakpoint has killed the node with SIGKILL. */
 enum { RAFT_SHM_KILLED_BY_BREAK = 128 + 9 };
 
-enum { RAFT_SHM_CAUSE_TEXT = 192 };
+enum { RAFT_SHM_CAUSE_TEXT = 1024, RAFT_SHM_CAUSE_MORE = 192 };
 
 struct raft_shm_cause {
     enum raft_shm_cause_kind kind;
     char text[RAFT_SHM_CAUSE_TEXT]; /* about the node, without its name; "" = none */
-    char more[RAFT_SHM_CAUSE_TEXT]; /* what it means or what helps; "" = none */
+    char more[RAFT_SHM_CAUSE_MORE]; /* what it means or what helps; "" = none */
 };
 
 /* Finds what keeps the node in this slot from its work; `record` is its last one. */
 void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft_shm_node *record,
                     struct raft_shm_cause *cause);
+/* Whether this cause is a wait, for which the node has advice (node/advice.h). */
+bool raft_shm_cause_has_advice(const struct raft_shm_cause *cause,
+                               const struct raft_shm_node *record);
 
 /* Has a user changed any node, by `poke`, by --accept-loss or in its folder? */
 bool raft_shm_is_edited(const struct raft_shm *shm);

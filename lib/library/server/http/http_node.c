@@ -6,7 +6,8 @@
  * table (shm/cause.h). A "warning" comes from the node itself: what it waits for, or what an
  * operator must do. /health answers 503 with a "reason" if the node cannot serve clients.
  */
-#include "base/text.h"
+#include <stdio.h>
+
 #include "raft/known.h"
 #include "server/discovery.h"
 #include "server/http/http.h"
@@ -41,9 +42,9 @@ static void add_differences(struct raft_http_call *call, struct raft_json *json)
 /* Returns what a running node waits for, or what an operator must do; NULL = nothing. The result is
  * `text` only if it describes a wait. `leader` is 0 if there is none. */
 static const char *find_warning(const struct raft_server *server, raft_id leader,
-                                char text[RAFT_NODE_WAIT_TEXT])
+                                char text[RAFT_ADVICE_TEXT])
 {
-    const struct raft_node_wait wait = raft_node_wait(server->node);
+    const struct raft_node_wait wait = raft_waits_find(server);
     struct raft_node_difference list[RAFT_NODES_MAX];
     if (raft_node_is_removed(server->node)) {
         return "this node " RAFT_SERVER_REMOVED;
@@ -57,8 +58,9 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     bool has_own_difference =
         raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
     /* A difference that needs an operator matters more than a wait. */
-    if (wait.kind != RAFT_WAIT_NOTHING && (!has_own_difference || list[0].heals)) {
-        raft_node_wait_text(&wait, text, RAFT_NODE_WAIT_TEXT);
+    bool is_outranked = has_own_difference && !list[0].heals && wait.kind != RAFT_WAIT_REPAIRS;
+    if (wait.kind != RAFT_WAIT_NOTHING && !is_outranked) {
+        raft_waits_advise(server, &wait, text);
         return text;
     }
     if (!has_own_difference) {
@@ -76,18 +78,8 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
 static const char *find_cause(const struct raft_server *server, struct raft_shm_cause *cause)
 {
     raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, cause);
-    if (cause->kind == RAFT_SHM_CAUSE_REPAIRS && server->publisher.record.leader == 0) {
-        raft_text_append(cause->text, sizeof cause->text,
-                         ". If all nodes run and none leads, stop this one, run its raftnode "
-                         "command once with --accept-loss, and start it");
-    }
     /* find_warning() explains these causes in more detail. */
-    char wait_text[RAFT_NODE_WAIT_TEXT];
-    bool is_warning =
-        cause->kind == RAFT_SHM_CAUSE_NO_VOTE ||
-        (cause->kind == RAFT_SHM_CAUSE_FOREIGN &&
-         server->publisher.record.waiting != RAFT_SHM_WAITS_AHEAD) ||
-        (cause->kind == RAFT_SHM_CAUSE_JOINS && find_warning(server, 0, wait_text) != NULL);
+    bool is_warning = raft_shm_cause_has_advice(cause, &server->publisher.record);
     return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : NULL;
 }
 
@@ -113,7 +105,7 @@ static void answer_status(struct raft_http_call *call)
     char leader_http[96];
     struct raft_node_status status;
     struct raft_shm_cause cause;
-    char wait_text[RAFT_NODE_WAIT_TEXT];
+    char wait_text[RAFT_ADVICE_TEXT];
     const char *cause_text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     uint32_t known = ~status.unknown;
@@ -150,7 +142,7 @@ struct health {
     const char *reason; /* why it cannot serve clients; NULL = none is known */
     const char *text;   /* the cause, which a healthy node can have too; NULL = none */
     struct raft_shm_cause cause;
-    char wait_text[RAFT_NODE_WAIT_TEXT];
+    char wait_text[RAFT_ADVICE_TEXT];
 };
 
 /* The reason is the first of: no leader, a full disk, a cause other than a slow disk, a warning. */

@@ -249,7 +249,8 @@ static void each_wait_names_its_peer_and_fits(void **state)
                          kind == RAFT_WAIT_LISTENS || kind == RAFT_WAIT_LEADER ||
                              kind == RAFT_WAIT_ELECTED || kind == RAFT_WAIT_RESTORES ||
                              kind == RAFT_WAIT_RECOVERED || kind == RAFT_WAIT_YIELDED ||
-                             kind == RAFT_WAIT_BACKUP);
+                             kind == RAFT_WAIT_BACKUP || kind == RAFT_WAIT_EMPTY ||
+                             kind == RAFT_WAIT_REPAIRS);
     }
 }
 

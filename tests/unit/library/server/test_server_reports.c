@@ -7,6 +7,7 @@
 #include "comms/datagram.h"
 #include "server/differences.h"
 #include "server/mailbox.h"
+#include "server/open.h"
 #include "server/resolver.h"
 #include "unit/stub_server_fixture.h"
 
@@ -190,6 +191,47 @@ static void three_drops_without_a_good_message_show_another_key(void **state)
         assert_int_equal(count_events(RAFT_SHM_EVENT_CLUSTER), kind == RAFT_WAIT_FOREIGN);
     }
     TELL(waits, (&(struct raft_node_wait){RAFT_WAIT_NOTHING, 0})); /* deletes other_history */
+}
+
+static void run_second(raft_time second)
+{
+    set_clock(NOW + second * 1000000);
+    run_turn();
+}
+
+static void wait_as_copy(void)
+{
+    stub.status.core.leader = 0;
+    stub.status.core.role = RAFT_ROLE_FOLLOWER;
+    stub.is_unregistered = true;
+    stub.wait = (struct raft_node_wait){RAFT_WAIT_ABSENT, 9};
+}
+
+static void advice_is_logged_once_if_the_wait_lasts(void **state)
+{
+    (void)state;
+    wait_as_copy();
+    for (raft_time second = 1; second <= 3; second++) {
+        run_second(second);
+        check_lines(second == 2 ? "notice: data folders may be older copies" : "");
+    }
+}
+
+static void trust_once_stays_only_while_the_node_waits_for_its_vote(void **state)
+{
+    (void)state;
+    raft_waits_init(world.server, &(struct raft_server_parts){.host = RAFT_ADVICE_EMBEDDED});
+    assert_true(raft_file_replace(path_of("trust_once"), (struct raft_span){"x", 1}, 0));
+    wait_as_copy();
+    run_second(1);
+    run_second(2);
+    check_lines("notice: data folders");
+    stub.is_unregistered = false;
+    run_second(3);
+    check_file("trust_once", "x"); /* A restart may follow. */
+    run_second(4);
+    check_file("trust_once", "");
+    check_lines("notice: the unused file trust_once was deleted");
 }
 
 static void a_cause_is_reported_once_and_its_end_two_seconds_later(void **state)
@@ -462,6 +504,8 @@ int main(void)
         MADE(a_node_of_an_edited_cluster_shows_that_its_leader_lacks_a_commit),
         MADE(other_members_than_the_stored_ones_are_refused_only_for_a_single_founder),
         TEST(three_drops_without_a_good_message_show_another_key),
+        TEST(advice_is_logged_once_if_the_wait_lasts),
+        TEST(trust_once_stays_only_while_the_node_waits_for_its_vote),
         TEST(a_cause_is_reported_once_and_its_end_two_seconds_later),
         TEST(another_version_is_reported_once_for_each_sender),
         TEST(the_record_says_why_a_folder_has_no_vote),

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: MIT */
+/* Shows the advice of a waiting node, and handles the file trust_once. */
+#include "server/waits.h"
+
+#include <libgen.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "comms/endpoint.h"
+#include "log/directory.h"
+#include "raft/members.h"
+#include "server/internal.h"
+#include "server/open.h"
+#include "shm/notes.h"
+
+#define TRUST_FILE "trust_once"
+
+enum { CHECK_US = 1000 * 1000 };
+
+_Static_assert((int)RAFT_ADVICE_TEXT <= (int)RAFT_SHM_CAUSE_TEXT, "status shows the whole advice");
+
+static void find_folder(const char *error_file, char folder[PATH_MAX])
+{
+    char copy[PATH_MAX];
+    raft_text_format(copy, sizeof copy, "%s", error_file);
+    raft_text_format(folder, PATH_MAX, "%s", dirname(copy));
+}
+
+/* Looks first, because unlink() blocks on a frozen file system even without the file. */
+static bool has_trust(const char *folder, char path[PATH_MAX])
+{
+    raft_text_format(path, PATH_MAX, "%s/" TRUST_FILE, folder);
+    return folder[0] != '\0' && access(path, F_OK) == 0;
+}
+
+/* The file is removed before it counts, so that no later copy of the folder has it. */
+bool raft_waits_take_trust(const char *error_file)
+{
+    char folder[PATH_MAX];
+    char path[PATH_MAX];
+    find_folder(error_file, folder);
+    return has_trust(folder, path) && unlink(path) == 0 && raft_directory_sync(folder) == RAFT_OK;
+}
+
+void raft_waits_remove_trust(const struct raft_server *server)
+{
+    char path[PATH_MAX];
+    if (has_trust(server->waits.folder, path) && unlink(path) == 0) {
+        raft_errors_say(
+            server->errors, RAFT_LINE_NOTICE,
+            "the unused file " TRUST_FILE
+            " was deleted, so that no backup gets it. Make it only while the node is stopped");
+    }
+}
+
+/* An old copy with this file would vote, so it stays only while the node waits for a leader without
+ * a vote. Otherwise the second check removes it, which leaves the time for a restart. */
+static void check_trust(struct raft_server *server)
+{
+    char path[PATH_MAX];
+    const struct raft_shm_node *record = &server->publisher.record;
+    bool is_needed = raft_shm_lacks_vote(record) && record->leader == 0;
+    bool is_unused = !is_needed && has_trust(server->waits.folder, path);
+    if (is_unused && server->waits.has_unused_trust) {
+        raft_waits_remove_trust(server);
+        is_unused = false;
+    }
+    server->waits.has_unused_trust = is_unused;
+}
+
+/* Without the note, `status` shows a general sentence. */
+static void write_note(const struct raft_server *server, const char *text)
+{
+    (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_ADVICE, server->options.slot,
+                              text);
+}
+
+void raft_waits_init(struct raft_server *server, const struct raft_server_parts *parts)
+{
+    struct raft_server_waits *waits = &server->waits;
+    char former[RAFT_SHM_NOTE_BYTES];
+    waits->host = parts->host;
+    if (raft_errors_path(server->errors) != NULL) {
+        find_folder(raft_errors_path(server->errors), waits->folder);
+    }
+    if (parts->spec_file != NULL) {
+        raft_errors_make_absolute(parts->spec_file, waits->spec);
+    }
+    for (uint32_t i = 0; i < parts->nodes.count; i++) {
+        if (parts->nodes.list[i].id == server->options.node.core.id) {
+            raft_endpoint_text(&parts->nodes.list[i], waits->endpoint, sizeof waits->endpoint);
+        }
+    }
+    if (raft_shm_note_read(server->options.shm, RAFT_SHM_NOTE_ADVICE, server->options.slot,
+                           former) > 0) {
+        write_note(server, "");
+    }
+}
+
+struct raft_node_wait raft_waits_find(const struct raft_server *server)
+{
+    const struct raft_shm_node *record = &server->publisher.record;
+    struct raft_node_wait wait = raft_node_wait(server->node);
+    if (record->lost != 0 && record->leader == 0 && record->waiting != RAFT_SHM_WAITS_FOREIGN) {
+        return (struct raft_node_wait){RAFT_WAIT_REPAIRS, 0};
+    }
+    if (wait.kind == RAFT_WAIT_NOTHING && raft_shm_awaits_log(record)) {
+        wait.kind = RAFT_WAIT_EMPTY;
+    }
+    return wait;
+}
+
+static const char *if_known(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+void raft_waits_advise(const struct raft_server *server, const struct raft_node_wait *wait,
+                       char text[RAFT_ADVICE_TEXT])
+{
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
+    bool is_voter = (raft_config_flags(&status.core.config, status.core.id) & ANY_VOTER) != 0;
+    const struct raft_advice_node node = {.host = server->waits.host,
+                                          .id = status.core.id,
+                                          .folder = if_known(server->waits.folder),
+                                          .spec = if_known(server->waits.spec),
+                                          .endpoint = if_known(server->waits.endpoint),
+                                          .lacks_vote =
+                                              is_voter && raft_node_is_unregistered(server->node)};
+    raft_node_advice(wait, &node, text);
+}
+
+void raft_waits_log(struct raft_server *server, const struct raft_node_wait *wait)
+{
+    char text[RAFT_ADVICE_TEXT];
+    bool is_routine = wait->kind == RAFT_WAIT_NOTHING || wait->kind == RAFT_WAIT_LISTENS ||
+                      wait->kind == RAFT_WAIT_RECOVERED;
+    server->waits.logged = *wait;
+    if (!is_routine) {
+        raft_waits_advise(server, wait, text);
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
+    }
+}
+
+/* With several foreign nodes, the peer is the one that was heard last. That is no new wait. */
+static bool is_same(const struct raft_node_wait *one, const struct raft_node_wait *other)
+{
+    return one->kind == other->kind && (one->peer == other->peer || one->kind == RAFT_WAIT_FOREIGN);
+}
+
+/* Logs a wait once, when it has lasted from one check to the next. Joining needs no advice, and a
+ * removed node has its own message. */
+static void check_wait(struct raft_server *server, const struct raft_node_wait *wait)
+{
+    struct raft_server_waits *waits = &server->waits;
+    bool needs_advice = wait->kind != RAFT_WAIT_JOINS && !raft_node_is_removed(server->node);
+    if (needs_advice && is_same(wait, &waits->checked) && !is_same(wait, &waits->logged)) {
+        raft_waits_log(server, wait);
+    }
+    waits->checked = *wait;
+}
+
+void raft_waits_turn(struct raft_server *server)
+{
+    struct raft_server_waits *waits = &server->waits;
+    const struct raft_shm_node *record = &server->publisher.record;
+    bool is_due = server->now >= waits->check_at;
+    bool may_wait = record->leader == 0 || raft_shm_lacks_vote(record) ||
+                    waits->published.kind != RAFT_WAIT_NOTHING;
+    if (!is_due && !may_wait) {
+        return;
+    }
+    const struct raft_node_wait wait = raft_waits_find(server);
+    if (wait.kind != waits->published.kind || wait.peer != waits->published.peer) {
+        char text[RAFT_ADVICE_TEXT];
+        waits->published = wait;
+        raft_waits_advise(server, &wait, text);
+        write_note(server, text);
+    }
+    if (is_due) {
+        waits->check_at = server->now + CHECK_US;
+        check_wait(server, &wait);
+        check_trust(server);
+    }
+}
