@@ -142,8 +142,6 @@ await_stored() {
     poll_pause
   done
   raftctl down
-  run -0 raftctl log n1 --diff n1
-  assert_output --regexp "the same log, up to index [1-9]"
   run -11 raftctl log n2 --diff n3
 }
 
@@ -184,7 +182,8 @@ await_stored() {
   raftctl -c one1 put key last
   raftctl -c one1 snapshot n1 --keep 0
   raftctl -c one1 down
-  run -11 raftctl -c one1 log n1 --diff n1
+  run -0 raftctl -c one1 log n1 --diff n1 # by the last entry of the stored snapshot
+  assert_output --regexp "the same log, up to index [1-9]"
 }
 
 @test "log --json is one object an entry" {
