@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "base/text.h"
 #include "raft/known.h"
 #include "server/discovery.h"
 #include "server/http/http.h"
@@ -52,8 +53,14 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     if (server->keys.differ && leader == 0) {
         return "messages with another key are dropped";
     }
-    if (leader == 0 && raft_discovery_cause(server->discovery) != NULL) {
-        return raft_discovery_cause(server->discovery);
+    const char *name_trouble = leader == 0 ? raft_discovery_cause(server->discovery) : NULL;
+    if (name_trouble != NULL) {
+        if (!raft_node_wait_is_for_vote(wait.kind) && wait.kind != RAFT_WAIT_REPAIRS) {
+            return name_trouble;
+        }
+        raft_waits_advise(server, &wait, text); /* The host with that name may be lost for good. */
+        raft_text_append(text, RAFT_ADVICE_TEXT, ". Also, %s", name_trouble);
+        return text;
     }
     bool has_own_difference =
         raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
