@@ -104,6 +104,8 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
         if (search->guest != NULL) {
             append(run->unchecked_files, sizeof run->unchecked_files, "%s",
                    raft_guest_report(search->guest)->unchecked_files);
+            append(run->skipped, sizeof run->skipped, "%s",
+                   raft_guest_report(search->guest)->skipped);
         }
         count_situations(search, sim, run->counts.situations);
         run->has_absent = raft_story_asked(story)->has_absent;
@@ -221,6 +223,17 @@ void sim_warn_unchecked(const struct sim_search *search)
     }
 }
 
+static void add_skipped(struct sim_search *search, const struct sim_run *run)
+{
+    const char *end;
+    for (const char *line = run->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        size_t bytes = (size_t)(end + 1 - line);
+        if (memmem(search->skipped, strlen(search->skipped), line, bytes) == NULL) {
+            append(search->skipped, sizeof search->skipped, "%.*s", (int)bytes, line);
+        }
+    }
+}
+
 void sim_count(struct sim_search *search, const struct sim_run *run)
 {
     struct sim_counts *sum = &search->counts;
@@ -231,6 +244,7 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     search->verdicts[run->verdict]++;
     sum->runs++;
     count_unchecked(search, run);
+    add_skipped(search, run);
     if (strcmp(run->unchecked_files, search->unchecked_files) > 0) {
         memcpy(search->unchecked_files, run->unchecked_files, sizeof search->unchecked_files);
     }

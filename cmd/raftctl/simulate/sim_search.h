@@ -30,7 +30,7 @@
     X(REFUSED, "inconclusive", "refused", INCONCLUSIVE) /* it cannot run in virtual time */        \
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
-enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8 };
+enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8, SIM_SKIPPED_BYTES = 600 };
 
 enum sim_verdict {
 #define X(name, json, word, code) SIM_##name,
@@ -71,6 +71,7 @@ struct sim_run {
     bool has_leader_answered;
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
+    char skipped[SIM_SKIPPED_BYTES];             /* the same */
     char checker[32];
     char text[960];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
@@ -102,6 +103,7 @@ struct sim_search {
         char why[RAFT_LIVE_WHY_BYTES];
     } unread[RAFT_LIVE_COUNT];
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* of all runs, the last in the alphabet */
+    char skipped[SIM_SKIPPED_BYTES];             /* the lines of all runs, each once */
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */

@@ -85,6 +85,18 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
     }
 }
 
+static void add_skipped(const struct unchecked_list *list, const struct sim_search *search)
+{
+    char why[2 * SIM_SKIPPED_BYTES] = "";
+    const char *end;
+    for (const char *line = search->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        append(why, sizeof why, "%s%.*s", why[0] != '\0' ? "; " : "", (int)(end - line), line);
+    }
+    if (why[0] != '\0') {
+        add_item(list, "some steps of the lab's tester", why);
+    }
+}
+
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons)
 {
     const struct unchecked_list list = {raft_json_array(), has_reasons};
@@ -107,6 +119,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     }
     add_rules(&list, search);
     add_ends(&list, search);
+    add_skipped(&list, search);
     if (search->unchecked_files[0] != '\0') {
         (void)snprintf(text, sizeof text, "the syncs of %s", search->unchecked_files);
         add_item(&list, text, NULL);

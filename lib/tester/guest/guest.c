@@ -185,6 +185,10 @@ static void report_notice(struct raft_adapter *adapter, uint32_t kind, const cha
     for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
         guest_of(adapter)->list[i].adapter.noticed |= UINT64_C(1) << kind;
     }
+    char *skipped = guest_of(adapter)->report.skipped;
+    if (kind == RAFT_ADAPTER_SKIPPED && strstr(skipped, text) == NULL) {
+        raft_text_append(skipped, RAFT_GUEST_TEXT, "%s\n", text);
+    }
     add_notice(adapter, text, "");
 }
 

@@ -63,6 +63,7 @@ struct raft_guest_report {
     char losses[RAFT_GUEST_TEXT];  /* a line for each of the last power cuts that took data */
     char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
+    char skipped[RAFT_GUEST_TEXT]; /* a line for each step of the lab's tester that was left out */
     uint32_t cuts;
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_leader;

@@ -26,7 +26,10 @@ class Node:
         print(line, file=self.process.stdin, flush=True)
 
     def read(self):
-        return json.loads(self.process.stdout.readline())["body"]
+        while True:
+            body = json.loads(self.process.stdout.readline())["body"]
+            if body["type"] not in ("lab_skipped", "snapshot_taken"):
+                return body
 
     def ask(self, src, **body):
         """Returns the reports before the answer, and keeps the answer."""
