@@ -142,6 +142,16 @@ static enum raft_failover_cause find_cause(const struct raft_timeline *timeline)
     return check_quorum(timeline, leader);
 }
 
+/* Returns how long before its event a cause began. A killed process may take long to exit. */
+static raft_time find_age_us(const struct raft_failover_watch *watch,
+                             enum raft_failover_cause cause, const struct raft_shm_event *event)
+{
+    if (cause == RAFT_FAILOVER_DISK) {
+        return watch->hung_us;
+    }
+    return event->type == RAFT_SHM_EVENT_PROCESS ? event->data.killed_ago_us : 0;
+}
+
 /* Begins the next failover at its first cause, and cancels it when no cause is left. */
 static void watch_leader(struct raft_timeline *timeline, const struct raft_shm_event *event)
 {
@@ -157,7 +167,7 @@ static void watch_leader(struct raft_timeline *timeline, const struct raft_shm_e
         watch->has_left = event->role.to != RAFT_ROLE_LEADER;
     }
     if (watch->next.cause == RAFT_FAILOVER_UNKNOWN || cause == RAFT_FAILOVER_UNKNOWN) {
-        raft_time ago_us = cause == RAFT_FAILOVER_DISK ? MIN(watch->hung_us, event->time) : 0;
+        raft_time ago_us = MIN(find_age_us(watch, cause, event), event->time);
         watch->next.cause = cause;
         watch->next.begin = timeline->end - MIN(ago_us * 1000, timeline->end);
         watch->next.has_candidate = false;

@@ -51,6 +51,10 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
         event.data.down =
             raft_child_is_end_wanted(child) ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED;
+        raft_time ago_us = raft_shm_now(supervisor->shm) - child->killed_us;
+        if (child->killed_us != 0 && ago_us <= UINT32_MAX) {
+            event.data.killed_ago_us = (uint32_t)ago_us;
+        }
     }
     struct raft_shm_service former; /* The new state is published after this event. */
     if (raft_shm_service_read(supervisor->shm, child->slot, &former) &&

@@ -165,6 +165,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     child->incarnation = raft_random_system() | 1; /* never 0 */
     child->end_asked = false;
+    child->killed_us = 0;
     child->failure[0] = 0;
     child->lacks_port = false;
     child->exit_code = -1;
@@ -375,6 +376,9 @@ static void act(struct raft_supervisor *supervisor, struct raft_child *child,
         break;
     case RAFT_SERVICE_DO_KILL:
         child->deadline = 0;
+        if (child->killed_us == 0) {
+            child->killed_us = raft_shm_now(supervisor->shm);
+        }
         raft_process_signal(child->process.pidfd, SIGKILL);
         break;
     case RAFT_SERVICE_DO_NOTE:

@@ -29,6 +29,7 @@ struct raft_child {
     enum raft_shm_process state;
     bool desired_up;
     bool is_killed_by_break;     /* by a breakpoint; that still counts as a crash */
+    raft_time killed_us;         /* cluster time of its first SIGKILL; 0 = none */
     bool end_asked;              /* the coming exit was requested */
     int survived_signal;         /* of a `kill` that timed out; 0 = none */
     bool ours;                   /* our child process: its exit status is known */

@@ -116,10 +116,13 @@ struct raft_shm_event_data {
         uint32_t member_was;  /* MEMBER: flags of enum raft_member_flag; 0 = no member */
         uint32_t process_was; /* PROCESS: RAFT_SHM_PROCESS_PAUSED, or 0 for any other state */
     };
+    union {
+        uint32_t member_now;    /* MEMBER */
+        uint32_t killed_ago_us; /* PROCESS: cluster time from SIGKILL to this exit; 0 = unknown */
+    };
 #else
-    uint32_t action, member_was;
+    uint32_t action, member_was, member_now;
 #endif
-    uint32_t member_now;
     struct {
         int64_t id;               /* msg_id */
         raft_id from;             /* 0 = this place is not used */

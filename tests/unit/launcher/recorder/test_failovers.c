@@ -96,6 +96,17 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
     assert_null(raft_failovers_present(&timeline.failovers));
 }
 
+static void a_slow_exit_does_not_shorten_a_failover(void **state)
+{
+    (void)state;
+    add(225, (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                     .node = 1,
+                                     .process.state = RAFT_SHM_PROCESS_DOWN,
+                                     .data.killed_ago_us = 125000});
+    turn(630, 2, RAFT_ROLE_LEADER, 2);
+    expect_list("n1 down n2 530;");
+}
+
 static void each_cause_begins_a_failover(void **state)
 {
     (void)state;
@@ -228,6 +239,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_failover_lasts_from_the_kill_to_the_election_in_cluster_time,
                                set_up),
+        cmocka_unit_test_setup(a_slow_exit_does_not_shorten_a_failover, set_up),
         cmocka_unit_test_setup(each_cause_begins_a_failover, set_up),
         cmocka_unit_test_setup(a_leader_that_is_killed_last_of_all_went_down, set_up),
         cmocka_unit_test_setup(the_time_without_a_majority_counts_lost_nodes_and_cuts, set_up),
