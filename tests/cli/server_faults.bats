@@ -15,7 +15,7 @@ teardown() { cluster_down; }
 # up_chatter [LINE]: three servers that talk in many ways, with one more line in their cluster file.
 up_chatter() {
   printf '%s\n' "run: python3 -S '$servers/chatter.py' {id} {port}" 'udp: true' "${1-}" > chatter.yaml
-  raftctl up 3 -d -f chatter.yaml
+  raftctl up 3 -d --timing fast -f chatter.yaml # There is no leader to listen for.
 }
 
 need_faults() {

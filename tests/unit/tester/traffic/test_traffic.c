@@ -20,7 +20,7 @@
 #include "traffic/claims.h"
 #include "traffic/state.h"
 
-#define COUNT(list) (sizeof(list) / sizeof(list)[0])
+#define COUNT(list) (sizeof list / sizeof list[0])
 #define SPAN(text)                                                                                 \
     {                                                                                              \
         text, sizeof text - 1                                                                      \
