@@ -154,7 +154,7 @@ has_ids() {
   launch 2 --data data.2
   until_is true field 1 lacks_vote
   eventually reach_term 2 $(($(field 2 term) + 2))
-  [[ $(status 1) == *"start the nodes that have data"* ]]
+  [[ $(status 1) == *"Start the nodes that have data"* ]]
   launch 0 --data data.0
   list "$(topics dog)"
   until_is 200 code 1 GET /health

@@ -16,7 +16,7 @@
 static void set_text(struct top_why *why, uint8_t colour, const char *text, const char *more)
 {
     why->style = colour | TOP_BOLD;
-    snprintf(why->text, sizeof why->text, "%s", text);
+    raft_text_format(why->text, sizeof why->text, "%s", text);
     snprintf(why->more, sizeof why->more, "%s", more);
 }
 
