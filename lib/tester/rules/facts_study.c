@@ -327,6 +327,10 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
     if (request != NULL && (request->is_snapshot || message->reply_to < 0)) {
         request = NULL; /* Only a refusal counts then. */
     }
+    if (!is_sent && request != NULL && (message->missing & BIT(TERM)) == 0 &&
+        meaning->term < request->term) {
+        return false; /* It may answer an earlier process, which has used the same id. */
+    }
     bool is_yes = meaning->append_reply.ok && (request == NULL || meaning->term <= request->term);
     if (is_sent) {
         note_answered(&peer->accepted, meaning->term, request, is_yes);
@@ -358,6 +362,12 @@ static void ignore_replies(struct raft_facts *facts, struct raft_program_message
     }
 }
 
+static bool is_refusal(const struct raft_program_message *message)
+{
+    return message->meaning.type == RAFT_MESSAGE_APPEND_REPLY &&
+           (message->missing & BIT(SUCCESS)) == 0 && !message->meaning.append_reply.ok;
+}
+
 /* Learns the log's first index and the place of an entry's term, and reads the message again. */
 static void learn_log_format(struct raft_facts *facts, struct raft_program_names *names,
                              struct raft_program_message *message, struct raft_program_peer *peer,
@@ -368,6 +378,8 @@ static void learn_log_format(struct raft_facts *facts, struct raft_program_names
     list_fields(message->from_zero, "from_zero=", lesson->learnt, sizeof lesson->learnt);
     if (message->from == facts->options.self) {
         forget_ends(peer, &message->meaning);
+    } else if (is_refusal(message)) {
+        peer->ends = 0; /* The leader may go back to any index. */
     }
     if (message->from == facts->options.self && message->meaning.type == RAFT_MESSAGE_APPEND &&
         raft_facts_has_prev(message->missing) &&

@@ -318,14 +318,16 @@ static void pre_vote_has_the_id_of_an_old_request(void **state)
 
 static void an_append_need_not_follow_the_first_entries(void **state)
 {
-    enum { NEW_TERM, SNAPSHOT, OLD_ENTRY, NO_REASON };
+    enum { NEW_TERM, SNAPSHOT, REFUSAL, OLD_ENTRY, NO_REASON };
     (void)state;
     for (int reason = NEW_TERM; reason <= NO_REASON; reason++) {
         program_start(&p, 1, 3, NULL);
         program_sends(&p, 2,
                       APPEND "'term': 2, 'prev_index': 0, 'prev_term': 0, 'entries': "
                              "[{'term': 1, 'op': 5}, {'term': 1, 'op': 6}]");
-        if (reason == SNAPSHOT) {
+        if (reason == REFUSAL) {
+            program_gets(&p, 2, ANSWER "'term': 2, 'success': false");
+        } else if (reason == SNAPSHOT) {
             program_sends(&p, 2,
                           "'type': 'install_snapshot', 'term': 2, 'last_included_index': 1, "
                           "'last_included_term': 1");
@@ -335,6 +337,22 @@ static void an_append_need_not_follow_the_first_entries(void **state)
                                   "[{'term': 1, 'op': %d}]",
                            reason == NEW_TERM ? 4 : 2, reason == OLD_ENTRY ? 6 : 7));
         assert_string_equal(p.lesson.learnt, reason == NO_REASON ? " from_zero=unknown" : "");
+        program_end(&p, "");
+    }
+}
+
+static void a_reply_of_an_older_term_has_the_id_of_a_new_append(void **state)
+{
+    (void)state;
+    for (int term = 2; term <= 3; term++) {
+        program_start(&p, 1, 3, NULL);
+        program_sends(&p, 2,
+                      APPEND "'msg_id': 4, 'term': 3, 'prev_index': 5, 'prev_term': 2, "
+                             "'entries': [{'term': 3}]");
+        program_gets(
+            &p, 2,
+            TEXT(ANSWER "'in_reply_to': 4, 'term': %d, 'success': true, 'match_index': 2", term));
+        assert_int_equal(raft_facts_ignores_replies(&p.names), term == 3);
         program_end(&p, "");
     }
 }
@@ -399,6 +417,7 @@ int main(void)
         cmocka_unit_test(log_is_repaired_after_a_pre_vote),
         cmocka_unit_test(pre_vote_has_the_id_of_an_old_request),
         cmocka_unit_test(an_append_need_not_follow_the_first_entries),
+        cmocka_unit_test(a_reply_of_an_older_term_has_the_id_of_a_new_append),
         cmocka_unit_test(a_lost_append_is_repeated_after_a_snapshot),
         cmocka_unit_test(a_doubt_names_its_message_and_a_remedy),
     };
