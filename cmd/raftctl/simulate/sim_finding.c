@@ -224,7 +224,14 @@ static void save(struct finding *finding)
 {
     const struct sim_search *search = finding->search;
     bool has_names = choose_names(finding);
-    if (!has_names || !write_page(finding)) {
+    bool is_too_slow = 2 * finding->play_seconds > SHRINK_SECONDS &&
+                       !options_given(&search->call->options, "report");
+    if (is_too_slow) {
+        say(search->call,
+            "no page is written, because the story takes %.0f s; --report FILE writes one",
+            finding->play_seconds);
+    }
+    if (!has_names || is_too_slow || !write_page(finding)) {
         finding->page[0] = '\0';
     }
     append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
@@ -402,7 +409,6 @@ static void shrink_and_save(struct finding *finding, const char *story)
 {
     struct sim_search *search = finding->search;
     struct sim_run *worst = &search->worst;
-    struct sim_run unused;
     double begin = sim_report_clock();
     double seconds = search->shrink_seconds > 0 ? search->shrink_seconds : SHRINK_SECONDS;
     finding->shrink_end = begin + seconds;
@@ -411,8 +417,8 @@ static void shrink_and_save(struct finding *finding, const char *story)
                                       : "seed %" PRIu64
                                         " fails; shrinking its story for at most %g s",
         worst->seed, seconds);
-    char *seed_story = story == NULL ? sim_play_seed(search, worst->seed, NULL, &unused) : NULL;
-    finding->play_seconds = sim_report_clock() - begin;
+    char *seed_story = story == NULL ? sim_write_seed(search, worst->seed) : NULL;
+    finding->play_seconds = worst->seconds;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
     bool may_be_cut = search->time != 0 && raft_guest_is_interrupted;
     if (seed_story != NULL && !may_be_cut) {

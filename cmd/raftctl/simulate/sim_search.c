@@ -155,6 +155,7 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
 {
     struct raft_story *story = begin_story(search, out);
     struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
+    double begin = sim_report_clock();
     char *text = NULL;
     size_t bytes = 0;
     FILE *all = open_memstream(&text, &bytes);
@@ -172,10 +173,22 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
     int closed = fclose(all);
     ASSERT(closed == 0);
     end_story(search, story, run);
+    run->seconds = sim_report_clock() - begin;
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
         run->verdict = SIM_CUT; /* A generated story is valid, so it has hit a size limit. */
     }
     return text;
+}
+
+char *sim_write_seed(struct sim_search *search, uint64_t seed)
+{
+    struct sim_run unused;
+    if (search->time != 0) {
+        return sim_play_seed(search, seed, NULL, &unused);
+    }
+    struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
+    plan.seed = seed;
+    return raft_hunt_write(&plan);
 }
 
 /* Orders verdicts; the highest is reported. A finding ranks above a run that could not be made. */

@@ -67,6 +67,7 @@ struct sim_run {
     uint32_t line;                   /* at which the story has ended */
     uint32_t tries;                  /* as in struct raft_story */
     struct sim_counts counts;
+    double seconds;  /* of real time, for the run of a seed */
     bool has_absent; /* these two as in struct raft_story_asked */
     bool has_leader_answered;
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
@@ -151,6 +152,8 @@ struct coverage sim_coverage(const struct sim_search *search);
 void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run);
 /* Plays the story of a seed and returns it; the caller frees it. */
 char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run);
+/* Returns the same story. Plays it only with --time, because its length then depends on the run. */
+char *sim_write_seed(struct sim_search *search, uint64_t seed);
 /* Adds a run to the counts, and keeps it if it is the worst one. */
 void sim_count(struct sim_search *search, const struct sim_run *run);
 /* If the runs have held, warns of each check that one of them could not make. */
