@@ -229,9 +229,7 @@ static const struct {
      "snapshot_every, entries_per_append, http_token, http_open, disk_faults, program, "
      "program_fields, program_folder, program_real_time, run, each, join, files, base_port, "
      "client, package, udp, wire, proto, probe, roles, radix, reads, put, get, cas, setup, "
-     "headers, tls, "
-     "founding, "
-     "copies, nodes, faults, addresses"},
+     "headers, tls, founding, copies, nodes, faults, addresses"},
     {"heartbeat: 5", ":2: heartbeat: unknown field; did you mean heartbeat_ms?"},
     {"election: 5", ":2: election: unknown field; did you mean election_timeout_ms?"},
     {"adresses: []", ":2: adresses: unknown field; did you mean addresses?"},
