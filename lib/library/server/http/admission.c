@@ -13,6 +13,12 @@ enum {
 
 static void measure(struct raft_admission *admission, uint64_t bytes, uint64_t ms);
 
+/* A commit that takes longer is slow. No update waits longer, so that its refusal is in time. */
+static uint64_t most_of_target(const struct raft_admission *admission)
+{
+    return admission->target_ms - admission->target_ms / 4;
+}
+
 enum raft_admission_verdict raft_admission_judge(const struct raft_admission *admission,
                                                  uint64_t waited_ms)
 {
@@ -20,7 +26,7 @@ enum raft_admission_verdict raft_admission_judge(const struct raft_admission *ad
         admission->open_bytes < MAX(admission->window_bytes, WINDOW_BYTES_MIN)) {
         return RAFT_ADMISSION_TAKE;
     }
-    if (admission->is_saturated || waited_ms >= admission->target_ms) {
+    if (admission->is_saturated || waited_ms >= most_of_target(admission)) {
         return RAFT_ADMISSION_REFUSE;
     }
     return RAFT_ADMISSION_WAIT;
@@ -57,5 +63,5 @@ static void measure(struct raft_admission *admission, uint64_t bytes, uint64_t m
 {
     uint64_t in_time = bytes * admission->target_ms / MAX(ms, 1);
     admission->window_bytes = MIN(in_time, MAX(admission->window_bytes, GROWTH_MAX * bytes));
-    admission->is_saturated = ms > admission->target_ms / 2;
+    admission->is_saturated = ms > most_of_target(admission);
 }

@@ -22,7 +22,7 @@ struct raft_admission {
     uint32_t open_count; /* updates without an outcome */
     uint64_t open_bytes;
     uint64_t window_bytes; /* as measured; 0 = not yet */
-    bool is_saturated;     /* the last measured update took more than half of the target */
+    bool is_saturated;     /* the last measured update took most of the target */
     uint64_t ended_ms;     /* when the last update got its outcome */
 };
 

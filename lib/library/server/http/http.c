@@ -85,7 +85,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     if (options->take_ms == 0) {
         options->take_ms = TAKE_MS;
     }
-    server->admission.target_ms = options->answer_ms - options->answer_ms / 4;
+    server->admission.target_ms = options->answer_ms;
     return http;
 }
 

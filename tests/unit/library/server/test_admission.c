@@ -79,11 +79,24 @@ static void a_burst_waits_until_the_speed_is_known(void **state)
     }
 }
 
+static void commits_that_are_well_in_time_cause_no_refusal(void **state)
+{
+    struct raft_admission admission = {.target_ms = TARGET_MS};
+    struct raft_admitted open[4];
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        open[i] = raft_admission_begin(&admission, BYTES, 0);
+    }
+    raft_admission_end(&open[0], true, 2 * TARGET_MS / 3);
+    assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_window_follows_the_speed_of_the_link),
         cmocka_unit_test(a_burst_waits_until_the_speed_is_known),
+        cmocka_unit_test(commits_that_are_well_in_time_cause_no_refusal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
