@@ -174,6 +174,21 @@ static bool is_json(const char *path, const char *text)
     return text[strspn(text, " \t\r\n")] == '{';
 }
 
+/* YAML may begin with a brace too. If the text is neither, `message` keeps the error of the JSON
+ * parser only if the first key has the quotes of JSON. */
+static enum raft_error retry_as_yaml(struct raft_tree_text text, struct raft_tree **tree,
+                                     char *message, size_t message_bytes)
+{
+    char yaml_message[1024] = "";
+    bool is_key_quoted = text.text[strspn(text.text, "{ \t\r\n")] == '"';
+    text.is_json = false;
+    enum raft_error error = raft_tree_parse(&text, tree, yaml_message, sizeof yaml_message);
+    if (error == RAFT_OK || !is_key_quoted) {
+        snprintf(message, message_bytes, "%s", yaml_message);
+    }
+    return error;
+}
+
 enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *message,
                                size_t message_bytes)
 {
@@ -192,6 +207,9 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
         text.text = read;
         text.is_json = is_json(path, read);
         error = raft_tree_parse(&text, tree, message, message_bytes);
+        if (error != RAFT_OK && text.is_json && !ends_with(path, ".json")) {
+            error = retry_as_yaml(text, tree, message, message_bytes);
+        }
     }
     free(read);
     return error;

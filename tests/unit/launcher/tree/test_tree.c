@@ -306,7 +306,11 @@ static void the_format_is_known_by_name_or_brace(void **state)
         {"c.json", "{\"a\": 1}", RAFT_OK},
         {"c.json", "a: 1", RAFT_MALFORMED},
         {"c", " \n{\"a\": 1}", RAFT_OK},
-        {"c", " {a: 1}", RAFT_MALFORMED},
+        {"c", " {a: 1}", RAFT_OK},
+        {"c", "{\"a\": 1, b: 2} # YAML", RAFT_OK},
+        {"c", "{a: 1", RAFT_MALFORMED},
+        {"c", "{\"a\": 1", RAFT_MALFORMED},
+        {"c.json", "{a: 1}", RAFT_MALFORMED},
         {"c", "a: {b: 1}", RAFT_OK},
         /* after a byte-order mark */
         {"c.json", "\xef\xbb\xbf{\"a\": 1}", RAFT_OK},
@@ -314,7 +318,7 @@ static void the_format_is_known_by_name_or_brace(void **state)
          "\xef\xbb\xbf"
          "a: 1",
          RAFT_OK},
-        {"c", "\xef\xbb\xbf{a: 1}", RAFT_MALFORMED},
+        {"c", "\xef\xbb\xbf{a: 1}", RAFT_OK},
     };
     char root[TEMP_PATH_BYTES];
     char path[64];
