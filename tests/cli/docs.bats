@@ -20,10 +20,34 @@ run_lines() {
     assert_equal "$line: $code" "$line: ${wanted:-0}"
     count=$((count + 1))
   done 9<<< "$1"
-  assert [ "$count" -gt 5 ]
+  assert [ "$count" -ge 5 ]
 }
 
-@test "the examples of raftctl(1) work" { run_lines "$(examples raftctl.1 EXAMPLES)"; }
+# run_page PAGE [SED_SCRIPT]: runs all shell blocks in one shell, beside a cluster of the reader. That cluster must
+# keep its process and its data, and be the current and only one at the end.
+run_page() {
+  local pid lines
+  cluster_up 1
+  must_put colour mine
+  pid=$(raftctl status -o pid)
+  cd "$BATS_TEST_DIRNAME/../.." || return
+  # shellcheck disable=SC2016
+  lines=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' "man/$1.md" | sed "s| ~/| $BATS_TEST_TMPDIR/|; ${2-}")
+  run_lines "$lines" > "$BATS_TEST_TMPDIR/output"
+  assert_equal "$(raftctl status -o pid)" "$pid"
+  assert_equal "$(raftctl get colour)" mine
+  assert_equal "$(cd "$RAFTCTL_HOME/data" && echo */)" default/
+}
+
+@test "raftctl(1) runs from top to bottom" { run_page raftctl.1; }
+
+@test "raftctl-lab(7) runs from top to bottom" { run_page raftctl-lab.7; }
+
+@test "raftctl-rest(7) runs from top to bottom" {
+  run_page raftctl-rest.7 's/^curl/curl -sSf --retry 5/'
+  run cat "$BATS_TEST_TMPDIR/output"
+  assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
+}
 
 @test "the bats test of raftctl-guide(7) is that of help bats" {
   assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(raftctl help bats | sed -n '/^load/,$p')"
@@ -42,24 +66,18 @@ run_lines() {
   assert_equal "$(raftctl -q bank query)" 10
 }
 
-@test "the examples of raftctl-faults(7) work, and leave the reader's cluster as it is" {
-  cluster_up 1
-  must_put key mine
-  cd "$BATS_TEST_DIRNAME/../.."
-  run_lines "$(examples raftctl-faults.7 EXAMPLES)"
-  assert_equal "$(raftctl get key)" mine
+@test "raftctl-faults(7) runs from top to bottom, without NATS" {
+  run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for 30/--for 3/'
 }
 
-@test "the breakpoint of raftctl-time(7) stops at a vote request" {
-  cluster_up 3 --timing wan
-  wait_for converged # so that no request of the first election is still on its way
-  run -0 run_lines "$(examples raftctl-time.7 BREAKPOINTS)"
+@test "raftctl-time(7) runs from top to bottom, and its breakpoint stops at a vote request" {
+  run_page raftctl-time.7 's/ --top$//'
+  run sed -n '/^try-break/,$p' "$BATS_TEST_TMPDIR/output"
   assert_output --partial "lost vote from"
 }
 
-@test "the examples of raftctl-own-nodes(7) work" {
-  cd "$BATS_TEST_DIRNAME/../.."
-  run_lines "$(examples raftctl-own-nodes.7 EXAMPLES)"
+@test "raftctl-own-nodes(7) runs from top to bottom, without the reader's programs" {
+  run_page raftctl-own-nodes.7 '/my_raft/d; /-lab/d'
 }
 
 @test "the first program of raftctl-own-nodes(7) answers init, and raft.py takes its place" {

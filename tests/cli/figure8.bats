@@ -10,9 +10,11 @@ setup() {
 }
 teardown() { cluster_down; }
 
-examples() { read_program raftctl-time.7 "$1, STEP BY STEP" all; }
+# Without the last two lines, which delete the cluster.
+examples() { read_program raftctl-time.7 "$1, STEP BY STEP" all | head -n -2; }
 
 @test "the manual plays figure 8" {
+  export RAFTCTL_CLUSTER=figure8
   commands=$(examples "FIGURE 8")
   assert_equal "$(grep -c '^raftctl up' <<< "$commands")" 1
   # Case (e) begins with down.

@@ -58,6 +58,7 @@ play_all() {
   } | sed 's/--seeds 1\.\.20/--seeds 1..2/; s/--times 5/--times 1/' > guide
   assert [ "$(wc -l < guide)" -ge 25 ]
   play_all guide
+  assert_equal "$(raftctl get colour)" green
 }
 
 # The raftctl commands in the examples of a manual page.
@@ -79,7 +80,6 @@ page_commands() {
       ;;
     *"--listen 0.0.0.0"*) ;; # This is for a container; here it would listen beyond loopback.
     *--wipe) play "$line --yes" ;; # The page lets the user confirm it.
-    *"start down") raftctl kill leader && play "$line" ;;
     *"start n1 --accept-loss") play "$line  # exit code 1" && raftctl start n1 ;; # It has lost nothing.
     *) play "$line" ;;
     esac

@@ -32,7 +32,8 @@ const struct command command_member = {
     .name = "member",
     .group = GROUP_NODES,
     .summary = "list or change the members",
-    .usage = "ls|add|remove NODE|promote NODE|demote NODE|replace NODE",
+    .usage =
+        "ls | add | remove NODE | promote NODE | demote NODE | replace NODE | move NODE HOST:PORT",
     .details = "add starts a new node, which votes once it has caught up; with --learner it\n"
                "never votes. remove stops a node for good after the change is committed. replace\n"
                "puts a new node in the place of one whose disk is lost. The leader makes one\n"
