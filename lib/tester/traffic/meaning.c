@@ -81,7 +81,10 @@ static void read_append(const struct raft_traffic_reading *reading,
     } else {
         message->missing |= BIT(ENTRIES);
     }
-    bool has_log = (message->missing & BIT(PREV_LOG_INDEX)) == 0;
+    /* Some leaders send null if there is no previous entry. */
+    const struct raft_program_key *prev = find_key(reading, RAFT_PROGRAM_PREV_LOG_INDEX);
+    bool has_first_entries = prev != NULL && prev->kind == RAFT_JSON_NULL && append->count > 0;
+    bool has_log = (message->missing & BIT(PREV_LOG_INDEX)) == 0 || has_first_entries;
     message->is_vague = !has_log || find_key(reading, RAFT_PROGRAM_SUCCESS) != NULL;
 }
 

@@ -236,7 +236,16 @@ static void messages_show_the_state(void **state)
         {"", "{'type':'pre_vote','term':8,'lastLogTerm':7}", "- - "},
         /* An append that has waited in a buffer. */
         {"", LED "|{'type':'request_vote','term':8}" APPEND(""), "C8/3 F7/3 "},
+        /* A leader that has asked for votes in another term. */
+        {"",
+         "{'type':'request_vote','term':6}"
+         "{'type':'append_entries','term':7,'prevLogIndex':null,'entries':[1]}",
+         "L7 - "},
         /* These come from nodes that do not lead. */
+        {"",
+         "{'type':'request_vote','term':6}"
+         "{'type':'heartbeat','term':7,'prevLogIndex':null,'entries':null}",
+         "C6 - "},
         {"", "{'type':'request_vote','term':7}" LED "{'type':'heartbeat','term':7}|" ACCEPT,
          "L7/3 F7/3 "},
         {"", "{'type':'status','term':7,'commit':3,'peers':[1]}", "- - "},
