@@ -35,9 +35,11 @@ enum raft_admission_verdict raft_admission_judge(const struct raft_admission *ad
 struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint64_t bytes,
                                           uint64_t now_ms)
 {
-    if (admission->open_count == 0 && now_ms - admission->ended_ms > admission->target_ms) {
-        admission->window_bytes = 0;
+    if (admission->open_count == 0) {
         admission->is_saturated = false;
+        if (now_ms - admission->ended_ms > admission->target_ms) {
+            admission->window_bytes = 0;
+        }
     }
     admission->open_count++;
     admission->open_bytes += bytes;

@@ -91,12 +91,25 @@ static void commits_that_are_well_in_time_cause_no_refusal(void **state)
     assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
 }
 
+static void a_slow_burst_that_is_over_causes_no_refusal(void **state)
+{
+    struct raft_admission admission = {.target_ms = TARGET_MS};
+    struct raft_admitted slow = raft_admission_begin(&admission, BYTES, 0);
+    (void)state;
+    raft_admission_end(&slow, true, TARGET_MS);
+    for (size_t i = 0; i < 4; i++) {
+        (void)raft_admission_begin(&admission, BYTES, TARGET_MS + 1);
+    }
+    assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_window_follows_the_speed_of_the_link),
         cmocka_unit_test(a_burst_waits_until_the_speed_is_known),
         cmocka_unit_test(commits_that_are_well_in_time_cause_no_refusal),
+        cmocka_unit_test(a_slow_burst_that_is_over_causes_no_refusal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
