@@ -156,7 +156,9 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 	go n.store.run(applyCh, init.Body.SnapshotEvery)
 	go n.keepSaving()
 	go func() {
-		late := time.AfterFunc(3*time.Second, func() { logger.Print("Make() has not returned after 3 s") })
+		late := time.AfterFunc(3*time.Second, func() {
+			logger.Print("Make() has not returned after 3 s")
+		})
 		parameters := []reflect.Value{ends, reflect.ValueOf(me), persister, applyCh}
 		n.raft = makeRaft.Call(parameters)[0].Interface()
 		late.Stop()

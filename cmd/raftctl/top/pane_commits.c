@@ -46,7 +46,7 @@ static void draw_row(const struct top_model *model, uint64_t top, int row, int r
         } else if (pen->frame->utf8) {
             rune = LOWEST_BLOCK + level;
         } else {
-            rune = ascii[level];
+            rune = (unsigned char)ascii[level];
         }
         top_pen_rune(pen, TOP_CYAN, (uint32_t)rune);
     }

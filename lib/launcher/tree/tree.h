@@ -52,7 +52,8 @@ struct raft_tree {
 };
 
 /* Reads a file: JSON if its name ends in .json, YAML if it ends in .yaml or .yml, otherwise JSON if
- * the text begins with a brace. "-" is the standard input. A pipe needs a writer within a second.
+ * the text begins with a brace and is valid JSON. "-" is the standard input. A pipe needs a writer
+ * within a second.
  * message is "FILE: why" or "FILE:LINE: why". RAFT_MALFORMED: it is no YAML or JSON. */
 enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *message,
                                size_t message_bytes) RAFT_MUST_USE;

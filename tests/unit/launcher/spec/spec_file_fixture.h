@@ -23,7 +23,7 @@
 struct place {
     char root[64];
     char path[96];
-    char message[512];
+    char message[1024];
     struct raft_spec_file file;
 };
 

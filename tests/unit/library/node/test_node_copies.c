@@ -10,11 +10,9 @@
 static void hear(raft_id from, char letter, struct raft_state state)
 {
     uint64_t folder = raft_folder_derive(OURS, from);
-    if (letter == 'r') {
-        folder = folder;
-    } else if (letter == 'c') {
+    if (letter == 'c') {
         folder = raft_folder_of_copy(folder, 7);
-    } else {
+    } else if (letter != 'r') {
         folder = ~folder;
     }
     state.known = OWN_PROCESS;

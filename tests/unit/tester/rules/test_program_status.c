@@ -388,7 +388,7 @@ static void a_restart_keeps_term_and_vote(void **state)
         program_start(&p, 1, 3, &promised);
         ask(-3, term, 1, 1);
         vote(3, term, true);
-        enum raft_program_rule broken = RAFT_PROGRAM_RULE_COUNT;
+        int broken = RAFT_PROGRAM_RULE_COUNT;
         if (term == 6) {
             broken = RULE(TERM_KEPT);
         } else if (term == 7) {
