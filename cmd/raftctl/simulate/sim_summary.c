@@ -156,6 +156,18 @@ static const char *explain_no_snapshot(const struct sim_search *search)
     return "none was seen; if the program takes some, let it follow snapshot_every of init";
 }
 
+static const char *explain_no_install(const struct sim_search *search)
+{
+    if (search->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
+        return explain_no_snapshot(search);
+    }
+    if (search->guest == NULL) {
+        return "a follower must fall behind a snapshot: search longer, with all faults";
+    }
+    return "none was seen: search longer with all faults, or give your names for "
+           "last_included_index and success in --fields";
+}
+
 struct coverage sim_coverage(const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
@@ -163,10 +175,7 @@ struct coverage sim_coverage(const struct sim_search *search)
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
     advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
-    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] =
-        counts->situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0
-            ? "a follower must fall behind a snapshot: search longer, with all faults"
-            : explain_no_snapshot(search);
+    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     if (search->guest == NULL) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
