@@ -33,6 +33,7 @@ int call_spec(const struct call *call, struct raft_spec *spec)
     (void)call;
     spec->pre_vote = false;
     spec->check_quorum = true;
+    spec->fast_failover = false;
     return EXIT_DONE;
 }
 
