@@ -96,6 +96,18 @@ static const char *explain_no_snapshot(const struct chaos *chaos)
                                   : "it needs a smaller up --snapshot-every";
 }
 
+static const char *explain_no_install(const struct chaos *chaos, const struct coverage *coverage)
+{
+    if (coverage->counts[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
+        return explain_no_snapshot(chaos);
+    }
+    if (chaos->has_digests) {
+        return "a follower must fall behind the leader's log: try a longer --for";
+    }
+    return "none was seen: try a longer --for, or give your names for last_included_index and "
+           "success in up --fields";
+}
+
 struct coverage chaos_record_coverage(const struct chaos *chaos)
 {
     struct coverage coverage = {.advice[RAFT_SITUATION_DATA_LOST] = explain_no_loss(chaos)};
@@ -105,10 +117,7 @@ struct coverage chaos_record_coverage(const struct chaos *chaos)
         return coverage;
     }
     advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(chaos);
-    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] =
-        coverage.counts[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0
-            ? "a follower must fall behind the leader's log: try a longer --for"
-            : explain_no_snapshot(chaos);
+    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(chaos, &coverage);
     if (!chaos->has_digests) {
         advice[RAFT_SITUATION_VOTE_PROBED] =
             coverage_explain_votes(chaos->call->view->nodes_count,
