@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: MIT
 # The message queue over HTTP with 1, 3 and 5 nodes and 1, 16 and 64 clients: requests a second, compared with one node,
 # and the 50th and 99th percentile of their time. Half of the requests put a message, half get one. Then the CPU time of
-# idle nodes.
+# idle nodes. COMMANDS (15000) is the number of requests of a single client; with it each run takes several seconds.
 set -eu
 # shellcheck source=tests/bench/common.bash
 source "$(dirname "$0")/common.bash"
 CLIENTS=${CLIENTS:-1 16 64}
-commands=${COMMANDS:-500}
+commands=${COMMANDS:-15000}
 bin=$(build_fast load_queue)
 
 for clients in $CLIENTS; do
