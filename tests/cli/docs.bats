@@ -1,92 +1,183 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# Runs the examples of the manual pages, line by line, as a person would type them.
+# Runs each page of the manual from top to bottom. hosts.bats and `bin/soak fresh` do so for hosts and for installing.
 # bats file_tags=cmd
 load cli.bash
+load docs.bash
 
-setup() { cluster_home; }
+setup() { enter_home; }
 
-teardown() { raftctl down --all --wipe --yes; }
-
-examples() { read_program "$1" "$2" all; }
-
-# Runs each line. One that must fail says so: # exit code 6.
-run_lines() {
-  local line code wanted count=0
-  while IFS= read -r line <&9; do
-    wanted=$(sed -nE 's/.*# exit code ([0-9]+).*/\1/p' <<< "$line")
-    code=0
-    eval "$line" || code=$?
-    assert_equal "$line: $code" "$line: ${wanted:-0}"
-    count=$((count + 1))
-  done 9<<< "$1"
-  assert [ "$count" -ge 5 ]
+teardown() {
+  # shellcheck disable=SC2046 # one id each
+  end_started $(jobs -p)
+  cluster_down
 }
 
-# run_page PAGE [SED_SCRIPT]: runs all shell blocks in one shell, beside a cluster of the reader. That cluster must
-# keep its process and its data, and be the current and only one at the end.
-run_page() {
-  local pid lines
-  cluster_up 1
-  must_put colour mine
-  pid=$(raftctl status -o pid)
-  cd "$BATS_TEST_DIRNAME/../.." || return
-  # shellcheck disable=SC2016
-  lines=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' "man/$1.md" | sed "s| ~/| $BATS_TEST_TMPDIR/|; ${2-}")
-  run_lines "$lines" > "$BATS_TEST_TMPDIR/output"
-  assert_equal "$(raftctl status -o pid)" "$pid"
-  assert_equal "$(raftctl get colour)" mine
-  assert_equal "$(cd "$RAFTCTL_HOME/data" && echo */)" default/
+# With this timing, a process that stalls causes no election.
+PATIENT='s/ -d\b/& --timing wan/'
+
+@test "page: README.md" {
+  type_commands "$(sed -n '/^## Demo/,$s,^    bin/,,p' "$ROOT/README.md" | shorten "$PATIENT; s/--for 20/--for 3/")"
+  assert_line green
+  assert_output --partial "n1 reaches no majority (2 of 5"
 }
 
-@test "raftctl(1) runs from top to bottom" { run_page raftctl.1; }
-
-@test "raftctl-lab(7) runs from top to bottom" { run_page raftctl-lab.7; }
-
-@test "raftctl-rest(7) runs from top to bottom" {
-  run_page raftctl-rest.7 's/^curl/curl -sSf --retry 5/'
-  run cat "$BATS_TEST_TMPDIR/output"
-  assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
+@test "page: raftctl-guide(7)" {
+  if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
+  run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 5/--times 1/; s/1\.\.20/1..2/'
+  assert_line green
+  assert_output --partial '{"success": true, "message": "hello"}'
+  assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(sed -n '/^load/,$p' first.bats)"
+  if is_whole; then assert_line --partial "next write with etcd: "; fi
 }
 
-@test "the bats test of raftctl-guide(7) is that of help bats" {
-  assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(raftctl help bats | sed -n '/^load/,$p')"
-}
-
-@test "the script of raftctl(1) passes" {
-  examples raftctl.1 SCRIPTS > "$RAFTCTL_HOME/script"
-  run -0 raftctl run "$RAFTCTL_HOME/script"
+@test "page: raftctl(1)" {
+  run_page raftctl.1 "$PATIENT"
+  read_program raftctl.1 SCRIPTS | shorten 's/^up 3/& --timing wan/' > script
+  run -0 raftctl -c try-script run script
   assert_output --partial "passed, 9 commands and 2 expectations"
 }
 
-@test "the example of raftctl-cluster(5) begins with a leader and its balance" {
-  examples raftctl-cluster.5 EXAMPLES | sed 's/{port: .*}/{}/' > "$RAFTCTL_HOME/demo.yaml" # The ports may be taken here.
-  raftctl up -d -f "$RAFTCTL_HOME/demo.yaml" --frozen # so that all nodes run when the first timeout begins
-  raftctl thaw
-  assert_equal "$(raftctl -q bank query)" 10
+@test "page: raftctl-cluster(5)" {
+  read_program raftctl-cluster.5 EXAMPLES | move_ports > demo.yaml
+  # Only n3 has the credit, so it must run before the first timeout.
+  run_page raftctl-cluster.5 's/up -d -f demo.yaml/& --frozen; raftctl -c try-file thaw/'
+  assert_line --regexp '(^| )10$'
+  read_program raftctl-cluster.5 config.json | raftctl config -
 }
 
-@test "raftctl-faults(7) runs from top to bottom, without NATS" {
-  run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for 30/--for 3/'
+@test "page: raftctl-faults(7)" {
+  run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for [13]0/--for 3/'
+  if is_whole; then assert_line 2; fi
 }
 
-@test "raftctl-time(7) runs from top to bottom, and its breakpoint stops at a vote request" {
+@test "page: raftctl-lab(7)" { run_page raftctl-lab.7; }
+
+@test "page: raftctl-rest(7)" {
+  run_page raftctl-rest.7 "$PATIENT"
+  assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
+}
+
+@test "page: raftctl-time(7)" {
   run_page raftctl-time.7 's/ --top$//'
-  run sed -n '/^try-break/,$p' "$BATS_TEST_TMPDIR/output"
-  assert_output --partial "lost vote from"
+  assert_line --regexp '^n3 +0  1 2$'
+  assert_line "  vote refused to n1: voted for another"
+  assert_line "  log truncated: entry 2 removed"
+  assert_line --regexp '^n1 +[0-9]  1 3 5$'
+  assert_line --regexp '^n5 +up .*candidate |^n5 +frozen .*candidate '
+  assert_equal "$(grep -cE '^n[1-7].* 11  1 1 1 4 4 5 5 6 6 6 8$' printed)" 7
+  assert_output --regexp 'try-break.*lost vote from'
 }
 
-@test "raftctl-own-nodes(7) runs from top to bottom, without the reader's programs" {
-  run_page raftctl-own-nodes.7 '/my_raft/d; /-lab/d'
+@test "page: raftctl-story(7)" {
+  read_program raftctl-story.7 EXAMPLES > cut.story
+  run_page raftctl-story.7
+  raftctl sim --story cut.story > saved.story
+  raftctl sim --story saved.story | diff saved.story -
+}
+
+@test "page: raftctl-own-nodes(7)" {
+  if is_whole; then # The reader has found and mended a mistake, and has solved the lab.
+    cp clusters/own/find_the_mistake.py my_raft.py
+    run -10 raftctl sim -- python3 my_raft.py
+    cp clusters/own/raft.py my_raft.py
+    cp -r "$ROOT/tests/own/lab" 6.5840
+    mv 6.5840/solution/*.go 6.5840/raft
+  fi
+  run_page raftctl-own-nodes.7 "$PATIENT; /my_raft/d; /-lab/d"
+}
+
+@test "page: raftctl-servers(7)" {
+  # etcdctl does not repeat a write that an election has lost.
+  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/'
+  assert_line --regexp '^election_safety +ok'
+  assert_line --regexp '^one_vote +not checked'
+  assert_line green
+  is_whole || return 0
+  assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
+  cp "$(dirname "$(raftctl help bats-library)")/raftctl_pytest.py" conftest.py
+  read_program raftctl-servers.7 "TEST YOUR APPLICATION" > test_app.py
+  pytest-3 test_app.py
+}
+
+@test "page: raftctl-troubleshooting(7)" {
+  if is_whole; then cluster_up 3; else cluster_up 3 --timing wan; fi
+  run_on_cluster raftctl-troubleshooting.7
+  raftctl start n1 # as its last comment says
+  wait_for healthy
+}
+
+@test "page: raftctl-security(7)" {
+  cluster_up 3
+  cp "$RAFTCTL_HOME/data/default/key" old
+  run_on_cluster raftctl-security.7
+  run -1 cmp old "$RAFTCTL_HOME/data/default/key"
+}
+
+@test "page: raftnode(8)" {
+  run_page raftnode.8
+  assert_output --partial "has the data of n1 up to entry"
+}
+
+@test "page: raftctl-node(3), and the recovery of its data" {
+  install_libraries
+  read_program raftctl-node.3 EXAMPLES | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
+  run_page raftctl-node.3
+  assert_line "ok: 2"
+  wait "$two" "$three" || true
+  raftnode --id 1 --data recovered/log --recover "$data/1"
+  run -0 --separate-stderr ./count 1 recovered "$members" inc
+  assert_regex "$output" '^ok: [23]$' # The second command may not have reached this disk.
+}
+
+@test "page: raftctl(3)" {
+  install_libraries
+  read_program raftctl.3 EXAMPLES > counter.c
+  run_page raftctl.3
+  assert_line "counted 1"
+}
+
+@test "page: raftctl-test(3)" {
+  install_libraries
+  read_program raftctl-test.3 EXAMPLES > edit.c
+  run_page raftctl-test.3
+}
+
+@test "the commands of raftctl in raftctl-install(7) work" {
+  cluster_up 1
+  # web is for a container; here it would listen beyond loopback.
+  type_commands "$(shell_blocks raftctl-install.7 | sed '/^raftctl/!d; /^raftctl web/d; s/--wipe/& --yes/')"
+}
+
+@test "the recipe of raftctl-servers(7) for one's own server works" {
+  cat > server << END
+#!/bin/bash
+IFS=, read -ra ports <<< "\${6//127.0.0.1:/}"
+ports=("\${ports[@]:0:\$2-1}" "\$4" "\${ports[@]:\$2-1}")
+IFS=,
+exec python3 "$BATS_TEST_DIRNAME/../servers/http_raft.py" "\$2" "\${ports[*]}"
+END
+  chmod +x server
+  read_program raftctl-servers.7 "YOUR OWN SERVER" 3 > log.yaml
+  raftctl up -d -c try-server -f log.yaml
+  raftctl down -c try-server --wipe --yes
+  read_program raftctl-servers.7 RECIPES > raftctl.yaml
+  raftctl up -d
+  run -1 raftctl get colour
+  until raftctl put colour green; do assert_equal $? 7; done # An election makes the outcome unknown.
+  assert_equal "$(raftctl get colour)" green
+  run -0 raftctl config
+  assert_line "raftctl.yaml: a recipe for 3 servers with 1 probe, put, get; reads are linearizable"
+  assert_line --regexp "^n1, probe of line 2: role=[a-z]+, term=[0-9]+$"
+  refute_output --partial "no new answer"
 }
 
 @test "the first program of raftctl-own-nodes(7) answers init, and raft.py takes its place" {
-  cd "$RAFTCTL_HOME"
-  examples raftctl-own-nodes.7 "YOUR OWN RAFT, STEP BY STEP" > my_raft.py
+  read_program raftctl-own-nodes.7 "YOUR OWN RAFT, STEP BY STEP" > my_raft.py
   run -124 raftctl up 3 -d -t 1 -- python3 my_raft.py
   assert_line --regexp "leader: (not known|none)" # none: no majority is up yet
   wait_for up all
-  cp "$BATS_TEST_DIRNAME/../../clusters/own/raft.py" my_raft.py
+  cp clusters/own/raft.py my_raft.py
   raftctl restart all
   raftctl put colour green
   raftctl kill all
@@ -96,7 +187,7 @@ run_page() {
 }
 
 @test "find_the_mistake.py is raft.py with one mistake, and each other mistake fits raft.py" {
-  cd "$BATS_TEST_DIRNAME/../.."
+  cd "$ROOT"
   diff <(python3 tests/own/mistake.py --print find_the_mistake) clusters/own/find_the_mistake.py
   local name count=0
   while read -r name _; do
@@ -104,4 +195,10 @@ run_page() {
     count=$((count + 1))
   done < <(python3 tests/own/mistake.py)
   assert [ "$count" -eq 17 ]
+}
+
+@test "the example of clusters/README.md is a valid cluster file" {
+  sed -n '/^    name: demo/,/^$/s/^    //p' "$ROOT/clusters/README.md" > demo.yaml
+  run -0 raftctl config -f demo.yaml
+  assert_line --index 0 --partial "cluster demo, 3 nodes"
 }

@@ -86,17 +86,6 @@ build_project() {
   run -0 installed/bin/short
 }
 
-@test "embed: the program of raftctl(3) is a node with an app of its own" {
-  cd "$RAFTCTL_HOME/program" || return
-  read_program raftctl.3 EXAMPLES > counter.c
-  # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -std=c11 -Wall -Wextra -Werror counter.c -o counter $(pkg-config --cflags --libs raftctl)
-  run_program counter "$RAFTCTL_HOME/data"
-  assert_output "counted 1"
-  run_program counter "$RAFTCTL_HOME/data"
-  assert_output "counted 2"
-}
-
 @test "embed: three nodes in one program agree" {
   compile trio
   mkdir "$RAFTCTL_HOME/data"

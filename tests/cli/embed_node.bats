@@ -66,23 +66,6 @@ say() {
   exec {socket}>&-
 }
 
-@test "embed: the program of raftctl-node(3) counts how often it was run" {
-  read_program raftctl-node.3 EXAMPLES > count.c
-  # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -Wall -Wextra -Werror count.c -o count $(pkg-config --cflags --libs raftctl-node)
-  for _ in {1..20}; do
-    run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
-    [[ $output == *"in use"* ]] || break
-  done
-  assert_output "ok: 1"
-  run ./count "$RAFTCTL_HOME/count" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
-  assert_output "ok: 2"
-  run -0 "$build/bin/raftnode" --id 1 --data "$RAFTCTL_HOME/recovered/log" --recover "$RAFTCTL_HOME/count"
-  assert_output --partial "has the data of n1 up to entry"
-  run ./count "$RAFTCTL_HOME/recovered" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
-  assert_output "ok: 3"
-}
-
 @test "embed: the functions of A LARGE STATE in raftctl-node(3) bring a state over a restart" {
   read_program raftctl-node.3 "A LARGE STATE" > large.c
   cat >> large.c << 'C'

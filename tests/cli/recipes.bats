@@ -45,48 +45,6 @@ agrees_with_etcdctl() {
   assert_equal "$(raftctl get colour)" blue
 }
 
-@test "the examples of raftctl-servers(7) work, and leave the reader's cluster as it is" {
-  local line code
-  cluster_up 1
-  must_put colour mine
-  while IFS= read -r line <&9; do
-    code=0
-    eval "$line" || code=$?
-    assert_equal "$line: $code" "$line: $(sed -nE 's/.*# exit code ([0-9]+).*/\1/p; t; c0' <<< "$line")"
-  done 9< <(read_program raftctl-servers.7 "ETCD AND OTHERS")
-  assert [ -n "${old-}" ] # The examples have set it.
-  assert_equal "$(raftctl get colour)" mine
-}
-
-@test "the bats test of raftctl-servers(7) passes" {
-  read_program raftctl-servers.7 "TEST YOUR APPLICATION" > app.bats
-  run bats app.bats
-  assert_line "ok 1 the application writes during a partition"
-}
-
-@test "the recipe of raftctl-servers(7) for one's own server works" {
-  cat > server << END
-#!/bin/bash
-IFS=, read -ra ports <<< "\${6//127.0.0.1:/}"
-ports=("\${ports[@]:0:\$2-1}" "\$4" "\${ports[@]:\$2-1}")
-IFS=,
-exec python3 "$BATS_TEST_DIRNAME/../servers/http_raft.py" "\$2" "\${ports[*]}"
-END
-  chmod +x server
-  read_program raftctl-servers.7 "YOUR OWN SERVER" 3 > log.yaml
-  raftctl up -d -c try-server -f log.yaml
-  raftctl down -c try-server --wipe --yes
-  read_program raftctl-servers.7 RECIPES > raftctl.yaml
-  raftctl up -d
-  run -1 raftctl get colour
-  until raftctl put colour green; do assert_equal $? 7; done # An election makes the outcome unknown.
-  assert_equal "$(raftctl get colour)" green
-  run -0 raftctl config
-  assert_line "raftctl.yaml: a recipe for 3 servers with 1 probe, put, get; reads are linearizable"
-  assert_line --regexp "^n1, probe of line 2: role=[a-z]+, term=[0-9]+$"
-  refute_output --partial "no new answer"
-}
-
 # Each node serves its own folder.
 write_recipe() {
   cat > web.yaml << 'END'

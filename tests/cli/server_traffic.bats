@@ -25,18 +25,6 @@ await_text() {
   until [[ $(raftctl "${@:2}" 2>&1) == *"$1"* ]]; do poll_pause; done
 }
 
-@test "traffic: the first example of raftctl-servers(7) works" {
-  local line
-  while IFS= read -r line <&9; do
-    eval "$line" >> "$RAFTCTL_HOME/output" 2>&1
-    [[ $line != 'raftctl up'* ]] || { need_relay && wait_for converged; }
-  done 9< <(read_program raftctl-servers.7 "YOUR OWN SERVER" 1)
-  run cat "$RAFTCTL_HOME/output"
-  assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
-  assert_line --regexp '^election_safety +ok'
-  assert_line --regexp '^one_vote +not checked'
-}
-
 @test "traffic: a leader that is cut off is no target, and its new connections are read" {
   raftctl up 3 -d --each '{port}' -- python3 tests/servers/http_raft.py '{id}' '{all}'
   need_relay

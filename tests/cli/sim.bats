@@ -206,11 +206,8 @@ teardown() { cluster_down; }
   assert_output --partial "a story has no answer in JSON: leave --json out"
 }
 
-@test "the story of raftctl-story(7) plays, and the page has every command" {
+@test "raftctl-story(7) has every command" {
   page=$BATS_TEST_DIRNAME/../../man/raftctl-story.7.md
-  read_program raftctl-story.7 EXAMPLES >page.story
-  run -0 raftctl sim --story page.story
-  raftctl sim --story page.story | diff - <(raftctl sim --story <(raftctl sim --story page.story))
   names=$(sed -nE 's/^    \{"([a-z]+)",( "\1.*|)$/\1/p' "$BATS_TEST_DIRNAME/../../lib/simulator/story/story_commands.c")
   assert [ "$(wc -w <<<"$names")" -ge 30 ]
   for name in $names; do
