@@ -95,7 +95,8 @@ PATIENT='s/ -d\b/& --timing wan/'
   assert_line green
   is_whole || return 0
   assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
-  cp "$(dirname "$(raftctl help bats-library)")/raftctl_pytest.py" conftest.py
+  local helpers=${MANUAL_PACKAGE:+$MANUAL_PACKAGE/share/raftctl}
+  cp "${helpers:-clusters/testing}/raftctl_pytest.py" conftest.py
   read_program raftctl-servers.7 "TEST YOUR APPLICATION" > test_app.py
   pytest-3 test_app.py
 }
