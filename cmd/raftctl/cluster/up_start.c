@@ -13,6 +13,7 @@
 #include "dialect/names.h"
 #include "shm/event_text.h"
 #include "supervisor/supervisor.h"
+#include "time/parked.h"
 #include "view/fields.h"
 #include "view/traffic.h"
 
@@ -287,9 +288,12 @@ int up_start(struct up *up, uint64_t *seq)
         lab_restart_old(call);
     }
     int code = wait_for_leader(call, start_seq);
-    if (code == EXIT_DONE && !up->runs && call->view->frozen &&
-        raft_view_can(call->view, RAFT_CAN_REPORT)) {
-        finish_handshakes(call);
+    if (code == EXIT_DONE && !up->runs && call->view->frozen) {
+        struct raft_target parked;
+        if (raft_view_can(call->view, RAFT_CAN_REPORT)) {
+            finish_handshakes(call);
+        }
+        parked_find(call, NULL, false, &parked); /* Waits until the nodes have parked. */
     } else if (code == EXIT_TIMEOUT) {
         say(call, "cluster %s still runs (raftctl -c %s down stops it)", call->paths.name,
             call->paths.name);

@@ -53,7 +53,8 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
     case RAFT_GOAL_THAWED:
         return true;
     case RAFT_GOAL_UP:
-        return child->state != RAFT_SHM_PROCESS_STARTING && !raft_child_is_ending(child);
+        return child->state != RAFT_SHM_PROCESS_STARTING && !raft_child_is_ending(child) &&
+               !raft_time_awaits_parking(supervisor, child);
     case RAFT_GOAL_DOWN:
         return (request->ended >> child->slot & 1) != 0;
     case RAFT_GOAL_PAUSED:
@@ -240,9 +241,9 @@ void raft_requests_answer(struct raft_supervisor *supervisor)
     }
 }
 
-uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now)
+uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now, bool has_frozen)
 {
-    bool polls =
-        raft_request_is_about_pause(request) || is_about_time(request) || request->uncut != 0;
+    bool polls = raft_request_is_about_pause(request) || is_about_time(request) ||
+                 (request->goal == RAFT_GOAL_UP && has_frozen) || request->uncut != 0;
     return polls ? now + POLL_MS : request->deadline;
 }

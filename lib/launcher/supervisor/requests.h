@@ -14,8 +14,10 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
 /* Answers the requests that are done or whose time is over. */
 void raft_requests_answer(struct raft_supervisor *supervisor);
 
-/* Returns when the request must be checked again, as raft_clock_ms(); 0 = no need. */
-uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now);
+/* Returns when the request must be checked again, as raft_clock_ms(); 0 = no need.
+ * has_frozen: the cluster or one of its nodes is frozen. */
+uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now,
+                           bool has_frozen);
 
 #define RAFT_STOPPED_MEANWHILE "was stopped meanwhile by another command, or has left the cluster"
 
@@ -63,6 +65,10 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
 /* Returns the answer to freeze or thaw, or NULL if it is not finished. */
 struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request);
+
+/* Is the node up and told to freeze, but not parked yet? */
+bool raft_time_awaits_parking(const struct raft_supervisor *supervisor,
+                              const struct raft_child *child);
 
 /* Marks the cluster as edited, in cluster.json and the table, if a user has changed a node. */
 void raft_time_note_edits(struct raft_supervisor *supervisor);

@@ -255,17 +255,17 @@ static void lower_to_deadline(uint64_t *earliest, uint64_t deadline)
 static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
 {
     uint64_t now = raft_clock_ms();
+    bool has_frozen = is_any_frozen(supervisor->shm);
     uint64_t earliest = polls_adopted ? now + ADOPTED_MS : UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         lower_to_deadline(&earliest, supervisor->children[i].deadline);
     }
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
-        lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now));
+        lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now, has_frozen));
     }
     lower_to_deadline(&earliest, supervisor->run_record.deadline);
     lower_to_deadline(&earliest, raft_members_next(supervisor, now));
-    lower_to_deadline(
-        &earliest, is_any_frozen(supervisor->shm) && !supervisor->spec.edited ? now + EDITS_MS : 0);
+    lower_to_deadline(&earliest, has_frozen && !supervisor->spec.edited ? now + EDITS_MS : 0);
     raft_time expiry = raft_fault_next_expiry(supervisor);
     if (expiry != 0) {
         uint64_t wait_ns = raft_shm_real_until(supervisor->shm, expiry);

@@ -150,6 +150,13 @@ static bool is_parked(const struct raft_supervisor *supervisor, const struct raf
            raft_shm_is_parked(supervisor->shm, child->slot, &record);
 }
 
+bool raft_time_awaits_parking(const struct raft_supervisor *supervisor,
+                              const struct raft_child *child)
+{
+    return child->state == RAFT_SHM_PROCESS_UP && raft_shm_is_gated(supervisor->shm, child->slot) &&
+           !is_parked(supervisor, child);
+}
+
 static bool has_gone_on(const struct raft_supervisor *supervisor, const struct raft_child *child)
 {
     struct raft_shm_node record;
