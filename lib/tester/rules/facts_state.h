@@ -33,6 +33,7 @@ struct raft_program_peer {
     raft_term led;       /* the highest term of its appends */
     bool is_waiting;     /* its last append has no reply */
     uint64_t ends;       /* bit i = an append from the start of the log ended at index i */
+    uint64_t all_ends;   /* also those before a refusal: their replies can come after it */
     raft_term ends_term; /* of these appends */
     raft_index acked;    /* the highest index that it may have acknowledged in this term */
     raft_index refused;  /* the end of entries that it has refused, until they are sent again */

@@ -184,9 +184,11 @@ static bool repeats_old_entry(const struct raft_facts *facts, const struct raft_
 /* In a new term and after a snapshot, the next append need not follow the earlier ones. */
 static void forget_ends(struct raft_program_peer *peer, const struct raft_message *sent)
 {
-    if (sent->type == RAFT_MESSAGE_SNAPSHOT ||
-        (sent->type == RAFT_MESSAGE_APPEND && sent->term != peer->ends_term)) {
+    if (sent->type == RAFT_MESSAGE_SNAPSHOT) {
         peer->ends = 0;
+    } else if (sent->type == RAFT_MESSAGE_APPEND && sent->term != peer->ends_term) {
+        peer->ends = 0;
+        peer->all_ends = 0;
         peer->ends_term = sent->term;
     }
 }
@@ -217,6 +219,7 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
         bool may_mean_none = is_shifted || prev == 0; /* Else it names a dummy entry of term 0. */
         if (may_mean_none && prev + append->count < ENDS_MAX) {
             peer->ends |= UINT64_C(1) << (prev + append->count);
+            peer->all_ends |= peer->ends;
         }
         /* The very first entry follows index 0, shifted to 1. The user may have changed the
          * program, so that it counts from 1. */
@@ -229,7 +232,8 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     peer->ends = 0;
     /* The base is wrong if no first append ended at prev, but one ended next to it. */
     uint64_t ends_off_by_one = is_shifted ? ends << 1 : ends >> 1;
-    return prev < ENDS_MAX && (ends >> prev & 1) == 0 && (ends_off_by_one >> prev & 1) != 0;
+    return prev < ENDS_MAX && (peer->all_ends >> prev & 1) == 0 &&
+           (ends_off_by_one >> prev & 1) != 0;
 }
 
 /* Marks prev_log_term as missing if it contradicts the leader's own log. Removes the meaning of a

@@ -341,6 +341,25 @@ static void an_append_need_not_follow_the_first_entries(void **state)
     }
 }
 
+static void first_entries_are_accepted_after_a_late_refusal(void **state)
+{
+    (void)state;
+    program_start(&p, 1, 3, NULL);
+    program_sends(&p, 2,
+                  APPEND "'msg_id': 2, 'term': 2, 'prev_index': 0, 'prev_term': 0, "
+                         "'entries': [{'term': 2}]");
+    program_gets(&p, 2, ANSWER "'in_reply_to': 1, 'term': 2, 'success': false");
+    program_sends(&p, 2,
+                  APPEND "'msg_id': 3, 'term': 2, 'prev_index': 0, 'prev_term': 0, "
+                         "'entries': [{'term': 2}, {'term': 2}]");
+    program_gets(&p, 2, ANSWER "'in_reply_to': 2, 'term': 2, 'success': true");
+    program_sends(&p, 2,
+                  APPEND "'msg_id': 4, 'term': 2, 'prev_index': 1, 'prev_term': 2, "
+                         "'entries': [{'term': 2}]");
+    assert_string_equal(p.lesson.learnt, "");
+    program_end(&p, "");
+}
+
 static void a_reply_of_an_older_term_has_the_id_of_a_new_append(void **state)
 {
     (void)state;
@@ -417,6 +436,7 @@ int main(void)
         cmocka_unit_test(log_is_repaired_after_a_pre_vote),
         cmocka_unit_test(pre_vote_has_the_id_of_an_old_request),
         cmocka_unit_test(an_append_need_not_follow_the_first_entries),
+        cmocka_unit_test(first_entries_are_accepted_after_a_late_refusal),
         cmocka_unit_test(a_reply_of_an_older_term_has_the_id_of_a_new_append),
         cmocka_unit_test(a_lost_append_is_repeated_after_a_snapshot),
         cmocka_unit_test(a_doubt_names_its_message_and_a_remedy),
