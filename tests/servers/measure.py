@@ -169,8 +169,8 @@ def etcd_by_hand():
 
 # How each kind starts, and its limit for the CPU time of a put, in % above that by hand. None: the kind has no limits.
 KINDS = {"by hand": (etcd_by_hand, None),
-         "relay": (lambda: cluster("etcd", (*ASKING, "wire"), "program_real_time: true\n"), 20),
-         "relay, clock": (lambda: cluster("etcd", (*ASKING, "wire")), 55),
+         "relay": (lambda: cluster("etcd", (*ASKING, "wire"), "wire: bytes\nprogram_real_time: true\n"), 20),
+         "relay, clock": (lambda: cluster("etcd", (*ASKING, "wire"), "wire: bytes\n"), 55),
          "whole recipe": (lambda: cluster("etcd"), None)}
 RATE_MIN, IDLE_MAX = 85, 6  # % of the rate by hand, % of a core
 STARTS, IDLE_SECONDS, TURN_PUTS = 3, 8, 100
