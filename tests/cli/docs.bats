@@ -5,16 +5,19 @@
 load cli.bash
 load docs.bash
 
-setup() { enter_home; }
+setup() {
+  timer=$(jobs -p) # of bats
+  enter_home
+}
 
 teardown() {
   # shellcheck disable=SC2046 # one id each
-  end_started $(jobs -p)
+  end_started $(jobs -p | grep -vxF "$timer")
   cluster_down
 }
 
 # With this timing, a process that stalls causes no election.
-PATIENT='s/ -d\b/& --timing wan/'
+PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
   type_commands "$(sed -n '/^## Demo/,$s,^    bin/,,p' "$ROOT/README.md" | shorten "$PATIENT; s/--for 20/--for 3/")"
@@ -64,7 +67,7 @@ PATIENT='s/ -d\b/& --timing wan/'
   assert_line "  vote refused to n1: voted for another"
   assert_line "  log truncated: entry 2 removed"
   assert_line --regexp '^n1 +[0-9]  1 3 5$'
-  assert_line --regexp '^n5 +up .*candidate |^n5 +frozen .*candidate '
+  assert_line --regexp '^n5 +[a-z]+ +candidate '
   assert_equal "$(grep -cE '^n[1-7].* 11  1 1 1 4 4 5 5 6 6 6 8$' printed)" 7
   assert_output --regexp 'try-break.*lost vote from'
 }
@@ -171,6 +174,16 @@ END
   assert_line "raftctl.yaml: a recipe for 3 servers with 1 probe, put, get; reads are linearizable"
   assert_line --regexp "^n1, probe of line 2: role=[a-z]+, term=[0-9]+$"
   refute_output --partial "no new answer"
+}
+
+@test "each recipe of raftctl-servers(7) is valid" {
+  awk '/^```/ { inside = /yaml/; count += inside; next } inside { print > count ".yaml" }' "$ROOT/man/raftctl-servers.7.md"
+  ln -s /bin/true server
+  touch ca.pem client.pem client-key.pem
+  for recipe in *.yaml; do
+    grep -qE '^(run|nodes):' "$recipe" || echo 'run: ./server {port} {port2} {port3}' >> "$recipe"
+    raftctl config "$recipe"
+  done
 }
 
 @test "the first program of raftctl-own-nodes(7) answers init, and raft.py takes its place" {
