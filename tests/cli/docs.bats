@@ -85,7 +85,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
     run -10 raftctl sim -- python3 my_raft.py
     cp clusters/own/raft.py my_raft.py
     cp -r "$ROOT/tests/own/lab" 6.5840
-    mv 6.5840/solution/*.go 6.5840/raft
+    mv 6.5840/solution/raft.go 6.5840/raft
   fi
   run_page raftctl-own-nodes.7 "$PATIENT; /my_raft/d; /-lab/d"
 }
@@ -176,6 +176,18 @@ END
   refute_output --partial "no new answer"
 }
 
+@test "the recipe of raftctl-servers(7) with a shared file works" {
+  cat > node.py << END
+import json, runpy, sys
+nodes = ["{ip}:{port}".format(**node) for node in json.load(open(sys.argv[1]))["addresses"]]
+sys.argv[1:] = nodes.pop(int(sys.argv[2])), ",".join(nodes)
+runpy.run_path("$HOME/clusters/own/socket_raft.py", run_name="__main__")
+END
+  read_program raftctl-servers.7 "YOUR OWN SERVER" 2 > shared.yaml
+  raftctl up -d -f shared.yaml
+  wait_for leader
+}
+
 @test "each recipe of raftctl-servers(7) is valid" {
   awk '/^```/ { inside = /yaml/; count += inside; next } inside { print > count ".yaml" }' "$ROOT/man/raftctl-servers.7.md"
   ln -s /bin/true server
@@ -188,7 +200,7 @@ END
 
 @test "the first program of raftctl-own-nodes(7) answers init, and raft.py takes its place" {
   read_program raftctl-own-nodes.7 "YOUR OWN RAFT, STEP BY STEP" > my_raft.py
-  run -124 raftctl up 3 -d -t 1 -- python3 my_raft.py
+  run -124 raftctl up 3 -d -t 1 --timing wan -- python3 my_raft.py
   assert_line --regexp "leader: (not known|none)" # none: no majority is up yet
   wait_for up all
   cp clusters/own/raft.py my_raft.py
