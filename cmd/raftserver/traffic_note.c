@@ -14,6 +14,9 @@
 
 #define BIT RAFT_PROGRAM_BIT
 
+/* The number of the note with the group that all nodes show. It follows those of the nodes. */
+enum { GROUP_NOTE = RAFT_NODES_MAX };
+
 static struct raft_json *note;
 static uint32_t found;  /* mask of the fields and types that were understood */
 static uint32_t hinted; /* mask of those that have had a hint */
@@ -166,14 +169,13 @@ bool traffic_note_has_verdict(void)
 
 bool traffic_note_shows_group(const char *group)
 {
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX && raft_json_get(note, "group") == NULL; slot++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot);
-        if (raft_json_get(other, "group") != NULL) {
-            (void)note_once("group", raft_json_string(other, "group", ""));
-        }
-        raft_json_free(&other);
+    if (raft_json_get(note, "group") == NULL) {
+        char first[RAFT_SHM_NOTE_BYTES];
+        bool is_agreed =
+            raft_shm_note_write_once(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, group) &&
+            raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, first) > 0;
+        (void)note_once("group", is_agreed ? first : group);
     }
-    (void)note_once("group", group);
     return strcmp(raft_json_string(note, "group", ""), group) == 0;
 }
 

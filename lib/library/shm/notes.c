@@ -2,6 +2,7 @@
 /* Stores the results of safety checks in the file of the status table. */
 #include "shm/notes.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +13,8 @@
 #include "shm/layout.h"
 
 enum { SLOTS = 64 }; /* notes of each kind; the small kinds have RAFT_SHM_NOTE_SMALL_SLOTS */
+
+_Static_assert((int)RAFT_NODES_MAX < (int)SLOTS, "one number is free after those of the nodes");
 
 /* Returns the room for one note, which is an 8-byte checksum, the text and a NUL. */
 static size_t find_size(enum raft_shm_note_kind kind)
@@ -27,21 +30,43 @@ static off_t find_offset(enum raft_shm_note_kind kind, uint64_t number)
     return (off_t)(first + number * find_size(kind));
 }
 
+/* shm->fd may be read-only, so the same file is opened again. */
+static int open_for_writing(const struct raft_shm *shm)
+{
+    char path[32];
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", shm->fd);
+    return open(path, O_WRONLY | O_CLOEXEC);
+}
+
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                          const char *text)
 {
-    char path[32];
     uint64_t sum = raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text));
     char note[RAFT_SHM_NOTE_BYTES];
     size_t bytes =
         sizeof sum + 1 + (size_t)snprintf(note + sizeof sum, sizeof note - sizeof sum, "%s", text);
     memcpy(note, &sum, sizeof sum);
-    /* shm->fd may be read-only, so the same file is opened again for writing. */
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", shm->fd);
-    int fd = bytes <= find_size(kind) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+    int fd = bytes <= find_size(kind) ? open_for_writing(shm) : -1;
     bool is_written =
         fd >= 0 && pwrite(fd, note, bytes, find_offset(kind, number)) == (ssize_t)bytes;
     return fd >= 0 && close(fd) == 0 && is_written;
+}
+
+bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kind kind,
+                              uint64_t number, const char *text)
+{
+    char earlier[RAFT_SHM_NOTE_BYTES];
+    struct flock lock = {.l_type = F_WRLCK, .l_start = find_offset(kind, number), .l_len = 1};
+    int fd = open_for_writing(shm);
+    if (fd < 0) {
+        return false;
+    }
+    /* A file system without locks still gets the note. */
+    while (fcntl(fd, F_OFD_SETLKW, &lock) != 0 && errno == EINTR) {
+    }
+    bool has_note = raft_shm_note_read(shm, kind, number, earlier) > 0 ||
+                    raft_shm_note_write(shm, kind, number, text);
+    return close(fd) == 0 && has_note;
 }
 
 size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,

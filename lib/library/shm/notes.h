@@ -28,8 +28,9 @@ enum raft_shm_note_kind {
     /* Why a node has ended. 0: its leader lacked a committed entry; 1: its term had two leaders. */
     RAFT_SHM_NOTE_CONTRADICTED,
     RAFT_SHM_NOTE_PROGRESS, /* a node's slot: the last index that its program reported as applied */
-    RAFT_SHM_NOTE_ADVICE,   /* a node's slot: what it waits for, and what to do */
-    RAFT_SHM_NOTE_COVERAGE  /* a node's slot: how often its program was in each rare situation */
+    /* The kinds from here on are not for servers, whose claims (owners.h) use the same room. */
+    RAFT_SHM_NOTE_ADVICE,  /* a node's slot: what it waits for, and what to do */
+    RAFT_SHM_NOTE_COVERAGE /* a node's slot: how often its program was in each rare situation */
 };
 
 /* The notes of applied commands and of entries are small and many. */
@@ -42,6 +43,10 @@ enum {
 /* Returns false if the text is too long or cannot be written. */
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                          const char *text);
+/* Keeps a note that exists. Of several processes that call this at the same time, only one writes.
+ * Returns false if there is still no note. */
+bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kind kind,
+                              uint64_t number, const char *text);
 /* Returns the length of the text; 0 = there is none. Large numbers share a slot. */
 size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                           char text[RAFT_SHM_NOTE_BYTES]);

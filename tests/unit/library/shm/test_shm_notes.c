@@ -121,11 +121,22 @@ static void a_private_table_has_neither(void **state)
     raft_shm_close(&own);
 }
 
+static void a_note_that_is_written_once_keeps_its_first_text(void **state)
+{
+    (void)state;
+    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_CHECKED, 0, "first"));
+    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_CHECKED, 0, "second"));
+    assert_int_equal(raft_shm_note_read(shm, RAFT_SHM_NOTE_CHECKED, 0, text), strlen("first"));
+    assert_string_equal(text, "first");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(no_note_or_claim_overwrites_another, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_address_keeps_its_place_when_its_claim_ends, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_note_that_is_written_once_keeps_its_first_text, set_up,
                                         tear_down),
         cmocka_unit_test(a_private_table_has_neither),
     };
