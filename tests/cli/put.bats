@@ -63,9 +63,10 @@ lines"
 }
 
 @test "put that no node can have taken: 6" {
-  cluster_up 3 --timing wan # The roles outlast a stall.
-  raftctl kill "$(leader)" "$(raftctl status followers -o id | head -n 1)"
-  run -6 raftctl put key value --timeout 0.5
+  cluster_up 3
+  wait_for 'commit>=1' # Otherwise the client sends only a hello.
+  raftctl kill n1
+  run -6 raftctl put key value --at n1
   raftctl kill up
   run -6 raftctl put key value --timeout 0.1
   assert_output --partial "not done"

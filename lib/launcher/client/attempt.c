@@ -169,7 +169,7 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
     int poll_ms = looks ? (int)MIN(LOOK_MS + client->took_ms, PAUSE_MAX_MS) : ABORT_MS;
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
     end_ms = MIN(end_ms, client->deadline_ms);
-    while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0) {
+    do { /* Even without time left: a reply or a closed port makes the outcome known. */
         int left_ms = raft_clock_left_ms(end_ms);
         if (!poll_members(client, watched, MIN(left_ms, poll_ms))) {
             if (looks) {
@@ -188,7 +188,7 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
                 return attempt;
             }
         }
-    }
+    } while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0);
     call->wait_ms = call->wait_ms * 2 < WAIT_MAX_MS ? call->wait_ms * 2 : WAIT_MAX_MS;
     return ATTEMPT_SILENT;
 }

@@ -361,6 +361,24 @@ static void test_a_late_refusal_shows_that_the_command_has_not_run(void **state)
     assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_NO_LEADER);
 }
 
+static void test_a_dead_leader_and_its_follower_have_not_run_the_command(void **state)
+{
+    struct fixture *fixture = *state;
+    close_node(fixture, 1);
+    close_node(fixture, 3);
+    set_script(fixture, 2, (struct step){.status = RAFT_REPLY_NOT_LEADER, .leader = 1});
+    call_once(fixture, 1, 0, 500);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_NO_LEADER);
+}
+
+static void test_a_closed_port_is_noticed_without_time_left(void **state)
+{
+    struct fixture *fixture = *state;
+    close_node(fixture, 1);
+    call_once(fixture, 1, 0, 0);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_NO_LEADER);
+}
+
 enum { ELECTED_MS = 510 };
 
 /* Node 3 replaces node 1 at ELECTED_MS. */
@@ -439,6 +457,8 @@ int main(void)
         CASE(test_the_largest_command_and_the_next_seq),
         CASE(test_a_cut_off_leader_and_its_follower_cost_about_a_heartbeat),
         CASE(test_a_late_refusal_shows_that_the_command_has_not_run),
+        CASE(test_a_dead_leader_and_its_follower_have_not_run_the_command),
+        CASE(test_a_closed_port_is_noticed_without_time_left),
         CASE(test_a_new_leader_ends_a_pause),
         CASE(test_a_new_leader_ends_the_wait_for_a_silent_node),
         CASE(test_a_new_leader_gets_no_second_copy_if_nodes_cannot_detect_it),
