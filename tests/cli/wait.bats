@@ -66,6 +66,19 @@ teardown() { cluster_down; }
   wait $!
 }
 
+@test "wait down lets a slow supervisor report the exit, but does not fail without that" {
+  supervisor=$(supervisor_pid)
+  kill -STOP "$supervisor"
+  kill -9 "$(node_pid n3)"
+  until raftctl assert down n3; do poll_pause; done
+  raftctl wait down n3 && raftctl events > "$RAFTCTL_HOME/events" &
+  run raftctl wait down n3 --timeout 0.1
+  kill -CONT "$supervisor"
+  wait $!
+  assert_success
+  grep 'n3 .*killed by signal 9' "$RAFTCTL_HOME/events"
+}
+
 @test "wait stable and --hold" {
   run -0 raftctl wait stable
   keep_leader

@@ -6,12 +6,13 @@
 
 #include "archive/archive.h"
 #include "base/clock.h"
+#include "base/process.h"
 #include "common/exit_watcher.h"
 #include "common/explain.h"
 #include "shm/event_fields.h"
 #include "view/condition_term.h"
 
-enum { SETTLE_MS = 1000, RECHECK_NS = 20000000 };
+enum { SETTLE_MS = 1000, REPORT_MS = 5000, RECHECK_NS = 20000000 };
 enum { KEEP_WAITING = -1 }; /* in place of an exit code */
 
 /* One run of waiting_run. */
@@ -38,6 +39,7 @@ static void follow_events(struct wait_run *run);
 static void note_unsupervised_deaths(struct wait_run *run);
 static int decide(struct wait_run *run);
 static uint64_t sleep_ns(const struct wait_run *run);
+static void await_exit_reports(const struct wait_run *run);
 
 int waiting_run(struct call *call, struct waiting *waiting)
 {
@@ -60,6 +62,9 @@ int waiting_run(struct call *call, struct waiting *waiting)
             break;
         }
         (void)raft_shm_bell_wait(call->shm, bell, sleep_ns(&run)); /* decide() reads the clock */
+    }
+    if (code == EXIT_DONE) {
+        await_exit_reports(&run);
     }
     exit_watcher_stop(&exit_watcher);
     raft_archive_close(&run.record);
@@ -370,6 +375,30 @@ static int decide(struct wait_run *run)
 static uint64_t min_of(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+/* Has the process ended, while the supervisor's record still has it? */
+static bool is_exit_unreported(const struct call *call, const struct raft_view_node *node)
+{
+    const struct raft_shm_cluster *cluster = &call->view->cluster;
+    struct raft_shm_service present;
+    return raft_view_is_down(node) && node->process != node->service.process &&
+           raft_shm_service_read(call->shm, node->slot, &present) &&
+           present.pid == node->service.pid &&
+           raft_process_state(cluster->supervisor_pid, cluster->supervisor_start_ticks) != 0;
+}
+
+/* The kernel shows an exit before the supervisor has written its event and its cause. The command
+ * after `wait down` expects both. */
+static void await_exit_reports(const struct wait_run *run)
+{
+    const struct call *call = run->call;
+    uint64_t end = min_of(run->end, raft_clock_ns() + REPORT_MS * UINT64_C(1000000));
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        while (is_exit_unreported(call, &call->view->nodes[i]) && raft_clock_ns() < end) {
+            (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
+        }
+    }
 }
 
 /* Returns the time until the first moment at which time alone can change the outcome. */
