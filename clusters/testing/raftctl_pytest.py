@@ -73,8 +73,11 @@ class Cluster:
         self("up", "--detach", *words)
 
     def leader(self) -> str:
-        self("wait", "leader")
-        return self("status", "leader", "-o", "id")
+        while True:  # The leader may be gone before the second command.
+            self("wait", "leader")
+            status = self.run("status", "leader", "-o", "id")
+            if status.returncode == 0:
+                return status.stdout.strip()
 
     def followers(self) -> list[str]:
         return self("status", "followers", "-o", "id").split()

@@ -70,6 +70,9 @@ members() { engine client curl -s -f -m 2 -L --location-trusted -H "Authorizatio
   update "shop-4.$PODS" 1 2 3 4
 }
 
+# has_stored ID: a node can apply an entry before its own disk has it, and a backup reads the disk.
+has_stored() { [[ $(engine check "$1" | json '["durable"] >= value["applied"]') == True ]]; }
+
 # type_block NUMBER: runs commands for Kubernetes from the manual.
 type_block() {
   read_program raftctl-hosts.7 "IN CONTAINERS" "$1" | sed 's/kubectl/& -n default/; s/ -i / /' > "$ENGINE/line"
@@ -81,6 +84,7 @@ type_block() {
   touch "$ENGINE/stop"
   wait "$WRITER"
   engine client "$BATS_TEST_DIRNAME/writes" check "$ENGINE" "shop-2.$PODS"
+  until has_stored 2; do engine running 2; poll_pause; done
   type_block 4
   type_block 5
   type_block 6 || [[ $? == 137 ]]

@@ -131,9 +131,9 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   # The node that holds a lock leads.
   cat > node.py << 'END'
 import fcntl, signal, socket, sys
-port = socket.create_server(("127.0.0.1", int(sys.argv[1])))
 with open("state", "w") as state:
     state.write("started")
+port = socket.create_server(("127.0.0.1", int(sys.argv[1])))
 terms = open(sys.argv[2], "ab", buffering=0)
 fcntl.flock(terms, fcntl.LOCK_EX)
 terms.write(b".")
@@ -167,7 +167,7 @@ probe: {http: 'GET {port}/', role: '(\w+)'}
 put: {http: 'GET {port}/{key}/{value}', ok: leader}
 END
   raftctl up -d -f recipe.yaml
-  run -0 raftctl bench failover --times 1 --by partition --timeout 3
+  run -0 raftctl bench failover --times 1 --by partition --timeout 8 # Its last quarter needs a write.
   assert_line --regexp '^next write +- +- +- +0$'
   assert_line --partial '1 partition, in 1 the writes went on without a new leader'
 }

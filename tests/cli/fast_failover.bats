@@ -4,6 +4,8 @@
 # bats file_tags=library
 load cli.bash
 
+teardown() { cluster_down; }
+
 # replaces_killed_leader TRANSPORT
 replaces_killed_leader() {
   cluster_up 3 --fast-failover --transport "$1" --timing 4000/50 # No stall is as long as this timeout.

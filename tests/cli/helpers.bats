@@ -85,7 +85,7 @@ def test_failure(cluster):
     cluster("get", "nothing")
 
 def test_failover(cluster):
-    cluster.up(3, "--timing", "lan")
+    cluster.up(3, "--timing", "1500")  # followers() needs a leader, also after a stall
     cluster.start("load")
     cluster("put", "colour", "blue")
     assert cluster.kill_leader() not in cluster.followers()

@@ -137,4 +137,5 @@ print({event["numbers"][0] for event in events if event["node"] == "n4"})' <<< "
   raftctl member add
   until grep -q '"from":"n4"' "$RAFTCTL_HOME/messages"; do must_put colour red > /dev/null; done
   kill "$trace"
+  wait "$trace" || true
 }

@@ -109,6 +109,7 @@ EOF
   read -r line <&8
   kill "$load"
   exec 8<&-
+  wait "$load" || true
   [[ $line == *" 0 failed" ]] || { echo "$line"; false; }
 }
 

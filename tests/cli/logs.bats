@@ -121,6 +121,7 @@ n1  | 3"
   read -r line <&8
   assert_equal "$line" "n1  | the third"
   exec 8<&-
+  wait $! || true
   run -0 raftctl logs n1 -n 2
   assert_output "n1  | the second
 n1  | the third"

@@ -2,12 +2,17 @@
 # SPDX-License-Identifier: MIT
 # bats file_tags=launcher
 load cli.bash
+load calm.bash
 
 setup() { cluster_up 3; }
 teardown() { cluster_down; }
 
 @test "timeline has a strip of 80 columns for each node, and lists the failover" {
-  old=$(kill_leader)
+  freeze_converged # No election begins before the exit is recorded.
+  old=$(leader)
+  seq=$(seq_of kill "$old")
+  raftctl thaw
+  wait_for 'event role .*-> leader' --after "$seq"
   new=$(leader)
   run -0 raftctl timeline
   assert_equal "$(grep -c '^n[1-3] ' <<< "$output")" 3

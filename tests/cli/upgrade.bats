@@ -136,7 +136,7 @@ with open(sys.argv[1], "w") as file:
     json.dump(cluster, file)
 EOF
     run raftctl -c "$app" up -d
-    [[ $output == *"in use"* || $output == *taken* ]] || return 0
+    [[ $output == *"in use"* || $output == *"another program has"* ]] || return 0
     raftctl -c "$app" down
   done
 }

@@ -6,7 +6,7 @@ load cli.bash
 setup() { cluster_home; }
 
 teardown() {
-  [ -z "$web" ] || kill -INT "$web" || true
+  [ -z "$web" ] || { kill -INT "$web" && wait "$web"; } || true
   cluster_down
 }
 
