@@ -198,6 +198,13 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
 static enum attempt await_target(struct raft_client *client, struct client_call *call)
 {
     enum attempt attempt;
+    /* A closed port proves that nothing has arrived only until a fragment is sent again. */
+    if (raft_client_wire_is_sending(&client->wire, call->target)) {
+        attempt = read_member(client, call, call->target);
+        if (attempt != ATTEMPT_SILENT) {
+            return attempt;
+        }
+    }
     do {
         attempt = await_reply(client, call);
     } while (attempt == ATTEMPT_SILENT && call->elected == NO_SLOT && call->command.bytes > 0 &&
