@@ -72,6 +72,7 @@ teardown() { cluster_down; }
   kill -9 "$(node_pid n3)"
   until raftctl assert down n3; do poll_pause; done
   raftctl wait down n3 && raftctl events > "$RAFTCTL_HOME/events" &
+  run raftctl wait down n1 --timeout 0.2 # Time for the first wait to end too early.
   run raftctl wait down n3 --timeout 0.1
   kill -CONT "$supervisor"
   wait $!
