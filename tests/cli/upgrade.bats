@@ -198,7 +198,7 @@ compare(*([json.loads(line) for line in file] for file in (open(sys.argv[1]), sy
   assert_success
   run -0 raftctl -c ended wait converged
   for node in n1 n2 n3; do
-    run -0 raftctl -c ended wait "event $node .*snapshot taken" --after 0
+    run -0 raftctl -c ended wait "event $node .*snapshot (taken|installed)" --after 0 # A late node gets that of the leader.
   done
   assert_equal "$(raftctl -c ended queue topics | xargs)" "a b c"
   for topic in a b c a b c; do
