@@ -19,11 +19,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "raft/config.h"
 #include "view/checks.h"
 #include "view/members.h"
+#include "view/traffic.h"
 
 static bool is_watched(const struct raft_view *view)
 {
@@ -245,6 +247,10 @@ static bool has_better_claim(const struct raft_view *view, const struct raft_vie
     bool may_be_foreign = raft_view_is_polled(a) && is_watched(view);
     bool term_decides = has_sure_term(a) && has_sure_term(b) &&
                         (!may_be_foreign || (heard_a == 0) == (heard_b == 0));
+    if (term_decides && a->node.term == b->node.term && raft_view_reads_traffic(view)) {
+        /* The choice must not change with each heartbeat. */
+        return heard_a > heard_b + MAX(view->cluster.election_timeout, b->node.election_timeout);
+    }
     return term_decides ? a->node.term > b->node.term : heard_a > heard_b;
 }
 

@@ -103,6 +103,27 @@ static void in_a_frozen_cluster_the_votes_for_a_new_leader_count(void **state)
     fixture_close(&fixture);
 }
 
+static void of_two_servers_that_lead_one_term_the_one_with_a_majority_counts(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct raft_shm_cluster cluster;
+    fixture_open_still(&fixture, 3);
+    assert_true(raft_shm_cluster_read(fixture.shm, &cluster));
+    cluster.lacks = RAFT_CAN_USE_TRANSPORT;
+    raft_shm_cluster_write(fixture.shm, &cluster);
+    fixture_pass(&fixture, 2 * FIXTURE_T_US);
+    for (raft_id id = 2; id <= 3; id++) {
+        struct raft_shm_node record = fixture_record(&fixture, id);
+        record.leader = 2;
+        record.heard = raft_shm_now(fixture.shm);
+        record.role = id == 2 ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
+        raft_shm_node_write(fixture.shm, id - 1, &record);
+    }
+    assert_int_equal(fixture_look(&fixture)->leader, 2);
+    fixture_close(&fixture);
+}
+
 static void of_two_leaders_the_one_with_the_lower_term_is_stale(void **state)
 {
     (void)state;
@@ -459,6 +480,7 @@ int main(void)
         cmocka_unit_test(a_leader_without_a_majority_for_an_election_timeout_is_stale),
         cmocka_unit_test(replies_to_the_leader_count_too),
         cmocka_unit_test(in_a_frozen_cluster_the_votes_for_a_new_leader_count),
+        cmocka_unit_test(of_two_servers_that_lead_one_term_the_one_with_a_majority_counts),
         cmocka_unit_test(of_two_leaders_the_one_with_the_lower_term_is_stale),
         cmocka_unit_test(replicas_with_different_data_are_reported),
         cmocka_unit_test(record_of_a_former_process_is_not_the_leader),
