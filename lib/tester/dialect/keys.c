@@ -90,6 +90,16 @@ static bool is_given(const struct raft_program_keys *keys, const struct raft_pro
            raft_program_names_has(keys->names, field, key->path);
 }
 
+/* The result may be cut. This runs for each key of each message, so it avoids snprintf(). */
+static void join_names(char to[RAFT_PROGRAM_TYPE_BYTES], const char *outer, const char *own)
+{
+    size_t first = strlen(outer);
+    size_t second = strnlen(own, RAFT_PROGRAM_TYPE_BYTES - 1 - first);
+    memcpy(to, outer, first);
+    memcpy(to + first, own, second);
+    to[first + second] = '\0';
+}
+
 /* Lists the keys of an object; `outer` is its own key, or NULL. */
 static void add_keys(struct raft_program_keys *keys, const struct raft_json *object,
                      struct raft_program_key *outer)
@@ -110,8 +120,8 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
                                        .depth = outer != NULL ? outer->depth + 1 : 0};
         char own[RAFT_PROGRAM_TYPE_BYTES];
         raft_program_simplify(name, strlen(name), own);
-        raft_text_append(key.simple, sizeof key.simple, "%s%s", is_data ? outer->simple : "", own);
-        raft_text_append(key.path, sizeof key.path, "%s%s", outer != NULL ? outer->path : "", own);
+        join_names(key.simple, is_data ? outer->simple : "", own);
+        join_names(key.path, outer != NULL ? outer->path : "", own);
         bool is_listed = !is_data || (raft_program_matches(log_positions, outer->simple) &&
                                       raft_program_matches("index idx term", own));
         for (int field = 0; !is_listed && field < RAFT_PROGRAM_FIELD_COUNT; field++) {
