@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "probes.h"
@@ -21,6 +22,7 @@
 #include "traffic_note.h"
 
 enum { EARLY_MAX = 16 };
+enum { NEWS_NS = 10000000 }; /* Messages that change no role, term or leader may wait so long. */
 
 struct tap {
     struct raft_traffic_connection *reader;
@@ -50,6 +52,11 @@ static struct {
     raft_term claimed;                /* the term of the newest claim */
     uint32_t lost_taps;               /* the state is unknown while there are any */
     bool has_news;
+    struct {
+        uint64_t at; /* raft_clock_ns() */
+        uint64_t changes;
+        bool is_overdue;
+    } told; /* when traffic_has_news() was last true */
     struct early_message early[EARLY_MAX];
     uint32_t early_count;
 } traffic;
@@ -190,6 +197,9 @@ static struct tap *create_tap(uint64_t id, raft_id peer, uint16_t port, bool is_
 static void *open_tap(struct raft_relay_connection *connection, raft_id peer, uint16_t port,
                       bool is_opener)
 {
+    if (is_opener && traffic.state != NULL && raft_relay_is_blocked(connection)) {
+        raft_traffic_expect_message(traffic.state, raft_shm_now(adapter.shm));
+    }
     return create_tap(raft_relay_id(connection), peer, port, is_opener);
 }
 
@@ -327,15 +337,30 @@ void traffic_stop(void)
 
 bool traffic_has_news(void)
 {
-    bool has_news = traffic.has_news;
+    if (traffic.state == NULL) {
+        return false;
+    }
+    uint64_t now = raft_clock_ns();
+    uint64_t changes = raft_traffic_count_changes(traffic.state);
+    bool is_overdue = raft_traffic_is_overdue(traffic.state, raft_shm_now(adapter.shm));
+    if (!traffic.has_news && is_overdue == traffic.told.is_overdue) {
+        return false;
+    }
+    if (changes == traffic.told.changes && now < traffic.told.at + NEWS_NS) {
+        raft_relay_poll_at(server.relay, traffic.told.at + NEWS_NS);
+        return false;
+    }
     traffic.has_news = false;
-    return has_news;
+    traffic.told.at = now;
+    traffic.told.changes = changes;
+    traffic.told.is_overdue = is_overdue;
+    return true;
 }
 
 void traffic_status(struct raft_node_status *status)
 {
     if (traffic.state != NULL && traffic.lost_taps == 0) {
-        raft_traffic_status(traffic.state, status);
+        raft_traffic_status(traffic.state, adapter.common.now, status);
     }
 }
 

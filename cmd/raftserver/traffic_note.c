@@ -20,7 +20,7 @@ enum { GROUP_NOTE = RAFT_NODES_MAX };
 static struct raft_json *note;
 static uint32_t found;  /* mask of the fields and types that were understood */
 static uint32_t hinted; /* mask of those that have had a hint */
-static bool has_term;   /* the hint for a type quotes a message with a term */
+static bool has_term;   /* a request with a term was seen */
 
 /* Writes the note, without its oldest claims if it is too long. */
 static void write_note(void)
@@ -96,6 +96,20 @@ static void set_hints(uint32_t fields, const struct raft_traffic_reading *readin
     write_note();
 }
 
+/* Once a message has had a term, those without one are not taken for requests of Raft. */
+static void drop_hints_without_term(void)
+{
+    static const enum raft_program_field types[] = {RAFT_PROGRAM_REQUEST_VOTE,
+                                                    RAFT_PROGRAM_APPEND_ENTRIES};
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        struct raft_json *hint =
+            raft_json_take(raft_json_get(note, "hints"), raft_program_field_name(types[i]));
+        raft_json_free(&hint);
+        hinted &= ~(1U << types[i]);
+    }
+    has_term = true;
+}
+
 /* An unknown request may be one for votes or an append. The first ones are mostly for votes, so the
  * hint for appends is the next one of another kind. */
 static void hint_at_types(const struct raft_traffic_reading *reading)
@@ -104,10 +118,6 @@ static void hint_at_types(const struct raft_traffic_reading *reading)
     const uint32_t types = BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES);
     const struct raft_traffic_layout *layout = reading->layout;
     bool is_like_raft = layout->places[RAFT_PROGRAM_TERM] >= 0;
-    if (is_like_raft && !has_term) {
-        has_term = true;
-        hinted &= ~types;
-    }
     uint32_t wanted = is_like_raft == has_term ? types & ~found & ~hinted : 0;
     if ((wanted & BIT(REQUEST_VOTE)) != 0) {
         vote_layout = layout->hash;
@@ -129,6 +139,9 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
     uint32_t fields = needed[message->meaning.type];
     bool may_be_request = reading->value->part != RAFT_TRAFFIC_RETURN && reading->keys.count > 0 &&
                           !reading->layout->may_answer_any;
+    if (!has_term && may_be_request && reading->layout->places[RAFT_PROGRAM_TERM] >= 0) {
+        drop_hints_without_term();
+    }
     if (message->meaning.type != 0) {
         (void)note_once("format", reading->value->format);
         set_hints(fields & ~message->missing & ~found, NULL);
@@ -138,7 +151,13 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE || type == RAFT_PROGRAM_APPEND_ENTRIES) {
         fields = BIT(TERM);
     }
-    set_hints(fields & message->missing & ~found & ~hinted, reading);
+    for (uint32_t left = fields & message->missing & ~found & ~hinted; left != 0;
+         left &= left - 1) {
+        enum raft_program_field field = (enum raft_program_field)__builtin_ctz(left);
+        if (field == RAFT_PROGRAM_TERM || raft_traffic_may_hide(reading, field)) {
+            set_hints(1U << field, reading);
+        }
+    }
 }
 
 void traffic_note_unread(raft_id peer, const char *why, bool had_messages)

@@ -94,9 +94,8 @@ int raft_relay_fd(const struct raft_relay *relay)
 }
 
 /* Only moves the timer earlier. An early poll costs less than setting the timer in each poll. */
-static void set_timer(struct raft_relay *relay)
+void raft_relay_poll_at(struct raft_relay *relay, uint64_t at)
 {
-    uint64_t at = raft_clock_ns() + relay->wake_ns;
     const struct itimerspec time = {
         .it_value = {.tv_sec = (time_t)(at / NS_PER_S), .tv_nsec = (long)(at % NS_PER_S)}};
     if (at < relay->timer_at) {
@@ -127,7 +126,7 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
         relay->checked = raft_clock_ms();
         raft_relay_release_ports(relay, false);
     }
-    set_timer(relay);
+    raft_relay_poll_at(relay, raft_clock_ns() + relay->wake_ns);
     relay->is_polling = false;
     return relay->found;
 }

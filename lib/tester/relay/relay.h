@@ -78,6 +78,8 @@ int raft_relay_fd(const struct raft_relay *relay);
 /* Does not block. Returns bits: the program has made a call; a caller's descriptor is ready. */
 enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
 uint32_t raft_relay_poll(struct raft_relay *relay);
+/* Makes the descriptor readable once, at this raft_clock_ns() or before. */
+void raft_relay_poll_at(struct raft_relay *relay, uint64_t at);
 /* Returns how often the program has opened a port. */
 uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 
@@ -88,6 +90,8 @@ void raft_relay_forward(struct raft_relay_connection *connection, struct raft_sp
 bool raft_relay_answer(struct raft_relay_connection *connection, struct raft_span bytes);
 /* For a decoder. Breaks the connection in the next poll. */
 void raft_relay_reset(struct raft_relay_connection *connection);
+/* For a decoder. Whether a cut stops the bytes from our program to the peer. */
+bool raft_relay_is_blocked(const struct raft_relay_connection *connection);
 /* Both ends of a connection have the same id. raft_relay_find() returns NULL if it is closed. */
 uint64_t raft_relay_id(const struct raft_relay_connection *connection);
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id);

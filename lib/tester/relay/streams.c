@@ -221,6 +221,12 @@ void raft_relay_reset(struct raft_relay_connection *connection)
     connection->is_reset = true;
 }
 
+bool raft_relay_is_blocked(const struct raft_relay_connection *connection)
+{
+    struct raft_relay *relay = connection->relay;
+    return raft_relay_is_cut(relay, relay->options.self, connection->peer.node);
+}
+
 uint64_t raft_relay_id(const struct raft_relay_connection *connection)
 {
     return connection->id;

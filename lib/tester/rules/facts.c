@@ -91,7 +91,7 @@ void raft_facts_report_leader(struct raft_facts *facts)
     }
 }
 
-static void set_term(struct raft_facts *facts, raft_term term, enum raft_role role)
+void raft_facts_set_term(struct raft_facts *facts, raft_term term, enum raft_role role)
 {
     raft_term from = facts->term;
     facts->term = term;
@@ -114,7 +114,7 @@ static void set_term(struct raft_facts *facts, raft_term term, enum raft_role ro
 void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_role role)
 {
     if (term > facts->term) {
-        set_term(facts, term, role);
+        raft_facts_set_term(facts, term, role);
     }
 }
 
@@ -372,7 +372,7 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
     }
     rules->campaign_last = 0;
     facts->shown_last = MIN(facts->shown_last, term);
-    set_term(facts, term, RAFT_ROLE_FOLLOWER);
+    raft_facts_set_term(facts, term, RAFT_ROLE_FOLLOWER);
     facts->vote = facts->promised.term == term ? facts->promised.vote : 0;
 }
 

@@ -119,6 +119,8 @@ uint64_t raft_facts_bit(const struct raft_facts *facts, raft_id id);
 struct raft_program_peer *raft_facts_peer(struct raft_facts *facts, raft_id id);
 /* Raises the term, if it is higher. The role is that of the message which shows the new term. */
 void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_role role);
+/* Begins a term anew, also a lower one. */
+void raft_facts_set_term(struct raft_facts *facts, raft_term term, enum raft_role role);
 void raft_facts_set_role(struct raft_facts *facts, enum raft_role role);
 /* Tells the observers once for each change of leader or term, like an own node. */
 void raft_facts_report_leader(struct raft_facts *facts);

@@ -161,6 +161,7 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
     char method[RAFT_TRAFFIC_NAME_BYTES];
     flow->count++;
     value.side = flow->side;
+    value.omits_zeros = flow->gob != NULL || flow->grpc != NULL;
     if (flow->header != NULL) {
         const char *name = raft_json_string(flow->header, "ServiceMethod", "");
         bool is_return = raft_json_get(flow->header, "Error") != NULL;

@@ -35,6 +35,7 @@ struct raft_traffic_value {
     const char *format;     /* "gRPC" */
     const char *path;       /* its method, its URL's path, or the bytes before it; printable */
     struct raft_json *body; /* an object, borrowed; it also has the query and unusual headers */
+    bool omits_zeros;       /* its format does not send 0 and false: the reader has added them */
 };
 
 struct raft_traffic_sink {

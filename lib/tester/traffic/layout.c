@@ -134,9 +134,14 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
 }
 
 static enum raft_program_field guess_by_label(const struct raft_traffic_layout *layout,
-                                              const char *label, bool may_be_vote)
+                                              const struct raft_traffic_value *value,
+                                              const char *label, bool has_vote_keys)
 {
-    bool has_result = HAS(SUCCESS) || HAS(VOTE_GRANTED);
+    bool is_call = value->part == RAFT_TRAFFIC_CALL;
+    /* If a call and its return share one structure, the call has a result that it does not use. */
+    bool is_request =
+        is_call && value->omits_zeros && raft_program_matches("*req* *ask* elect*", label);
+    bool has_result = (HAS(SUCCESS) || HAS(VOTE_GRANTED)) && !is_request;
     bool is_reply = raft_program_matches("*res *resp* *rsp *rep *reply* *result* *ack *ok *grant* "
                                          "*deny *denied *reject* *answer* *ret",
                                          label) ||
@@ -145,7 +150,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
         if (is_reply) {
             return RAFT_PROGRAM_REQUEST_VOTE_REPLY;
         }
-        may_be_vote |= raft_program_matches("*req* *ask*", label);
+        bool may_be_vote = has_vote_keys || is_call || raft_program_matches("*req* *ask*", label);
         return may_be_vote ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_TRAFFIC_NO_TYPE;
     }
     if (raft_program_matches("*append* *heartbeat* *replicat* logreq* logres*", label)) {
@@ -200,8 +205,7 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
         }
     }
     for (size_t i = 0; i < labels.count && layout->type == RAFT_TRAFFIC_NO_TYPE; i++) {
-        layout->type = guess_by_label(layout, labels.list[i],
-                                      has_vote_keys || value->part == RAFT_TRAFFIC_CALL);
+        layout->type = guess_by_label(layout, value, labels.list[i], has_vote_keys);
     }
     if (layout->type == RAFT_TRAFFIC_NO_TYPE && !is_snapshot) {
         layout->type = guess_by_keys(layout, has_vote_keys);

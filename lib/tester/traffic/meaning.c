@@ -118,6 +118,7 @@ struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading 
     memset(&message, 0, sizeof message);
     message.meaning.term = read_number(reading, RAFT_PROGRAM_TERM, &message.missing);
     bool has_term = message.missing == 0;
+    message.is_term_omitted = message.meaning.term == 0 && reading->value->omits_zeros;
     if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY || type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY) {
         read_reply(reading, type == RAFT_PROGRAM_REQUEST_VOTE_REPLY, &message);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE && has_term) {
@@ -164,15 +165,39 @@ static void add_hash(struct raft_json *to, const char *key, const char *text)
     raft_json_add_integer(to, key, (uint32_t)raft_hash_bytes(hash, text, strlen(text)));
 }
 
+/* Keys that name the sender, and other keys that only deliver a message. */
+static const char senders[] =
+    "leader leaderid leaderaddr* leadername leaderport leaderurl leaderip from fromid src "
+    "srcid "
+    "source sourceid sender senderid node nodeid serverid addr address";
+static const char others[] = "to toid dst dstid dest destid destination target targetid "
+                             "receiver receiverid followerid peerid msgid messageid *requestid "
+                             "reqid rpcid seq timestamp";
+
+bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
+                           enum raft_program_field field)
+{
+    const struct raft_traffic_layout *layout = reading->layout;
+    const struct raft_program_key *found = find_key(reading, field);
+    if (found != NULL) {
+        return found->kind != RAFT_JSON_NULL;
+    }
+    for (uint32_t i = 0; i < reading->keys.count; i++) {
+        const struct raft_program_key *key = &reading->keys.list[i];
+        bool is_known = key->is_read || (layout->type_keys >> i & 1) != 0 ||
+                        is_field_of_append(reading, key) ||
+                        raft_program_matches(senders, key->simple) ||
+                        raft_program_matches(others, key->simple) ||
+                        raft_program_matches("id *host *port", key->simple);
+        if (!is_known) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to)
 {
-    static const char senders[] =
-        "leader leaderid leaderaddr* leadername leaderport leaderurl leaderip from fromid src "
-        "srcid "
-        "source sourceid sender senderid node nodeid serverid addr address";
-    static const char others[] = "to toid dst dstid dest destid destination target targetid "
-                                 "receiver receiverid followerid peerid msgid messageid *requestid "
-                                 "reqid rpcid seq timestamp";
     const struct raft_program_keys *keys = &reading->keys;
     bool names_sender = false;
     for (uint32_t i = 0; i < keys->count; i++) {

@@ -20,8 +20,9 @@ struct raft_traffic_message {
     struct raft_message meaning;
     uint32_t missing; /* mask of the fields that it lacks (RAFT_PROGRAM_BIT) */
     bool is_yes;
-    bool
-        is_vague; /* an append without a previous entry, or with a result: a follower may send it */
+    bool is_term_omitted; /* its term is 0, and was not in the bytes */
+    /* An append without a previous entry, or with a result: a follower may send it. */
+    bool is_vague;
 };
 
 void raft_traffic_list_keys(struct raft_traffic_reading *reading,
@@ -40,6 +41,10 @@ void raft_traffic_find_group(const struct raft_traffic_reading *reading,
 /* Adds a hash for each key that may tell two Raft groups apart: all but the fields of an append,
  * the names of nodes, and what program_fields ignores. */
 void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to);
+
+/* For a field that was not read: whether the message has a key that may hold it. */
+bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
+                           enum raft_program_field field);
 
 /* Writes the path and the keys with their values, printable and perhaps cut. */
 void raft_traffic_quote(const struct raft_traffic_reading *reading,

@@ -18,11 +18,19 @@ enum { REQUESTS_MAX = 1024 };
  * MIXED_US. Late messages can explain a return, but not many. */
 enum { MIXED_RETURNS = 6, MIXED_US = 3000000 };
 
+enum {
+    ROLE_AND_TERM = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER
+};
+
+/* How the term that a node names compares with that of the facts. */
+enum own_term { TERM_SAME, TERM_UNSURE, TERM_LOWER };
+
 struct open_request {
     struct raft_traffic_message message;
     uint64_t connection;
-    uint64_t number; /* of its call */
-    int64_t serial;  /* its id for the facts, which prefer rising ones */
+    uint64_t number;       /* of its call */
+    int64_t serial;        /* its id for the facts, which prefer rising ones */
+    raft_term term_before; /* of the facts, when it came */
     bool is_answered;
 };
 
@@ -32,7 +40,13 @@ struct raft_traffic_state {
     struct raft_facts *facts;
     struct open_request requests[REQUESTS_MAX]; /* a ring, of both directions */
     uint64_t count;
+    uint64_t changes;
+    raft_term said; /* the highest term in the node's own messages */
+    enum own_term own_term;
+    raft_time expected; /* see raft_traffic_expect_message(); 0 = it has sent a message since */
+    raft_id chosen;     /* has got its vote since the last append of its leader */
     raft_term campaign;
+    bool has_campaigned;
     bool has_votes; /* a request for votes was understood */
     raft_index commit;
     bool knows_commit;
@@ -45,19 +59,22 @@ struct raft_traffic_state {
 
 static void pass_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
-    const struct raft_traffic_state *state = context;
+    struct raft_traffic_state *state = context;
+    state->changes++;
     NOTIFY(state, role, from, to, term);
 }
 
 static void pass_leader(void *context, raft_id leader, raft_term term)
 {
-    const struct raft_traffic_state *state = context;
+    struct raft_traffic_state *state = context;
+    state->changes++;
     NOTIFY(state, leader, leader, term);
 }
 
 static void pass_term(void *context, raft_term from, raft_term to)
 {
-    const struct raft_traffic_state *state = context;
+    struct raft_traffic_state *state = context;
+    state->changes++;
     NOTIFY(state, term, from, to);
 }
 
@@ -182,7 +199,8 @@ static bool may_be_from_follower(const struct raft_traffic_state *state,
         return !leads && (state->has_votes || meaning->term == 0) &&
                !raft_traffic_has_campaigned(state, meaning->term);
     }
-    return meaning->term == facts->term && facts->leader != 0 && facts->leader != meaning->from;
+    return meaning->term == facts->term && facts->leader != 0 && facts->leader != meaning->from &&
+           state->chosen != meaning->from;
 }
 
 static void count_return(struct raft_traffic_state *state, const struct raft_message *append,
@@ -239,10 +257,60 @@ static void take_own_pre_vote(struct raft_facts *facts, raft_term term)
     raft_facts_report_leader(facts);
 }
 
+/* Takes the facts back if a sent message contradicts them, and cannot be a late one. */
+static void correct_facts(struct raft_traffic_state *state, const struct raft_traffic_message *sent,
+                          const struct open_request *request)
+{
+    struct raft_facts *facts = state->facts;
+    const struct raft_message *meaning = &sent->meaning;
+    const struct raft_message *asked = &request->message.meaning;
+    bool may_be_late =
+        state->own_term == TERM_UNSURE && raft_traffic_has_campaigned(state, meaning->term);
+    bool is_new_request = meaning->type == asked->type && !may_be_late;
+    bool follows_older = meaning->type == RAFT_MESSAGE_APPEND_REPLY &&
+                         (sent->is_yes || (sent->missing & BIT(SUCCESS)) != 0) &&
+                         meaning->term <= asked->term && asked->term < facts->term &&
+                         request->term_before == facts->term;
+    if (state->own_term != TERM_SAME && (is_new_request || follows_older) &&
+        meaning->term >= state->said && meaning->term < facts->term) {
+        /* It has never taken the term of its leader. */
+        raft_facts_set_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
+    } else if (facts->role == RAFT_ROLE_CANDIDATE && follows_older && meaning->term != 0) {
+        /* It has given up the term of its campaign. */
+        raft_facts_set_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
+    } else if (facts->role == RAFT_ROLE_FOLLOWER && meaning->type == RAFT_MESSAGE_VOTE &&
+               meaning->term == facts->term && !raft_traffic_has_campaigned(state, facts->term)) {
+        /* It campaigns without a new term. */
+        facts->leader = 0;
+        facts->vote = 0;
+    }
+}
+
+/* Compares the term of a sent message with the facts, which have taken the message. */
+static void note_own_term(struct raft_traffic_state *state, const struct raft_traffic_message *sent,
+                          const struct open_request *request)
+{
+    struct raft_facts *facts = state->facts;
+    raft_term term = sent->meaning.term;
+    bool names_term = (sent->missing & BIT(TERM)) == 0 && (term != 0 || state->said == 0);
+    state->said = MIN(MAX(state->said, term), facts->term);
+    if (state->said == facts->term || (!names_term && sent->is_yes)) {
+        state->own_term = TERM_SAME;
+    } else if (names_term && request->message.meaning.term == facts->term) {
+        /* Some nodes answer with the term that they had before, and some leave it at 0. */
+        bool is_sure = request->term_before == facts->term && !sent->is_term_omitted;
+        state->own_term = is_sure ? TERM_LOWER : TERM_UNSURE;
+    }
+    if (sent->meaning.type == request->message.meaning.type && facts->term == 0) {
+        facts->known |= ROLE_AND_TERM; /* The facts doubt a request of term 0. */
+    }
+}
+
 /* Gives the facts a message without what it says about the log. */
-static void tell_facts(struct raft_facts *facts, const struct raft_traffic_message *message,
+static void tell_facts(struct raft_traffic_state *state, const struct raft_traffic_message *message,
                        const struct open_request *request, raft_time now)
 {
+    struct raft_facts *facts = state->facts;
     const struct raft_message *asked = &request->message.meaning;
     bool is_reply = message->meaning.type != asked->type;
     struct raft_program_message common = {.from = message->meaning.from,
@@ -266,9 +334,14 @@ static void tell_facts(struct raft_facts *facts, const struct raft_traffic_messa
         return; /* A refusal without a term does not show that the node has taken this one. */
     }
     if (is_sent) {
+        correct_facts(state, message, request);
         raft_facts_sent(facts, &common, now);
+        note_own_term(state, message, request);
     } else {
         raft_facts_received(facts, &common, now);
+        if (facts->role == RAFT_ROLE_CANDIDATE && common.meaning.term > facts->term) {
+            raft_traffic_expect_message(state, now);
+        }
     }
 }
 
@@ -280,6 +353,21 @@ static bool is_from_rival(const struct raft_traffic_state *state,
     return state->returns == MIXED_RETURNS && request->type == RAFT_MESSAGE_APPEND &&
            request->term <= state->facts->term && request->from != state->options.self &&
            request->from != state->facts->leader;
+}
+
+static void note_votes(struct raft_traffic_state *state, const struct raft_message *meaning)
+{
+    bool is_sent = meaning->from == state->options.self;
+    state->has_votes |= meaning->type == RAFT_MESSAGE_VOTE;
+    if (is_sent && meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
+        state->campaign = MAX(state->campaign, meaning->term);
+        state->has_campaigned = true;
+    } else if (is_sent && meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
+               !meaning->vote_reply.pre) {
+        state->chosen = meaning->to;
+    } else if (meaning->type == RAFT_MESSAGE_APPEND && meaning->from == state->facts->leader) {
+        state->chosen = 0;
+    }
 }
 
 /* request: the message itself, or the one that it answers. */
@@ -299,10 +387,6 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
     if (now > state->returned + MIXED_US) {
         state->returns = 0;
     }
-    state->has_votes |= meaning->type == RAFT_MESSAGE_VOTE;
-    if (is_sent && meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
-        state->campaign = MAX(state->campaign, meaning->term);
-    }
     if (shows_leader) {
         count_return(state, &request->message.meaning, now);
     }
@@ -310,12 +394,14 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
         NOTIFY(state, message, false, &shown);
     }
     if (!raft_traffic_is_mixed(state) && !is_from_rival(state, &request->message.meaning)) {
-        tell_facts(state->facts, message, request, now);
+        tell_facts(state, message, request, now);
         if (shows_leader) {
             take_commit(state, &request->message);
         }
     }
+    note_votes(state, meaning);
     if (is_sent) {
+        state->expected = 0;
         NOTIFY(state, message, true, &shown);
     }
 }
@@ -353,6 +439,7 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
         *request = (struct open_request){.message = message,
                                          .connection = route.connection,
                                          .number = value->number,
+                                         .term_before = state->facts->term,
                                          .serial = (int64_t)state->count};
     }
     apply(state, &message, request, now);
@@ -361,7 +448,7 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
 
 bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term)
 {
-    return term != 0 && state->campaign == term;
+    return state->has_campaigned && state->campaign == term;
 }
 
 bool raft_traffic_is_mixed(const struct raft_traffic_state *state)
@@ -374,13 +461,41 @@ void raft_traffic_assume_one_group(struct raft_traffic_state *state)
     state->is_one_group = true;
 }
 
-void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status)
+void raft_traffic_expect_message(struct raft_traffic_state *state, raft_time now)
+{
+    if (state->expected == 0) {
+        state->expected = now;
+    }
+}
+
+bool raft_traffic_is_overdue(const struct raft_traffic_state *state, raft_time now)
+{
+    return state->expected != 0 && state->facts->role != RAFT_ROLE_LEADER &&
+           now >
+               state->expected + MAX(raft_traffic_timeout(state), state->options.election_timeout);
+}
+
+uint64_t raft_traffic_count_changes(const struct raft_traffic_state *state)
+{
+    return state->changes;
+}
+
+void raft_traffic_status(const struct raft_traffic_state *state, raft_time now,
+                         struct raft_node_status *status)
 {
     raft_facts_status(state->facts, status);
     status->core.commit = state->commit;
     status->applied = state->commit;
     if (state->knows_commit) {
         status->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
+    }
+    if (state->own_term == TERM_LOWER) {
+        status->core.term = state->said;
+    } else if (state->own_term == TERM_UNSURE) {
+        status->unknown |= RAFT_KNOWN_TERM;
+    }
+    if (raft_traffic_is_overdue(state, now)) {
+        status->unknown |= ROLE_AND_TERM;
     }
     if (raft_traffic_is_mixed(state)) {
         status->unknown = RAFT_KNOWN_ALL;

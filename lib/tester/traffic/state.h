@@ -5,6 +5,9 @@
  * bytes may wait in a buffer, and several connections have no order. This file pairs replies with
  * requests, and adds pre-votes and the commit index.
  *
+ * The facts assume that a node takes the term of a request that it accepts, and never goes back. If
+ * the node itself says otherwise, and no late message explains it, its own word is shown.
+ *
  * If the messages alternate between two leaders or terms, several Raft groups may share the
  * traffic. The state is unknown as long as this goes on.
  */
@@ -40,7 +43,16 @@ bool raft_traffic_is_mixed(const struct raft_traffic_state *state);
 /* For a server that is proved to have two leaders in a term: that explains such messages. */
 void raft_traffic_assume_one_group(struct raft_traffic_state *state);
 
-void raft_traffic_status(const struct raft_traffic_state *state, struct raft_node_status *status);
+/* The role may change unseen, for example while the node waits for a greeting across a cut. If it
+ * sends nothing for an election timeout, it is "overdue" and its state unknown, unless it leads. */
+void raft_traffic_expect_message(struct raft_traffic_state *state, raft_time now);
+bool raft_traffic_is_overdue(const struct raft_traffic_state *state, raft_time now);
+
+/* Counts the changes of role, term and leader. */
+uint64_t raft_traffic_count_changes(const struct raft_traffic_state *state);
+
+void raft_traffic_status(const struct raft_traffic_state *state, raft_time now,
+                         struct raft_node_status *status);
 /* As raft_facts_timeout(). */
 raft_time raft_traffic_timeout(const struct raft_traffic_state *state);
 

@@ -37,6 +37,8 @@ static struct {
     struct raft_traffic_connection *connection;
     struct raft_traffic_state *states[2];
     struct raft_json *claim; /* of the last append */
+    bool may_hide_commit;    /* the same */
+    bool omits_zeros;        /* for call() */
     raft_time now;
     char messages[1024]; /* as n1 shows them */
     char skipped[1024];
@@ -60,6 +62,7 @@ static void take(void *context, const struct raft_traffic_value *value)
         raft_traffic_state_take(seen.states[route.from - 1], &reading, route, ++seen.now);
     (void)raft_traffic_state_take(seen.states[route.to - 1], &reading, route, seen.now);
     if (message.meaning.type == RAFT_MESSAGE_APPEND) {
+        seen.may_hide_commit = raft_traffic_may_hide(&reading, RAFT_PROGRAM_LEADER_COMMIT);
         raft_json_free(&seen.claim);
         seen.claim = raft_traffic_claim(
             &reading, &(struct raft_traffic_claim_options){.append = &message, .port_kind = 1});
@@ -141,10 +144,13 @@ static const char *describe(void)
     text[0] = 0;
     for (size_t i = 0; i < 2; i++) {
         struct raft_node_status status;
-        raft_traffic_status(seen.states[i], &status);
+        raft_traffic_status(seen.states[i], seen.now, &status);
         assert_true((status.unknown & RAFT_KNOWN_LOG) != 0);
-        raft_text_append(text, sizeof text, (status.unknown & RAFT_KNOWN_ROLE) ? "-" : "%c%d",
-                         letters[status.core.role], (int)status.core.term);
+        raft_text_append(text, sizeof text, "%c",
+                         (status.unknown & RAFT_KNOWN_ROLE) ? '-' : letters[status.core.role]);
+        if ((status.unknown & RAFT_KNOWN_TERM) == 0) {
+            raft_text_append(text, sizeof text, "%d", (int)status.core.term);
+        }
         raft_text_append(text, sizeof text, (status.unknown & RAFT_KNOWN_COMMIT) ? " " : "/%d ",
                          (int)status.core.commit);
     }
@@ -236,6 +242,13 @@ static void messages_show_the_state(void **state)
         {"", "{'type':'pre_vote','term':8,'lastLogTerm':7}", "- - "},
         /* An append that has waited in a buffer. */
         {"", LED "|{'type':'request_vote','term':8}" APPEND(""), "C8/3 F7/3 "},
+        /* A candidate gives up its term; but not in a reply that may be older than its request. */
+        {"", "|{'type':'request_vote','term':8}|" APPEND("") "|{'type':'append_reply','term':7}",
+         "L7/3 F7 "},
+        {"", APPEND("") "|{'type':'request_vote','term':8}" ACCEPT, "L7/3 - "},
+        /* A late request of a candidate that has lost. */
+        {"", "|{'type':'request_vote','term':7}|" LED "{'type':'request_vote','term':7}",
+         "L7/3 F7/3 "},
         /* A leader that has asked for votes in another term. */
         {"",
          "{'type':'request_vote','term':6}"
@@ -264,6 +277,115 @@ static void messages_show_the_state(void **state)
             fail_msg("%s: %s", rows[i].talk, describe());
         }
     }
+}
+
+/* n2 answers a call of this node. Without a reply, n2 makes the call. */
+static void call(raft_id peer, const char *method, const char *request, const char *reply)
+{
+    const char *bodies[] = {request, reply};
+    uint64_t number = seen.now;
+    for (unsigned i = 0; i < 2 && bodies[i] != NULL; i++) {
+        struct raft_traffic_value value = {.side = i,
+                                           .part = RAFT_TRAFFIC_CALL + i,
+                                           .number = number,
+                                           .path = method,
+                                           .omits_zeros = seen.omits_zeros};
+        struct raft_traffic_route route = {.from = 2, .to = peer};
+        struct raft_traffic_reading reading;
+        char why[128];
+        if (i == 0 && reply != NULL) {
+            route = (struct raft_traffic_route){.from = peer, .to = 2};
+        }
+        assert_int_equal(
+            raft_json_parse(bodies[i], strlen(bodies[i]), &value.body, why, sizeof why), RAFT_OK);
+        raft_traffic_list_keys(&reading, &value, &seen.names, &seen.layouts);
+        (void)raft_traffic_state_take(seen.states[1], &reading, route, ++seen.now);
+        raft_json_free(&value.body);
+    }
+}
+
+#define TERM(term) "{\"term\":" #term "}"
+#define YES(term)  "{\"term\":" #term ",\"success\":true}"
+
+static void a_node_that_keeps_a_lower_term_shows_it(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    call(1, "Heartbeat", TERM(7), YES(2));
+    assert_string_equal(describe(), "- F "); /* It may have taken 7 after it has read 2. */
+    call(1, "Heartbeat", TERM(7), YES(2));
+    assert_string_equal(describe(), "- F2 ");
+    call(1, "RequestVote", TERM(3), NULL);
+    assert_string_equal(describe(), "- C3 ");
+    call(1, "Heartbeat", TERM(7), YES(3));
+    call(3, "RequestVote", TERM(3), NULL); /* It may be late. */
+    assert_string_equal(describe(), "- F ");
+    call(1, "Heartbeat", TERM(7), YES(7));
+    call(1, "Heartbeat", TERM(7), YES(3)); /* It was overtaken. */
+    call(3, "RequestVote", TERM(3), NULL);
+    assert_string_equal(describe(), "- F7 ");
+}
+
+static void a_term_of_0_may_be_an_unused_field(void **state)
+{
+    (void)state;
+    for (int omits_zeros = 0; omits_zeros < 2; omits_zeros++) {
+        begin("", NULL);
+        seen.omits_zeros = omits_zeros;
+        call(1, "Heartbeat", TERM(7), YES(0));
+        call(1, "Heartbeat", TERM(7), YES(0));
+        assert_string_equal(describe(), omits_zeros ? "- F " : "- F0 ");
+        call(1, "RequestVote", TERM(8), NULL);
+        call(1, "Heartbeat", TERM(9), YES(0));
+        assert_string_equal(describe(), "- F9 ");
+    }
+}
+
+static void leaders_may_change_within_a_term(void **state)
+{
+    static const char unused[] = "{\"term\":0,\"granted\":false}";
+    struct raft_node_status status;
+    (void)state;
+    begin("", NULL);
+    seen.omits_zeros = true;
+    call(1, "Heartbeat", unused, unused);
+    call(3, "Elect", unused, YES(0));
+    call(3, "Heartbeat", unused, unused);
+    raft_traffic_status(seen.states[1], seen.now, &status);
+    assert_int_equal(status.core.leader, 3);
+    call(1, "Elect", unused, NULL);
+    assert_string_equal(describe(), "- C0 ");
+    call(1, "Heartbeat", unused, NULL);
+    assert_string_equal(describe(), "- L0 ");
+}
+
+static void a_node_that_may_have_changed_unseen_is_unknown(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk(LED);
+    raft_traffic_expect_message(seen.states[0], seen.now);
+    raft_traffic_expect_message(seen.states[1], seen.now);
+    assert_string_equal(describe(), "L7/3 F7/3 ");
+    seen.now += 600000000;
+    assert_string_equal(describe(), "L7/3 -/3 ");
+    talk("|{'type':'request_vote','term':9}");
+    assert_string_equal(describe(), "L7/3 C9/3 ");
+    talk("{'term':12,'granted':false}");
+    seen.now += 600000000;
+    assert_string_equal(describe(), "F12/3 -/3 ");
+}
+
+static void only_an_unknown_key_may_hide_a_field(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk("{'type':'heartbeat','term':7,'from':1,'own_port':7001}");
+    assert_false(seen.may_hide_commit);
+    talk("{'type':'heartbeat','term':7,'safe':3}");
+    assert_true(seen.may_hide_commit);
+    talk("{'type':'heartbeat','term':7,'safe':3,'commit':null}");
+    assert_false(seen.may_hide_commit);
 }
 
 static void the_state_is_unknown_while_leaders_alternate(void **state)
@@ -330,6 +452,11 @@ int main(void)
         cmocka_unit_test(grpc_asks_for_its_names),
         cmocka_unit_test(what_cannot_be_read_is_reported_once),
         cmocka_unit_test(messages_show_the_state),
+        cmocka_unit_test(a_node_that_keeps_a_lower_term_shows_it),
+        cmocka_unit_test(a_term_of_0_may_be_an_unused_field),
+        cmocka_unit_test(leaders_may_change_within_a_term),
+        cmocka_unit_test(a_node_that_may_have_changed_unseen_is_unknown),
+        cmocka_unit_test(only_an_unknown_key_may_hide_a_field),
         cmocka_unit_test(the_state_is_unknown_while_leaders_alternate),
         cmocka_unit_test(two_claims_prove_only_what_no_group_explains),
     };
