@@ -171,7 +171,7 @@ static void kill_waits_only_for_a_signal_that_ends_a_process(void **state)
     assert_true(has_got(child, SIGTERM) && has_got(child, SIGCONT));
     pass(9999);
     expect_answer(NULL);
-    assert_int_equal(raft_request_next(&supervisor.requests[0], 0), raft_clock_ms() + 1);
+    assert_int_equal(raft_request_next(&supervisor.requests[0], 0, false), raft_clock_ms() + 1);
     pass(1);
     expect_answer("still: the signal did not end it");
     end_with(child, 0); /* It was only slow. */

@@ -326,7 +326,7 @@ static void a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up(void **state)
     raft_shm_note_stop(supervisor.shm, 3, supervisor.requests[0].began + 9000);
     pass(4996); /* The handler has waited 3 ms. */
     expect_answer(NULL);
-    assert_int_equal(raft_request_next(&supervisor.requests[0], 50), 51);
+    assert_int_equal(raft_request_next(&supervisor.requests[0], 50, false), 51);
     pass(1);
     expect_answer("'exit':1,'error':'freeze: after 5 s n8 still works on an input");
     assert_non_null(strstr(message, "'seq':1,'already':false,'parked':1,'us':7,"));
