@@ -23,7 +23,7 @@ teardown() { cluster_down; }
   raftctl step n1
   raftctl kill n2
   run -1 raftctl held n2
-  assert_output "raftctl: held: n2: not up (raftctl start starts nodes, also now)"
+  assert_output "raftctl: held: n2: not up (raftctl start and resume also work while frozen)"
   run -1 raftctl step n2
   run -4 raftctl held drop n1.99
   run -0 raftctl step --until leader=n1
