@@ -238,6 +238,37 @@ static void converged_needs_equal_running_voters(void **state)
     fixture_close(&fixture);
 }
 
+static void converged_waits_for_a_joining_node_that_can_hear_the_leader(void **state)
+{
+    enum { JOINS = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING };
+    static struct raft_faults faults;
+    struct fixture fixture;
+    (void)state;
+    fixture_open_still(&fixture, 2);
+    struct raft_shm_node record = fixture_look(&fixture)->nodes[0].node;
+    record.config = (struct raft_config){2, {{1, RAFT_MEMBER_VOTER}, {2, JOINS}}};
+    raft_shm_node_write(fixture.shm, 0, &record);
+    record = fixture_record(&fixture, 2);
+    record.leader = 0;
+    raft_shm_node_write(fixture.shm, 1, &record);
+    fixture_service(&fixture, 2, RAFT_SHM_PROCESS_DOWN, 0);
+    assert_true(holds(&fixture, "converged"));
+    fixture_service(&fixture, 2, RAFT_SHM_PROCESS_STARTING, (uint32_t)getpid());
+    assert_false(holds(&fixture, "converged"));
+    fixture_service(&fixture, 2, RAFT_SHM_PROCESS_UP, (uint32_t)getpid());
+    assert_false(holds(&fixture, "converged"));
+
+    struct raft_fault cut = {.kind = "cut", .row[0] = 2};
+    uint64_t id = 0;
+    raft_faults_init(&faults);
+    faults.ids[0] = 1;
+    faults.ids[1] = 2;
+    assert_int_equal(raft_faults_add(&faults, &cut, false, &id), RAFT_OK);
+    raft_shm_faults_write(fixture.shm, &faults);
+    assert_true(holds(&fixture, "converged"));
+    fixture_close(&fixture);
+}
+
 static void commit_plus_counts_from_the_first_check(void **state)
 {
     (void)state;
@@ -326,6 +357,7 @@ int main(void)
         cmocka_unit_test(an_error_names_the_wrong_word),
         cmocka_unit_test(too_many_terms_are_refused),
         cmocka_unit_test(converged_needs_equal_running_voters),
+        cmocka_unit_test(converged_waits_for_a_joining_node_that_can_hear_the_leader),
         cmocka_unit_test(commit_plus_counts_from_the_first_check),
         cmocka_unit_test(every_term_has_an_explanation),
         cmocka_unit_test(only_some_conditions_expect_a_node_to_exit),
