@@ -62,7 +62,7 @@ assert_write_is_kept() {
   up_without "$HOLDER"
   run ! raftctl put colour green --timeout 1
   run raftctl status
-  assert_output --partial "$COPIED has no vote (its data is lost, or may be a copy)"
+  assert_output --regexp "$COPIED(, n.)? (has|have) no vote .* or may be a copy" # With `assume`, both are copies.
   assert_regex "$(raftctl logs "$COPIED")" "the data folder of $COPIED may be an older copy"
   raftctl start "$HOLDER"
   wait_for converged

@@ -53,18 +53,31 @@ static void set_advice(struct raft_reason *reason, const char *more)
     (void)snprintf(reason->more, sizeof reason->more, "%s", more);
 }
 
-/* If the quorum is missing, names a voter that may not vote: its data is lost or is a copy. */
+/* Adds the node at this position, from 1, to a list that shows three names. */
+static void add_name(char *names, size_t bytes, uint32_t position, raft_id id)
+{
+    if (position <= 3) {
+        raft_text_append(names, bytes, "%sn%u", position > 1 ? ", " : "", id);
+    } else if (position == 4) {
+        raft_text_append(names, bytes, " ..");
+    }
+}
+
+/* If the quorum is missing, names the voters whose data is lost or is a copy. */
 static bool explain_lost_data(const struct raft_view *view, struct raft_reason *reason)
 {
-    raft_id voteless_id = 0;
+    char names[64] = "";
+    uint32_t voteless = 0;
+    bool has_copy = false;
     uint32_t working_voters = 0;
     bool can_return = false;
     bool has_silent = false;
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
-            if (voteless_id == 0 && raft_view_lacks_vote(node)) {
-                voteless_id = node->id;
+            if (raft_view_lacks_vote(node)) {
+                add_name(names, sizeof names, ++voteless, node->id);
+                has_copy |= node->node.waiting == RAFT_SHM_WAITS_AS_COPY;
             }
             if (raft_view_is_up(node) && !raft_view_lacks_vote(node)) {
                 working_voters++;
@@ -74,19 +87,19 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
                 !raft_view_is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
-    if (voteless_id == 0) {
+    if (voteless == 0) {
         return false;
     }
-    bool is_copy = raft_view_find(view, voteless_id)->node.waiting == RAFT_SHM_WAITS_AS_COPY;
-    if (can_return && !is_copy) {
+    if (can_return && !has_copy) {
         set_advice(reason, "The other voters must elect a leader: bring them back.");
     } else {
-        set_advice(reason, "Each node without a vote says what to do, in raftctl status.");
+        set_advice(reason, "The last lines of raftctl status say what to do.");
     }
     return set_reason(
         reason, RAFT_REASON_DOWN,
-        "n%u has no vote (its data is lost, or may be a copy): %s%u can vote, %u needed.",
-        voteless_id, has_silent ? "at most " : "", working_voters, view->quorum);
+        "%s %s no vote (%s data is lost, or may be a copy): %s%u can vote, %u needed.", names,
+        voteless > 1 ? "have" : "has", voteless > 1 ? "their" : "its", has_silent ? "at most " : "",
+        working_voters, view->quorum);
 }
 
 /* Says that too few nodes are up, and quotes why one voter did not start or has ended. */
@@ -171,13 +184,13 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
                           !raft_shm_cause_has_advice(&node->cause, &node->node);
         bool is_same = node->cause.kind == worst->cause.kind &&
                        (is_general || strcmp(node->cause.text, worst->cause.text) == 0);
-        if (raft_view_is_up(node) && is_same && ++count <= 3) {
-            raft_text_append(names, sizeof names, "%sn%u", count > 1 ? ", " : "", node->id);
+        if (raft_view_is_up(node) && is_same) {
+            add_name(names, sizeof names, ++count, node->id);
         }
     }
     set_advice(reason, worst->cause.more);
     reason->node = worst->id;
-    return set_reason(reason, kind, "%s%s: %s", names, count > 3 ? " .." : "", worst->cause.text);
+    return set_reason(reason, kind, "%s: %s", names, worst->cause.text);
 }
 
 static bool explain_unable_majority(const struct raft_view *view, struct raft_reason *reason)

@@ -30,9 +30,10 @@ static const struct {
                           IF_MOST_LOST},
     [RAFT_WAIT_VOTE] = {"this node's data folder has no vote until $n has sent it all entries",
                         NULL},
-    [RAFT_WAIT_VOTERS] = {"the data folder of $n has no vote", IF_MOST_LOST},
-    [RAFT_WAIT_COPY] = {"the data folder of $n may be an older copy, and has no vote",
-                        "Start all nodes. $VIf one is gone for good, or they elect no leader, $R"},
+    [RAFT_WAIT_VOTERS] = {"at least the data folder of $n has no vote", IF_MOST_LOST},
+    [RAFT_WAIT_COPY] =
+        {"the data folder of $n may be an older copy, and has no vote",
+         "Start all nodes. $VIf a node is gone for good, or they elect no leader, $R"},
     [RAFT_WAIT_ALONE] =
         {"with copies: assume, the only member $n waits for nodes that may have joined later",
          "Start them. If the cluster has only this node, set copies: detect"},

@@ -152,7 +152,7 @@ static void a_missing_quorum_is_counted(void **state)
     expect(RAFT_REASON_DOWN, "n2 has no vote");
     expect(RAFT_REASON_DOWN, ": 2 can vote, 3 needed. The other voters must elect");
     nodes[3].service.exit_code = nodes[4].service.exit_code = RAFT_SHM_EXIT_CORRUPT;
-    expect(RAFT_REASON_DOWN, "says what to do");
+    expect(RAFT_REASON_DOWN, "say what to do");
     nodes[1].process = RAFT_SHM_PROCESS_PAUSED;
     nodes[0].service.failure[0] = 'x'; /* It runs again. */
     nodes[4].service.failure[0] = 'y';
@@ -273,7 +273,10 @@ static void a_learner_counts_for_no_reason(void **state)
            "No node reaches 2 of 3 voters, as a leader must. Only 1 of 3 voters runs.");
     nodes[0].process = RAFT_SHM_PROCESS_DOWN;
     nodes[2].node.waiting = RAFT_SHM_WAITS_AS_COPY;
-    expect(RAFT_REASON_DOWN, "): 1 can vote, 2 needed. Each node without a vote");
+    expect(RAFT_REASON_DOWN, "): 1 can vote, 2 needed. The last lines");
+    nodes[1].node.waiting = RAFT_SHM_WAITS_FOR_VOTE;
+    expect(RAFT_REASON_DOWN, "n2, n3 have no vote (their data");
+    expect(RAFT_REASON_DOWN, "): 0 can vote, 2 needed. The last lines");
 }
 
 int main(void)
