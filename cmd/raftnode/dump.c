@@ -130,6 +130,8 @@ int dump_log(const struct node_options *options)
         raft_index first = raft_server_find_index(options->first, state.first, state.last);
         raft_index last = raft_server_find_index(options->last, 0, state.last);
         error = print_range(log, options, first, last < state.last ? last : state.last);
+    } else if (error == RAFT_OK && options->first < 0 && !options->json) {
+        (void)fprintf(stderr, "%s has no entries\n", options->dump);
     }
     copy_close(&copy);
     if (error != RAFT_OK) {
