@@ -154,16 +154,26 @@ await_vote() {
   mv n*/ "$kept"
   "$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode" --spec cluster.json --id 1 --data n1 \
     --recover "$kept/n4"
-  run raftctl up -d
-  wait_for leader
-  if raftctl assert down n2,n3; then # They have started if n1 led before their turn.
-    run raftctl status
-    assert_line --regexp '^n2 has no store.*: raftctl start n2$'
-    refute_output --partial "have theirs"
-  fi
-  raftctl start all
+  raftctl up -d
+  raftctl assert 'up all'
+  wait_for converged
+  refute_regex "$(raftctl member ls)" joining
   assert_equal "$(raftctl get a)" precious
   until [[ $(raftctl get a --stale --at n4) == precious ]]; do poll_pause; done
+}
+
+@test "status says that a refused empty node can start when there is a leader" {
+  cluster_up 1 --timing fast
+  raftctl member add --learner
+  raftctl stop all
+  rm -r "$(folder n2)"
+  mv "$(folder n1)" "$(folder away)"
+  run -1 raftctl start n2
+  mv "$(folder away)" "$(folder n1)"
+  raftctl start n1
+  wait_for leader
+  run raftctl status
+  assert_line --regexp '^n2 has no store.*: raftctl start n2$'
 }
 
 @test "status names a node that has kept its data from before a recovery" {
@@ -196,6 +206,9 @@ await_vote() {
   assert_regex "$(json '["nodes"][3]["cause"]' <<< "$output")" "waits for a leader"
   run -0 curl -s "http://$(json '["nodes"][3]["http"]' <<< "$output")/status"
   assert_regex "$(json '["cause"]' <<< "$output")" "waits for a leader"
+  raftctl stop n4
+  run -0 "${RAFTCTL_BIN%/*}/raftnode" --dump "$(folder n4)" --first -1
+  assert_output --partial "n4 has no entries"
   raftctl start down
   wait_for converged
   assert_equal "$(raftctl status --json | json '["nodes"][3]["cause"]')" None

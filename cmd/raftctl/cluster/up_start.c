@@ -232,6 +232,29 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     return code;
 }
 
+/* The supervisor refuses an empty node unless most voters have their data. After --recover, it
+ * learns the new voters only from the running node. So it is asked again when there is a leader. */
+static void start_empty_nodes(struct call *call)
+{
+    struct raft_target empty = {.count = 0};
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        char folder[PATH_MAX];
+        raft_paths_node_data(&call->paths, node->id, folder, sizeof folder);
+        if (raft_view_is_down(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
+            !raft_view_is_voter(node) && !raft_paths_has_log(folder)) {
+            empty.ids[empty.count++] = node->id;
+        }
+    }
+    if (empty.count > 0) {
+        struct raft_json *request = request_new(call, "start");
+        request_add_nodes(request, &empty);
+        raft_json_add_count(request, "timeout_ms", START_MS);
+        (void)try_supervisor(call, request, START_MS + 1000); /* See up_explain_nodes(). */
+        call_refresh(call);
+    }
+}
+
 /* Starts the nodes that are down in a cluster that runs. Returns the seq of the newest event. */
 static uint64_t start_missing(struct call *call)
 {
@@ -288,6 +311,10 @@ int up_start(struct up *up, uint64_t *seq)
         lab_restart_old(call);
     }
     int code = wait_for_leader(call, start_seq);
+    if (code == EXIT_DONE && call->view->leader != 0 &&
+        raft_view_can(call->view, RAFT_CAN_REPORT)) {
+        start_empty_nodes(call);
+    }
     if (code == EXIT_DONE && !up->runs && call->view->frozen) {
         struct raft_target parked;
         if (raft_view_can(call->view, RAFT_CAN_REPORT)) {

@@ -343,7 +343,9 @@ static int decide(struct wait_run *run)
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
         return explain_death(run);
     }
-    if (waiting->quorum_matters && lost_quorum(run)) {
+    /* A built-in node that still reads its log may have other voters, as after --recover. */
+    bool knows_voters = !raft_view_can(view, RAFT_CAN_REPORT) || have_all_started(view);
+    if (waiting->quorum_matters && knows_voters && lost_quorum(run)) {
         return complain(run->call, EXIT_FALSE, "no majority of the nodes is up");
     }
     if (waiting->quorum_matters && run->hides_leader && !holds) {
