@@ -90,12 +90,32 @@ static bool find_voters(const struct member_change *change, struct raft_config *
     return differs;
 }
 
-/* Checks the quorum here, because without a leader no node would refuse the change. */
+static bool are_half_down(const struct raft_view *view, const struct raft_config *config)
+{
+    uint32_t down = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_is_down(node) &&
+            (raft_config_flags(config, node->id) & RAFT_MEMBER_VOTER) != 0) {
+            down++;
+        }
+    }
+    return down > 0 && 2 * down >= raft_config_count(config, RAFT_MEMBER_VOTER);
+}
+
+/* Without a leader no node would refuse the change. A leader checks the quorum itself, but it takes
+ * a killed node for alive if it reads that node's last reply late. */
 static bool leaves_no_quorum(const struct member_change *change)
 {
+    const struct raft_view *view = change->call->view;
     struct raft_config after;
-    return !options_given(&change->call->options, "force") && find_voters(change, &after) &&
-           !raft_view_would_have_quorum(change->call->view, &after);
+    if (options_given(&change->call->options, "force") || !find_voters(change, &after)) {
+        return false;
+    }
+    if (view->leader != 0) {
+        return are_half_down(view, &after);
+    }
+    return !raft_view_would_have_quorum(view, &after);
 }
 
 static int refuse_for_quorum(const struct member_change *change)
@@ -192,7 +212,7 @@ int member_change_run(struct member_change *change)
         if (raft_clock_ns() >= change->deadline) {
             return report_timeout(change, why);
         }
-        if (call->view->leader == 0 && !change->is_taken && leaves_no_quorum(change)) {
+        if (!change->is_taken && leaves_no_quorum(change)) {
             return refuse_for_quorum(change);
         }
         if (call->view->leader != 0 && !(in_config && change->is_taken)) {

@@ -76,6 +76,13 @@ static void up_gives_a_copy_new_ports_unless_they_must_stay(void **state)
     expect(5, "up --base-port 8", "other ports than those from 7 on");
 }
 
+static void the_leader_is_not_asked_if_half_of_the_voters_left_are_down(void **state)
+{
+    (void)state;
+    fixture_service(&fixture, 4, RAFT_SHM_PROCESS_DOWN, 0);
+    expect(5, "member remove n3", "too few of the 2 voters left would be up for a quorum of 2");
+}
+
 static void without_a_leader_the_command_checks_the_quorum(void **state)
 {
     (void)state;
@@ -180,6 +187,7 @@ int main(void)
         CASE(data_that_is_in_use_is_not_deleted),
         CASE(up_gives_a_copy_new_ports_unless_they_must_stay),
         CASE(without_a_leader_the_command_checks_the_quorum),
+        CASE(the_leader_is_not_asked_if_half_of_the_voters_left_are_down),
         CASE(connect_needs_a_recipe_that_tells_clusters_apart),
         CASE(down_passes_its_grace_period_on),
         CASE(containers_get_the_paths_and_rights_that_a_node_needs),
