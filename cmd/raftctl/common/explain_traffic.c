@@ -108,7 +108,7 @@ void explain_traffic(const struct call *call)
         bool has_commit = (call->view->unknown & RAFT_KNOWN_COMMIT) == 0;
         say(call, "%s read from the traffic (%s)%s",
             has_commit ? "roles, terms and commit indexes are" : "roles and terms are", format,
-            call->view->leader == 0 ? "; it shows no leader yet" : "");
+            call->view->leader == 0 ? "; it shows no leader" : "");
     }
     if (group != NULL) {
         say(call, "only the messages with %s are shown and checked", group);

@@ -23,15 +23,16 @@ struct labels {
 static const struct {
     enum raft_program_field field;
     const char *further;
-} fields[] = {{RAFT_PROGRAM_TERM, "!*log* !*last* !p* !ll* !*conflict* !*commit* *term"},
-              {RAFT_PROGRAM_PREV_LOG_INDEX, "prevlogentry plindex plidx"},
-              {RAFT_PROGRAM_PREV_LOG_TERM, "plterm"},
-              {RAFT_PROGRAM_LAST_LOG_INDEX, "llindex llidx"},
-              {RAFT_PROGRAM_LAST_LOG_TERM, "llterm"},
-              {RAFT_PROGRAM_LEADER_COMMIT, ""},
-              {RAFT_PROGRAM_ENTRIES, "entry"},
-              {RAFT_PROGRAM_SUCCESS, "result response status"},
-              {RAFT_PROGRAM_VOTE_GRANTED, "success result response status vote"}};
+} fields[] = {
+    {RAFT_PROGRAM_TERM, "!*log* !*last* !p* !ll* !*conflict* !*commit* *term"},
+    {RAFT_PROGRAM_PREV_LOG_INDEX, "prevlogentry plindex plidx"},
+    {RAFT_PROGRAM_PREV_LOG_TERM, "plterm"},
+    {RAFT_PROGRAM_LAST_LOG_INDEX, "llindex llidx"},
+    {RAFT_PROGRAM_LAST_LOG_TERM, "llterm"},
+    {RAFT_PROGRAM_LEADER_COMMIT, ""},
+    {RAFT_PROGRAM_ENTRIES, "entry"},
+    {RAFT_PROGRAM_SUCCESS, "result response status"},
+    {RAFT_PROGRAM_VOTE_GRANTED, "success result response status vote resultvote voteresult"}};
 
 bool raft_traffic_is_ignored(const struct raft_program_keys *keys,
                              const struct raft_program_key *key)

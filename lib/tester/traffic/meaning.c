@@ -100,7 +100,7 @@ static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
     /* A number under such a name may be a code, in which 0 means success. */
     bool is_code = key != NULL && key->kind == RAFT_JSON_INTEGER &&
                    reading->keys.names->list[field][0] == 0 &&
-                   raft_program_matches("status result response vote", key->simple);
+                   raft_program_matches("status result* response vote voteresult", key->simple);
     if (key == NULL || is_receipt || is_code ||
         !raft_program_read_result(key, reading->keys.names->list[field], &message->is_yes)) {
         message->missing |= 1U << field;

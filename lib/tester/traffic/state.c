@@ -339,7 +339,10 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
         note_own_term(state, message, request);
     } else {
         raft_facts_received(facts, &common, now);
-        if (facts->role == RAFT_ROLE_CANDIDATE && common.meaning.term > facts->term) {
+        bool has_lost =
+            common.meaning.term > facts->term ||
+            (common.meaning.term == facts->term && common.meaning.type == RAFT_MESSAGE_APPEND);
+        if (facts->role == RAFT_ROLE_CANDIDATE && has_lost) {
             raft_traffic_expect_message(state, now);
         }
     }
@@ -423,6 +426,11 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
         raft_traffic_read(reading, is_reply ? find_reply_type(request) : type);
     message.meaning.from = route.from;
     message.meaning.to = route.to;
+    if (message.meaning.type == 0 && !is_reply && state->leader == 0 &&
+        state->facts->role == RAFT_ROLE_CANDIDATE) {
+        /* No append has been understood yet. This may be one, which ends the election. */
+        raft_traffic_expect_message(state, now);
+    }
     if (may_be_from_follower(state, &message)) {
         message.meaning.type = 0;
     }

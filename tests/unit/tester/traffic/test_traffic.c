@@ -234,6 +234,7 @@ static void messages_show_the_state(void **state)
         {"", "{'class':'RequestVoteMessage','dict':{'term':8,'n':18446744073709551615}}", "C8 - "},
         {"", "GET /vote?term=8 HTTP/1.0\n\n|HTTP/1.1 0 odd\n\n{'term':9,'granted':false}",
          "C8 F9 "},
+        {"", "{'type':'request_vote','term':8}|{'type':'vote_reply','ResultVote':true}", "C8 F8 "},
         /* A pre-vote begins no term. */
         {"", LED "{'type':'PreVote','term':8,'lastLogTerm':7}|{'term':8,'granted':true}",
          "L7/3 C7/3 "},
@@ -376,6 +377,32 @@ static void a_node_that_may_have_changed_unseen_is_unknown(void **state)
     assert_string_equal(describe(), "F12/3 -/3 ");
 }
 
+static void an_unread_append_may_end_an_election(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk("{'type':'request_vote','term':7}|{'type':'request_vote','term':7}");
+    seen.now += 600000000;
+    assert_string_equal(describe(), "C7 C7 ");
+    talk("{'type':'heartbeat'}");
+    seen.now += 600000000;
+    assert_string_equal(describe(), "- - ");
+    talk(LED "{'type':'request_vote','term':8}{'type':'ping'}");
+    seen.now += 600000000;
+    assert_string_equal(describe(), "L7/3 C8/3 ");
+}
+
+static void a_candidate_that_does_not_answer_the_winner_is_unknown(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk("|{'type':'request_vote','term':7}|" APPEND(""));
+    seen.now += 600000000;
+    assert_string_equal(describe(), "L7/3 - ");
+    talk("|" ACCEPT);
+    assert_string_equal(describe(), "L7/3 F7/3 ");
+}
+
 static void only_an_unknown_key_may_hide_a_field(void **state)
 {
     (void)state;
@@ -456,6 +483,8 @@ int main(void)
         cmocka_unit_test(a_term_of_0_may_be_an_unused_field),
         cmocka_unit_test(leaders_may_change_within_a_term),
         cmocka_unit_test(a_node_that_may_have_changed_unseen_is_unknown),
+        cmocka_unit_test(an_unread_append_may_end_an_election),
+        cmocka_unit_test(a_candidate_that_does_not_answer_the_winner_is_unknown),
         cmocka_unit_test(only_an_unknown_key_may_hide_a_field),
         cmocka_unit_test(the_state_is_unknown_while_leaders_alternate),
         cmocka_unit_test(two_claims_prove_only_what_no_group_explains),
