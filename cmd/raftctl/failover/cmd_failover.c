@@ -64,7 +64,7 @@ const struct command command_failover = {
     .details = "Hits the leader at a random moment while a client writes, repairs it, waits\n"
                "until all nodes follow, and repeats. The times count from the fault:\n"
                "  first timeout   a follower's election timer ends\n"
-               "  new leader      another node has won an election\n"
+               "  new leader      another node shows that it leads\n"
                "  next write      another node has acknowledged a write\n"
                "\"-\" means that the nodes do not show it. A split vote is a term without a\n"
                "leader. A program that stores nothing is paused, not killed.\n"

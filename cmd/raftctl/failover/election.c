@@ -24,3 +24,17 @@ void failover_election_event(struct failover_election *election, const struct ra
         election->term = event->role.term;
     }
 }
+
+int64_t failover_election_split_votes(const struct failover_election *election, raft_term term,
+                                      bool has_leader)
+{
+    if (election->leader != 0) {
+        term = election->term;
+        has_leader = true;
+    }
+    if (election->hit_term == 0 || term < election->hit_term) {
+        return -1;
+    }
+    int64_t terms = (int64_t)(term - election->hit_term);
+    return has_leader && terms > 0 ? terms - 1 : terms;
+}

@@ -26,4 +26,9 @@ struct failover_election {
 void failover_election_event(struct failover_election *election,
                              const struct raft_shm_event *event);
 
+/* Counts the terms that have got no leader in the round; -1 = not known. term and has_leader
+ * describe the cluster at the end of the round. */
+int64_t failover_election_split_votes(const struct failover_election *election, raft_term term,
+                                      bool has_leader);
+
 #endif

@@ -322,7 +322,6 @@ static void add_round(struct experiment *run, const struct failover_election *el
     bool may_lack_timeout =
         (election->timeout_at == 0 && (election->leader != 0 || run->subject.may_hide_followers)) ||
         (run->plan.by->may_hand_over && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT));
-    raft_term term = election->leader != 0 ? election->term : view->term;
     struct failover_round *round = &run->result->rounds[run->result->count++];
     *round = (struct failover_round){.seq = election->hit_seq,
                                      .hit = election->hit,
@@ -330,8 +329,8 @@ static void add_round(struct experiment *run, const struct failover_election *el
                                      .split_votes = -1,
                                      .has_kept_writing = writes.went_on,
                                      .ms = {NAN, NAN, NAN}};
-    if (!has_late_roles && election->hit_term != 0 && term >= election->hit_term) {
-        round->split_votes = (int64_t)MAX(term - election->hit_term, 1) - 1;
+    if (!has_late_roles) {
+        round->split_votes = failover_election_split_votes(election, view->term, view->leader != 0);
     }
     if (!has_late_roles && !may_lack_timeout) {
         round->ms[FAILOVER_TIMEOUT] = phase_ms(run, election, election->timeout_at);

@@ -21,7 +21,7 @@ struct failover_round {
     uint64_t seq; /* of the command that hit the leader */
     raft_id hit;
     raft_id leader;      /* the next one; 0 = none was seen */
-    int64_t split_votes; /* terms that ended without a leader; -1 = not known */
+    int64_t split_votes; /* terms that got no leader; -1 = not known */
     bool is_over;
     bool has_kept_writing; /* no new leader was seen, but writes were acknowledged to the end */
     double ms[FAILOVER_PHASES];

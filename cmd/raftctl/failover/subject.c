@@ -9,6 +9,7 @@
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/variant.h"
+#include "view/traffic.h"
 
 static int check_cluster(const struct failover_subject *subject)
 {
@@ -25,6 +26,10 @@ static int check_cluster(const struct failover_subject *subject)
     bool may_show_soon =
         subject->scratch_guard != NULL && raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
     if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE) && !may_show_soon) {
+        if (raft_view_reads_traffic(view)) {
+            return complain(call, EXIT_REFUSED,
+                            "the traffic has not shown a leader (raftctl status says more)");
+        }
         return complain(call, EXIT_REFUSED,
                         "the recipe has no probe that shows the leader (man raftctl-servers)");
     }
@@ -60,6 +65,9 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
         append(text, FAILOVER_TEXT, " of %s", words);
     } else {
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
+    }
+    if (raft_view_reads_traffic(view)) {
+        append(text, FAILOVER_TEXT, "; a leader counts from its first append");
     }
 }
 

@@ -47,6 +47,18 @@ static void an_election_before_the_fault_spoils_the_round(void **state)
     assert_true(election.is_spoiled);
 }
 
+static void the_last_term_is_a_split_vote_if_it_has_no_leader(void **state)
+{
+    struct failover_election election = {.hit = 1, .hit_term = 4, .hit_seq = 2};
+    (void)state;
+    assert_int_equal(failover_election_split_votes(&election, 3, false), -1);
+    assert_int_equal(failover_election_split_votes(&election, 4, true), 0);
+    assert_int_equal(failover_election_split_votes(&election, 5, false), 1);
+    assert_int_equal(failover_election_split_votes(&election, 5, true), 0);
+    change_role(&election, 7, 2, RAFT_ROLE_LEADER);
+    assert_int_equal(failover_election_split_votes(&election, 9, false), 2);
+}
+
 /* Nine rounds of 100 to 900 ms, and one that is over. */
 static void rounds_that_are_over_count_as_the_longest_also_after_json(void **state)
 {
@@ -90,6 +102,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_first_timeout_and_leader_of_other_nodes_count),
         cmocka_unit_test(an_election_before_the_fault_spoils_the_round),
+        cmocka_unit_test(the_last_term_is_a_split_vote_if_it_has_no_leader),
         cmocka_unit_test(rounds_that_are_over_count_as_the_longest_also_after_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
