@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -105,9 +106,11 @@ static void rotate(void)
     close(fd);
 }
 
-static void write_text(const char *text, size_t bytes)
+/* Makes one system call, so that no other writer gets between the text and its end. */
+static void write_text(const char *text, size_t bytes, const char *end)
 {
-    ssize_t written = write(STDERR_FILENO, text, bytes);
+    const struct iovec parts[] = {{(void *)text, bytes}, {(void *)end, strlen(end)}};
+    ssize_t written = writev(STDERR_FILENO, parts, 2);
     if (written > 0) {
         process_log.bytes += (uint64_t)written; /* A full disk loses the line. */
     }
@@ -119,7 +122,7 @@ void raft_process_log_write(const char *text, size_t bytes)
     if (process_log.path[0] != 0 && process_log.bytes >= RAFT_PROCESS_LOG_BYTES) {
         rotate();
     }
-    write_text(text, bytes);
+    write_text(text, bytes, "");
     funlockfile(stderr);
 }
 
@@ -135,14 +138,13 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
             rotate();
         }
         if (newline == NULL) { /* An incomplete line is never omitted. */
-            write_text(line, length);
+            write_text(line, length, "");
         } else if (!must_omit(line, length, &omitted)) {
             char more[64] = "\n";
             if (omitted > 0) {
                 snprintf(more, sizeof more, " (%u more such lines were left out)\n", omitted);
             }
-            write_text(line, length);
-            write_text(more, strlen(more));
+            write_text(line, length, more);
         }
         line += length + (newline != NULL ? 1 : 0);
     }
