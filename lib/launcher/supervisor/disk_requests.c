@@ -12,6 +12,8 @@
 #include "shm/event_fields.h"
 #include "supervisor/requests.h"
 
+enum { TRACERS_MS = 3000 };
+
 struct raft_json *raft_request_sync(struct raft_supervisor *supervisor,
                                     struct raft_client_request *request,
                                     const struct raft_json *json)
@@ -119,4 +121,19 @@ struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
         }
     }
     return losses;
+}
+
+void raft_supervisor_await_tracers(const struct raft_supervisor *supervisor)
+{
+    uint64_t deadline = raft_clock_ms() + TRACERS_MS;
+    for (uint32_t i = 0; supervisor->spec.disk_faults && i < supervisor->children_count; i++) {
+        char folder[PATH_MAX];
+        struct raft_disk disk;
+        raft_paths_node_data(&supervisor->paths, supervisor->children[i].id, folder, sizeof folder);
+        if (raft_disk_open(&disk, folder)) {
+            /* If the time is over, the next start waits for the lock. */
+            (void)raft_power_lock(&disk, (uint32_t)raft_clock_left_ms(deadline));
+        }
+        raft_disk_close(&disk);
+    }
 }

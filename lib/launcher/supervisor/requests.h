@@ -55,6 +55,9 @@ bool raft_request_finish_cut(struct raft_supervisor *supervisor,
 struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
                                           const struct raft_client_request *request);
 
+/* With disk faults, a node's tracer ends after the node. `down` must not return before that. */
+void raft_supervisor_await_tracers(const struct raft_supervisor *supervisor);
+
 /* Reads a list of node ids as a mask of slots, 0 if there is no such field. Returns NULL or the
  * error. */
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,

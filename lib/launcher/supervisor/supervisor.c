@@ -96,6 +96,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     report_ready(options, "ok");
     run_loop(&supervisor);
     raft_supervisor_follow_rename(&supervisor);
+    raft_supervisor_await_tracers(&supervisor);
     raft_supervisor_record_stop(&supervisor.run_record);
     raft_supervisor_clean_up(&supervisor);
     answer_down(&supervisor);
