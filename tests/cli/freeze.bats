@@ -54,6 +54,7 @@ teardown() { cluster_down; }
 
 @test "a cluster that is stopped while a write waits is not called frozen" {
   cluster_up 3
+  wait_for converged
   raftctl freeze
   raftctl put a 1 -t 6 2> "$RAFTCTL_HOME/said" 3>&- &
   local client=$!

@@ -67,6 +67,7 @@ teardown() { cluster_down; }
 
 @test "load does not say that nothing was written if a write has no answer" {
   cluster_up 3
+  must_put a 1 # Before the first commit, a client would only ask for the leader.
   raftctl freeze
   run -6 raftctl load --for 100ms
   assert_output --partial 'no write was acknowledged; 1 may have been applied'

@@ -446,7 +446,7 @@ teardown() { cluster_down; }
 }
 
 @test "sim --from does not take an uncommitted entry for one that a snapshot has replaced" {
-  printf '%s\n' 'name: default' 'nodes: 3' 'snapshot_every: 5' 'election_timeout_ms: 600000' > c.yaml
+  printf '%s\n' 'name: default' 'nodes: 3' 'snapshot_every: 5' 'election_timeout_ms: 600000' 'heartbeat_ms: 50' > c.yaml
   raftctl up -f c.yaml -d --frozen
   raftctl thaw
   raftctl campaign n1
