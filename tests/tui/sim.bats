@@ -51,8 +51,6 @@ type_line() {
   screen_until '^ \(b\) n1 crashes. n5 leads term 3'
   type_line log
   screen_until 'n5 +\| 1 3'
-  screen_keys Escape
-  screen_until_not 'Esc back'
   screen_keys N
   screen_until 'n1 +leader +[a-z_]+ +2 +n1 +2 '
   screen_keys ','
@@ -117,8 +115,6 @@ type_line() {
   screen_until 'n2 +down '
   type_line branch
   screen_until '1: parts at .*, up to '
-  screen_keys Escape
-  screen_until_not 'Esc back'
   screen_keys S
   screen_until ':save session.story'
   screen_keys Escape
@@ -161,6 +157,7 @@ type_line() {
   screen_until ' n[1-3] +leader '
   type_line 'held'
   screen_until 'n[1-3]\.[0-9]+ +from n[1-3] +in [0-9.]+ ms +append to n'
+  screen_until 'Esc back'
   screen_keys Escape
   screen_until_not 'Esc back'
   type_line 'held drop n1.999999'
