@@ -20,7 +20,7 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  type_commands "$(sed -n '/^## Demo/,$s,^    bin/,,p' "$ROOT/README.md" | shorten "$PATIENT; s/--for 20/--for 3/")"
+  run_page README "$PATIENT; s/--for 20/--for 3/"
   assert_line green
   assert_output --partial "n1 reaches no majority (2 of 5"
 }
