@@ -32,11 +32,10 @@ static bool is_cut(const struct chaos_fault *fault)
 }
 
 /* Makes a fault of processes or disks. Only a power cut hits a node that is killed or paused. */
-static int hit_nodes(struct chaos *chaos)
+static int hit_nodes(struct chaos *chaos, bool stops_nodes)
 {
     const struct chaos_fault *fault = &chaos->next;
     const struct raft_target *nodes = &chaos->before.nodes;
-    bool stops_nodes = raft_fault_row(fault->kind)->scope == RAFT_FAULT_OF_PROCESSES;
     char names[512] = "";
     raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
     for (uint32_t i = 0; i < nodes->count; i++) {
@@ -62,8 +61,13 @@ int chaos_make_next(struct chaos *chaos)
     if (is_cut(fault) && chaos->lacks_files) { /* as for crashes */
         return EXIT_DONE;
     }
-    if (raft_fault_row(fault->kind)->scope != RAFT_FAULT_OF_LINKS) {
-        return hit_nodes(chaos);
+    switch (raft_fault_row(fault->kind)->scope) {
+    case RAFT_FAULT_OF_PROCESSES:
+        return hit_nodes(chaos, true);
+    case RAFT_FAULT_OF_DISKS:
+        return hit_nodes(chaos, false);
+    case RAFT_FAULT_OF_LINKS:
+        break;
     }
     if (fault->is_leader && chaos->call->view->leader != 0) {
         (void)snprintf(fault->words, sizeof fault->words, "isolate n%u", chaos->call->view->leader);

@@ -8,6 +8,9 @@
 
 enum { TIMEOUT_MS = 30000 };
 
+#define EXAMPLE(kind, word, value, example, ...)    word example
+#define HELP(kind, word, value, example, help, ...) "  " word example help
+
 static int run_disk(struct call *call);
 
 static const struct option_row disk_options[] = {
@@ -19,15 +22,12 @@ const struct command command_disk = {
     .name = "disk",
     .group = GROUP_FAULTS,
     .summary = "make disks slow or failing",
-    .usage = "TARGET.. hold|delay=TIME|fail|sync",
-    .details = "Needs a cluster of up --disk-faults. heal ends a fault.\n"
-               "  hold        syncs wait\n"
-               "  delay=20ms  each sync takes so much longer\n"
-               "  fail        syncs return EIO\n"
-               "  sync        all that was written so far counts as synced for kill --power",
+    .usage = "TARGET.. " RAFT_DISK_FAULTS(RAFT_DISK_USAGE, "|"),
+    .details =
+        "Needs a cluster of up --disk-faults. heal ends a fault.\n" RAFT_DISK_FAULTS(HELP, "\n"),
     .options = disk_options,
     .completes = "targets",
-    .completes_rest = "hold|delay=20ms|fail|sync",
+    .completes_rest = RAFT_DISK_FAULTS(EXAMPLE, "|"),
     .args_min = 2,
     .args_max = -1,
     .run = run_disk,

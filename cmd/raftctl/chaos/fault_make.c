@@ -159,9 +159,15 @@ void fault_make(struct call *call, const struct raft_fault_line *line)
     if (!raft_fault_line_make(&site, line, &fault)) {
         fatal(call, EXIT_USAGE, "%s", site.why);
     }
-    bool has_links = raft_fault_row(line->kind)->scope == RAFT_FAULT_OF_LINKS;
-    if (has_links) {
+    bool has_links = false;
+    switch (raft_fault_row(line->kind)->scope) {
+    case RAFT_FAULT_OF_LINKS:
+        has_links = true;
         check_links(call);
+        break;
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        break;
     }
     bool keeps_cuts = line->adds || line->kind != RAFT_FAULT_PARTITION;
     struct raft_json *request = request_new(call, call->command->name);

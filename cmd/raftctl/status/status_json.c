@@ -8,7 +8,7 @@
 
 #include "common/print.h"
 #include "common/status_table.h"
-#include "faults/disks.h"
+#include "faults/kinds.h"
 #include "faults/split.h"
 #include "raft/vote_refusal.h"
 #include "recorder/reasons.h"
@@ -53,7 +53,7 @@ struct raft_json *status_json_faults(const struct raft_view *view)
         raft_json_add_string(json, "target", text);
         raft_json_add_string(json, "rule", fault->rule[0] != 0 ? fault->rule : NULL);
         if (raft_link_is_shaped(&fault->link)) {
-            const char *key = raft_fault_is_disk(fault->kind) ? "disk" : "link";
+            const char *key = raft_fault_row(raft_fault_kind_of(fault))->command;
             status_json_add_link(raft_json_add_object(json, key), &fault->link);
         }
         raft_json_add_count(json, "since", fault->since);

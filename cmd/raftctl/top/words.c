@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "common/print.h"
-#include "faults/disks.h"
+#include "faults/kinds.h"
 #include "recorder/reasons.h"
 #include "top/frame.h"
 
@@ -147,7 +147,7 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
             char line[RAFT_FAULT_LINE];
             raft_fault_text(fault, line, sizeof line);
             raft_text_append(text, bytes, COMMA "%s %s",
-                             raft_fault_is_disk(fault->kind) ? fault->kind : "link", line);
+                             raft_fault_row(raft_fault_kind_of(fault))->stored, line);
         }
     }
 }

@@ -4,7 +4,7 @@
  * 0 while the network is whole. A cut link that the sides do not show is a "hidden cut".
  */
 #include "base/text.h"
-#include "faults/disks.h"
+#include "faults/kinds.h"
 #include "faults/split.h"
 #include "recorder/recording_internal.h"
 #include "shm/event_text.h"
@@ -152,7 +152,15 @@ void raft_recording_fault_event(struct raft_recording *recording,
                                 const struct raft_shm_event *event)
 {
     uint32_t change = event->data.change;
-    if (raft_fault_is_disk(event->data.kind) || change == RAFT_SHM_CHANGE_POWER_CUT) {
+    switch (raft_fault_scope_stored(event->data.kind)) {
+    case RAFT_FAULT_OF_DISKS:
+        record_disk_fault(recording, event);
+        return;
+    case RAFT_FAULT_OF_LINKS: /* also each event without a fault */
+    case RAFT_FAULT_OF_PROCESSES:
+        break;
+    }
+    if (change == RAFT_SHM_CHANGE_POWER_CUT) {
         record_disk_fault(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
         record_fault(recording, event);

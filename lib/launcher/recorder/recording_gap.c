@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "faults/disks.h"
+#include "faults/kinds.h"
 #include "faults/split.h"
 #include "raft/config.h"
 #include "recorder/recording_internal.h"
@@ -58,9 +58,15 @@ static void load_faults(struct raft_recording *recording, const struct raft_arch
         const struct raft_shm_event *fault = &state->faults[i];
         recording->sides = fault->data.network;
         recording->has_hidden_cuts = fault->data.cuts == RAFT_SHM_CUTS_HIDDEN;
-        raft_recording_sideless(recording, fault->fault.id,
-                                fault->data.nodes.count == 0 &&
-                                    !raft_fault_is_disk(fault->data.kind));
+        switch (raft_fault_scope_stored(fault->data.kind)) {
+        case RAFT_FAULT_OF_LINKS:
+            raft_recording_sideless(recording, fault->fault.id, fault->data.nodes.count == 0);
+            break;
+        case RAFT_FAULT_OF_DISKS:
+        case RAFT_FAULT_OF_PROCESSES:
+            raft_recording_sideless(recording, fault->fault.id, false);
+            break;
+        }
     }
 }
 

@@ -6,15 +6,39 @@
 
 #include "faults/kinds.h"
 
-bool raft_fault_is_disk(const char *kind)
-{
-    return raft_fault_row(raft_fault_kind_stored(kind))->scope == RAFT_FAULT_OF_DISKS;
-}
-
 void raft_fault_add_disks(struct raft_fault *fault, uint64_t slots)
 {
     for (uint32_t slot = 0; slot <= RAFT_FAULT_LATER; slot++) {
         fault->row[slot] |= slots & UINT64_C(1) << slot;
+    }
+}
+
+static void add_effect(struct raft_disk_fault *sum, const struct raft_fault *fault)
+{
+    switch (raft_fault_kind_stored(fault->kind)) {
+    case RAFT_FAULT_HOLD:
+        sum->holds = true;
+        break;
+    case RAFT_FAULT_FAIL:
+        sum->fails = true;
+        break;
+    case RAFT_FAULT_DELAY:
+        sum->delay_us += fault->link.quality[RAFT_LINK_DELAY];
+        break;
+    case RAFT_FAULT_FULL:
+    case RAFT_FAULT_SYNC:
+    case RAFT_FAULT_CRASH:
+    case RAFT_FAULT_PAUSE:
+    case RAFT_FAULT_PARTITION:
+    case RAFT_FAULT_LINK:
+    case RAFT_FAULT_POWER:
+    case RAFT_FAULT_TORN:
+    case RAFT_FAULT_LOSS:
+    case RAFT_FAULT_DUPLICATE:
+    case RAFT_FAULT_REORDER:
+    case RAFT_FAULT_CORRUPT:
+    case RAFT_FAULT_KINDS:
+        break;
     }
 }
 
@@ -24,11 +48,8 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
     *sum = (struct raft_disk_fault){.delay_us = 0};
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
-        if ((fault->row[slot] >> slot & 1) != 0 && raft_fault_is_disk(fault->kind) &&
-            (fault->until == 0 || now < fault->until)) {
-            sum->holds |= raft_fault_kind_stored(fault->kind) == RAFT_FAULT_HOLD;
-            sum->fails |= raft_fault_kind_stored(fault->kind) == RAFT_FAULT_FAIL;
-            sum->delay_us += fault->link.quality[RAFT_LINK_DELAY];
+        if ((fault->row[slot] >> slot & 1) != 0 && (fault->until == 0 || now < fault->until)) {
+            add_effect(sum, fault);
         }
     }
     return sum->holds || sum->fails || sum->delay_us > 0;

@@ -16,9 +16,6 @@ struct raft_disk_fault {
     uint64_t delay_us;
 };
 
-/* Takes raft_fault.kind. */
-bool raft_fault_is_disk(const char *kind);
-
 /* Adds the disks of these slots, which may contain RAFT_FAULT_LATER_BIT. */
 void raft_fault_add_disks(struct raft_fault *fault, uint64_t slots);
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "faults/disks.h"
+#include "faults/kinds.h"
 
 _Static_assert(RAFT_FAULTS_MAX <= 64, "used has a bit for each");
 
@@ -96,6 +96,18 @@ void raft_fault_text(const struct raft_fault *fault, char *text, size_t bytes)
                    link[0] != '\0' ? " " : "", link); /* RAFT_FAULT_LINE bytes are enough. */
 }
 
+static bool cuts_links(const struct raft_fault *fault)
+{
+    switch (raft_fault_scope_stored(fault->kind)) {
+    case RAFT_FAULT_OF_LINKS:
+        return !raft_link_is_shaped(&fault->link);
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        break;
+    }
+    return false;
+}
+
 enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fault *fault,
                                 bool replace, uint64_t *id)
 {
@@ -113,8 +125,9 @@ enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fa
         added.rule[RAFT_FAULT_TEXT - 1] = '\0';
         faults->list[i] = added;
         faults->used |= UINT64_C(1) << i;
-        bool cuts_nothing = raft_link_is_shaped(&added.link) || raft_fault_is_disk(added.kind);
-        faults->shaping |= (uint64_t)cuts_nothing << i;
+        if (!cuts_links(&added)) {
+            faults->shaping |= UINT64_C(1) << i;
+        }
         *id = added.id;
         return RAFT_OK;
     }

@@ -11,6 +11,12 @@
     .refused = RAFT_FAULT_IN_SIM_PROGRAMS,                                                         \
     .why = "disk works only with raftctl's own nodes, not with a program: the simulator can only " \
            "cut its power (kill --power)"
+#define NO_FAILING_SIM                                                                             \
+    .refused = RAFT_FAULT_IN_SIM,                                                                  \
+    .why = "the simulator lacks a disk that keeps failing: a node ends at a failed sync, so kill " \
+           "comes closest"
+#define DISK_ROW(kind, word, value, example, help, ...)                                            \
+    [RAFT_FAULT_##kind] = {.names[0] = word, DISK, .takes_time = sizeof value > 1, __VA_ARGS__},
 #define PER_MESSAGE                                                                                \
     .command = "link", .scope = RAFT_FAULT_OF_LINKS, .varies = RAFT_FAULT_BIT(LINK),               \
     .refused = RAFT_FAULT_IN_STREAMS,                                                              \
@@ -30,9 +36,6 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
                           .scope = RAFT_FAULT_OF_PROCESSES,
                           .needs_disk_faults = true,
                           .varies = RAFT_FAULT_BIT(CRASH)},
-    [RAFT_FAULT_HOLD] = {{"hold", "hang"}, DISK, .stored = "disk-hold", NO_SIM_PROGRAMS},
-    [RAFT_FAULT_DELAY] =
-        {{"delay", "slow"}, DISK, .takes_time = true, .stored = "disk-delay", NO_SIM_PROGRAMS},
     [RAFT_FAULT_TORN] = {{"torn"},
                          .command = "kill --power --torn",
                          .scope = RAFT_FAULT_OF_PROCESSES,
@@ -43,23 +46,16 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
                          .why =
                              "torn needs files, and raftctl's own nodes have none in the "
                              "simulator: use a program, or a real cluster with up --disk-faults"},
-    [RAFT_FAULT_FAIL] = {{"fail", "io"},
-                         DISK,
-                         .stored = "disk-fail",
-                         .refused = RAFT_FAULT_IN_SIM,
-                         .why = "the simulator lacks a disk that keeps failing: a node ends at a "
-                                "failed sync, so kill comes closest"},
     [RAFT_FAULT_FULL] = {{"full"},
                          DISK,
                          .refused = ~(uint32_t)RAFT_FAULT_IN_SIM_NODES,
                          .why = "a full disk works only with raftctl's own nodes in the simulator: "
                                 "in a real cluster, fail comes closest"},
-    [RAFT_FAULT_SYNC] = {{"sync"}, DISK, NO_SIM_PROGRAMS},
     [RAFT_FAULT_LOSS] = {{"loss"}, PER_MESSAGE},
     [RAFT_FAULT_DUPLICATE] = {{"dup", "duplicate", "twice"}, PER_MESSAGE},
     [RAFT_FAULT_REORDER] = {{"reorder"}, PER_MESSAGE},
     [RAFT_FAULT_CORRUPT] = {{"corrupt"}, PER_MESSAGE},
-};
+    RAFT_DISK_FAULTS(DISK_ROW, )};
 
 const struct raft_fault_row *raft_fault_row(enum raft_fault_kind kind)
 {
@@ -94,6 +90,11 @@ enum raft_fault_kind raft_fault_kind_of(const struct raft_fault *fault)
     enum raft_fault_kind kind = raft_fault_kind_stored(fault->kind);
     return kind == RAFT_FAULT_PARTITION && raft_link_is_shaped(&fault->link) ? RAFT_FAULT_LINK
                                                                              : kind;
+}
+
+enum raft_fault_scope raft_fault_scope_stored(const char *stored)
+{
+    return raft_fault_row(raft_fault_kind_stored(stored))->scope;
 }
 
 const char *raft_fault_refusal(enum raft_fault_kind kind, enum raft_fault_place place)

@@ -2,6 +2,9 @@
  *
  * The kinds of faults that users can make: their names, their commands, and where they work.
  * Commands, cluster files, stories, `chaos` and the lists of --faults read this table (kinds.c).
+ *
+ * Code that depends on a scope, or that applies a kind, uses a `switch` without a default. So the
+ * compiler lists the places that a new scope or kind must change.
  */
 #ifndef RAFT_FAULTS_KINDS_H
 #define RAFT_FAULTS_KINDS_H
@@ -31,6 +34,19 @@ enum raft_fault_kind {
 #define RAFT_FAULT_BIT(name) (UINT64_C(1) << RAFT_FAULT_##name)
 
 enum raft_fault_scope { RAFT_FAULT_OF_LINKS, RAFT_FAULT_OF_DISKS, RAFT_FAULT_OF_PROCESSES };
+
+/* The kinds of the command `disk`: kind, word, its value in the usage and in an example, help, and
+ * more fields of its row. OR is put between two of them. */
+#define RAFT_DISK_FAULTS(X, OR)                                                                    \
+    X(HOLD, "hold", "", "", "        syncs wait", .names[1] = "hang", .stored = "disk-hold",       \
+      NO_SIM_PROGRAMS)                                                                             \
+    OR X(DELAY, "delay", "=TIME", "=20ms", "  each sync takes so much longer", .names[1] = "slow", \
+         .stored = "disk-delay", NO_SIM_PROGRAMS)                                                  \
+    OR X(FAIL, "fail", "", "", "        syncs return EIO", .names[1] = "io",                       \
+         .stored = "disk-fail", NO_FAILING_SIM)                                                    \
+    OR X(SYNC, "sync", "", "",                                                                     \
+         "        all that was written so far counts as synced for kill --power", NO_SIM_PROGRAMS)
+#define RAFT_DISK_USAGE(kind, word, value, ...) word value
 
 /* Where a fault is made. */
 enum raft_fault_place {
@@ -66,6 +82,9 @@ enum raft_fault_kind raft_fault_kind_named(const char *name);
 enum raft_fault_kind raft_fault_kind_stored(const char *stored);
 /* The same, but a fault with an unknown name and a quality makes links bad. */
 enum raft_fault_kind raft_fault_kind_of(const struct raft_fault *fault);
+
+/* Returns the scope for raft_fault.kind. */
+enum raft_fault_scope raft_fault_scope_stored(const char *stored);
 
 /* Return why a fault does not work in this place; NULL = it works. */
 const char *raft_fault_refusal(enum raft_fault_kind kind, enum raft_fault_place place);

@@ -88,8 +88,8 @@ static bool read_disk(struct raft_fault_site *site, struct raft_fault_line *line
     if (line->kind == RAFT_FAULT_KINDS ||
         raft_fault_row(line->kind)->scope != RAFT_FAULT_OF_DISKS ||
         raft_fault_row(line->kind)->takes_time != has_time) {
-        return raft_fault_site_fail(
-            site, "expected hold, delay=TIME, fail or sync at the end, got \"%s\"", word);
+        return raft_fault_site_fail(site, "expected one of %s at the end, got \"%s\"",
+                                    RAFT_DISK_FAULTS(RAFT_DISK_USAGE, ", "), word);
     }
     if (line->kind == RAFT_FAULT_SYNC && line->duration != 0) {
         return raft_fault_site_fail(site, "sync is done at once: leave out --for");
@@ -135,8 +135,15 @@ void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_
     raft_link_text(&line->link, qualities, sizeof qualities);
     if (qualities[0] != '\0') {
         raft_text_append(text, bytes, " %s", qualities);
-    } else if (row->scope == RAFT_FAULT_OF_DISKS) {
+        return;
+    }
+    switch (row->scope) {
+    case RAFT_FAULT_OF_DISKS:
         raft_text_append(text, bytes, " %s", row->names[0]);
+        break;
+    case RAFT_FAULT_OF_LINKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        break; /* The command names the kind. */
     }
 }
 
@@ -152,9 +159,16 @@ void raft_fault_print(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
         line.words[line.count++] = raft_partition_name(RAFT_PARTITION_ONE_WAY);
     }
     line.words[line.count++] = word.text;
-    if (raft_fault_row(line.kind)->scope == RAFT_FAULT_OF_DISKS && word.text[0] != '\0') {
-        raft_fault_line_write(&line, text, sizeof text);
-        (void)fprintf(out, "%s\n", text);
+    switch (raft_fault_row(line.kind)->scope) {
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        if (word.text[0] != '\0') {
+            raft_fault_line_write(&line, text, sizeof text);
+            (void)fprintf(out, "%s\n", text);
+        }
+        return;
+    case RAFT_FAULT_OF_LINKS:
+        break;
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         uint64_t receivers = fault->row[slot] & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);

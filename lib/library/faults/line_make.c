@@ -301,6 +301,32 @@ static bool make_partition(struct raft_fault_site *site, const struct raft_fault
 
 /* -- all kinds ----------------------------------------------------------------------------------*/
 
+static bool add_targets(struct raft_fault_site *site, const struct raft_fault_line *line,
+                        struct raft_fault *fault)
+{
+    struct side nodes = {.slots = 0};
+    switch (raft_fault_row(line->kind)->scope) {
+    case RAFT_FAULT_OF_LINKS:
+        for (uint32_t i = 0; i < line->count; i++) {
+            if (!raft_fault_line_links(site, line->words[i], fault)) {
+                return false;
+            }
+        }
+        return true;
+    case RAFT_FAULT_OF_DISKS:
+        if (!find_list(site, line, 0, &nodes)) {
+            return false;
+        }
+        raft_fault_add_disks(fault, nodes.slots);
+        add_word(fault->target, nodes.name.text);
+        add_word(fault->rule, nodes.name.text);
+        return true;
+    case RAFT_FAULT_OF_PROCESSES:
+        break;
+    }
+    return raft_fault_site_fail(site, "the list of faults has no faults of processes");
+}
+
 bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_line *line,
                           struct raft_fault *fault)
 {
@@ -316,20 +342,8 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     if (line->kind == RAFT_FAULT_PARTITION) {
         return make_partition(site, line, fault);
     }
-    if (row->scope == RAFT_FAULT_OF_DISKS) {
-        struct side nodes = {.slots = 0};
-        if (!find_list(site, line, 0, &nodes)) {
-            return false;
-        }
-        raft_fault_add_disks(fault, nodes.slots);
-        add_word(fault->target, nodes.name.text);
-        add_word(fault->rule, nodes.name.text);
-    } else {
-        for (uint32_t i = 0; i < line->count; i++) {
-            if (!raft_fault_line_links(site, line->words[i], fault)) {
-                return false;
-            }
-        }
+    if (!add_targets(site, line, fault)) {
+        return false;
     }
     char qualities[RAFT_LINK_TEXT];
     raft_link_text(&line->link, qualities, sizeof qualities);

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
-#include "faults/disks.h"
 #include "faults/faults.h"
+#include "faults/kinds.h"
 #include "faults/split.h"
 
 #define BIT(n) (UINT64_C(1) << (n))
@@ -67,9 +67,13 @@ static bool has_hub_left(const struct raft_fault *fault, const raft_id *seen, co
  * links of a slot that has become free. */
 static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 {
-    if (raft_fault_is_disk(fault->kind)) {
+    switch (raft_fault_scope_stored(fault->kind)) {
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
         fault->row[slot] = is_taken && fault->row[RAFT_FAULT_LATER] != 0 ? BIT(slot) : 0;
         return;
+    case RAFT_FAULT_OF_LINKS:
+        break;
     }
     for (uint32_t other = 0; other <= RAFT_FAULT_LATER; other++) {
         bool inherits = is_taken && (fault->row[other] & RAFT_FAULT_LATER_BIT) != 0;
@@ -81,6 +85,13 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 /* Rewrites the target text, which named the former nodes. */
 static void renew_target(struct raft_fault *fault, bool target_lists_sides, const raft_id *ids)
 {
+    switch (raft_fault_scope_stored(fault->kind)) {
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        return; /* The text is the target that was given, such as "all". */
+    case RAFT_FAULT_OF_LINKS:
+        break;
+    }
     if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
     } else if (!raft_link_is_shaped(&fault->link)) {
@@ -112,8 +123,7 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
         rebuild_ordered(fault, kind, ids);
     }
     /* A fault that is over keeps its text for its last event. */
-    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault) &&
-        !raft_fault_is_disk(fault->kind)) {
+    if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
         renew_target(fault, target_lists_sides, ids);
     }
 }

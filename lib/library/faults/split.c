@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "faults/disks.h"
 #include "faults/kinds.h"
 
 uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT_NODES_MAX])
@@ -238,14 +237,20 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes)
 {
     enum raft_fault_kind kind = raft_fault_kind_stored(fault->kind);
+    switch (raft_fault_row(kind)->scope) {
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        return false;
+    case RAFT_FAULT_OF_LINKS:
+        break;
+    }
     size_t first = strlen(raft_fault_row(kind)->command) + 1;
     if (kind == RAFT_FAULT_PARTITION) {
         first += strlen(fault->kind) + 1; /* its shape */
     }
     const char *options = strstr(fault->rule, " --");
     size_t end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
-    if (end <= first || raft_fault_is_disk(fault->kind) ||
-        strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0) {
+    if (end <= first || strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0) {
         return false;
     }
     (void)snprintf(text, bytes, "%.*s", (int)(end - first), fault->rule + first);

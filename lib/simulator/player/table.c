@@ -19,7 +19,7 @@
 
 #include "base/process.h"
 #include "base/text.h"
-#include "faults/disks.h"
+#include "faults/kinds.h"
 #include "faults/split.h"
 #include "player/internal.h"
 #include "shm/abilities.h"
@@ -475,9 +475,13 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
         ids[i] = is_founder || sim->processes[i].lives > 0 ? i + 1 : 0;
     }
     struct raft_shm_event event = raft_shm_event_of_fault(&sim->faults, sim->now, &fault, change);
-    if (raft_fault_is_disk(fault.kind)) {
+    switch (raft_fault_scope_stored(fault.kind)) {
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
         add_event(player, event);
         return;
+    case RAFT_FAULT_OF_LINKS:
+        break;
     }
     fault.target[0] = '\0';
     raft_sides_of_fault(&fault, ids, &event.data.nodes);

@@ -47,12 +47,49 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
     }
 }
 
-/* Adds the simulator's faults that have a name of one of the kinds, and the other way round. */
+/* Returns the fault that the simulator draws for a kind; RAFT_SIM_FAULT_COUNT = none. */
+static enum raft_sim_fault find_counterpart(enum raft_fault_kind kind)
+{
+    switch (kind) {
+    case RAFT_FAULT_CRASH:
+        return RAFT_SIM_FAULT_CRASH;
+    case RAFT_FAULT_PAUSE:
+        return RAFT_SIM_FAULT_PAUSE;
+    case RAFT_FAULT_PARTITION:
+        return RAFT_SIM_FAULT_PARTITION;
+    case RAFT_FAULT_HOLD:
+        return RAFT_SIM_FAULT_HANG;
+    case RAFT_FAULT_DELAY:
+        return RAFT_SIM_FAULT_SLOW;
+    case RAFT_FAULT_FAIL:
+        return RAFT_SIM_FAULT_IO;
+    case RAFT_FAULT_FULL:
+        return RAFT_SIM_FAULT_FULL;
+    case RAFT_FAULT_LOSS:
+        return RAFT_SIM_FAULT_LOSS;
+    case RAFT_FAULT_DUPLICATE:
+        return RAFT_SIM_FAULT_DUPLICATE;
+    case RAFT_FAULT_REORDER:
+        return RAFT_SIM_FAULT_REORDER;
+    case RAFT_FAULT_CORRUPT:
+        return RAFT_SIM_FAULT_CORRUPT;
+    case RAFT_FAULT_LINK:
+    case RAFT_FAULT_POWER:
+    case RAFT_FAULT_TORN:
+    case RAFT_FAULT_SYNC:
+    case RAFT_FAULT_KINDS:
+        break;
+    }
+    return RAFT_SIM_FAULT_COUNT;
+}
+
+/* Adds the simulator's faults for the kinds, and the other way round. */
 static struct raft_fault_set add_counterparts(struct raft_fault_set set)
 {
-    for (enum raft_sim_fault fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        enum raft_fault_kind kind = raft_fault_kind_named(raft_sim_fault_name(fault));
-        if (kind != RAFT_FAULT_KINDS && ((set.kinds >> kind | set.simulated >> fault) & 1) != 0) {
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        enum raft_sim_fault fault = find_counterpart(kind);
+        if (fault != RAFT_SIM_FAULT_COUNT &&
+            ((set.kinds >> kind | set.simulated >> fault) & 1) != 0) {
             set.kinds |= UINT64_C(1) << kind;
             set.simulated |= UINT64_C(1) << fault;
         }

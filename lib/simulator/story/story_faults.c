@@ -225,6 +225,21 @@ static bool control_disks(struct raft_story *story, const char *action)
     return story->why[0] == '\0';
 }
 
+static void hold_disks(struct raft_sim *sim, uint64_t slots, raft_time duration)
+{
+    if (duration != 0) {
+        sim->faults.next_id++; /* `chaos` prints "heal f7", and has counted its holds. */
+    }
+    for (; slots != 0; slots &= slots - 1) {
+        raft_id id = 1 + (raft_id)__builtin_ctzll(slots);
+        if (duration == 0) {
+            raft_sim_disk_hold(sim, id, true);
+        } else {
+            raft_sim_disk_hold_until(&raft_sim_process(sim, id)->disk, sim->now + duration);
+        }
+    }
+}
+
 /* Only a delay is in the list of faults. `sync` has nothing to do, because a simulated disk syncs
  * each write that it finishes. */
 bool raft_story_disk(struct raft_story *story)
@@ -244,24 +259,34 @@ bool raft_story_disk(struct raft_story *story)
     if (line.count == 0) {
         return raft_story_fail(story, "no node is named");
     }
-    if (line.kind == RAFT_FAULT_DELAY) {
+    switch (line.kind) {
+    case RAFT_FAULT_DELAY:
         return add_fault(story, &fault);
-    }
-    if (line.kind == RAFT_FAULT_FULL && line.duration != 0) {
-        return raft_story_fail(story, "a disk is full until disk SET space: leave out --for");
-    }
-    if (line.duration != 0) {
-        sim->faults.next_id++; /* `chaos` prints "heal f7", and has counted its holds. */
-    }
-    for (uint64_t set = raft_fault_slots(&fault); set != 0; set &= set - 1) {
-        raft_id id = 1 + (raft_id)__builtin_ctzll(set);
-        if (line.kind == RAFT_FAULT_FULL) {
-            raft_sim_disk_full(sim, id, true);
-        } else if (line.kind == RAFT_FAULT_HOLD && line.duration == 0) {
-            raft_sim_disk_hold(sim, id, true);
-        } else if (line.kind == RAFT_FAULT_HOLD) {
-            raft_sim_disk_hold_until(&raft_sim_process(sim, id)->disk, sim->now + line.duration);
+    case RAFT_FAULT_HOLD:
+        hold_disks(sim, raft_fault_slots(&fault), line.duration);
+        break;
+    case RAFT_FAULT_FULL:
+        if (line.duration != 0) {
+            return raft_story_fail(story, "a disk is full until disk SET space: leave out --for");
         }
+        for (uint64_t set = raft_fault_slots(&fault); set != 0; set &= set - 1) {
+            raft_sim_disk_full(sim, 1 + (raft_id)__builtin_ctzll(set), true);
+        }
+        break;
+    case RAFT_FAULT_SYNC:
+    case RAFT_FAULT_FAIL:
+    case RAFT_FAULT_CRASH:
+    case RAFT_FAULT_PAUSE:
+    case RAFT_FAULT_PARTITION:
+    case RAFT_FAULT_LINK:
+    case RAFT_FAULT_POWER:
+    case RAFT_FAULT_TORN:
+    case RAFT_FAULT_LOSS:
+    case RAFT_FAULT_DUPLICATE:
+    case RAFT_FAULT_REORDER:
+    case RAFT_FAULT_CORRUPT:
+    case RAFT_FAULT_KINDS:
+        break;
     }
     return true;
 }
