@@ -19,7 +19,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "app/kv.h"
 #include "base/array.h"
 #include "base/text.h"
 #include "common/command.h"
@@ -101,7 +100,7 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
             operation.action = RAFT_HISTORY_GET;
         }
     }
-    if (answers->app == CHAOS_BANK && !answers->bank.is_known) {
+    if (answers->app == APP_BANK && !answers->bank.is_known) {
         operation.action = RAFT_HISTORY_GET;
     }
     operation.object = key->number;
@@ -110,60 +109,13 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
     if (operation.action == RAFT_HISTORY_CAS) {
         operation.expected = action_dice == 10 ? CHAOS_NO_VALUE : key->value;
     }
-    answers->open[client] = (struct chaos_request){
+    answers->open[client] = (struct client_request){
         .facts = operation, .node = node, .app = answers->app, .begin_ms = ms};
-    if (answers->app == CHAOS_BANK) {
+    if (answers->app == APP_BANK) {
         answers->open[client].least_balance =
             chaos_bank_begin(&answers->bank, operation.argument != 0);
     }
     return operation;
-}
-
-/* A failed cas does not return the present value. It counts as refused, with the status MISMATCH.
- */
-bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer)
-{
-    struct raft_history_operation *operation = &request->facts;
-    struct raft_kv_result result = {.status = RAFT_KV_BAD};
-    bool is_read = operation->action == RAFT_HISTORY_GET;
-    const char *word = "ok";
-    if (answer->outcome == RAFT_CLIENT_UNKNOWN ||
-        (answer->outcome == RAFT_CLIENT_OK &&
-         !chaos_app_result(request->app, answer->result, &result))) {
-        /* A read has no effect, but a write or the get of a queue may have had one. */
-        request->is_refused = is_read && request->app != CHAOS_QUEUE;
-        word = "outcome unknown";
-    } else if (is_read && result.status == RAFT_KV_NOT_FOUND) {
-        operation->status = RAFT_HISTORY_ABSENT;
-        word = request->app == CHAOS_QUEUE ? "no message" : "no such key";
-    } else if (result.status != RAFT_KV_OK) {
-        bool differs = result.status == RAFT_KV_MISMATCH || result.status == RAFT_KV_NOT_FOUND;
-        if (differs) {
-            operation->status = RAFT_HISTORY_MISMATCH;
-        }
-        bool is_error = answer->outcome == RAFT_CLIENT_OK && !differs;
-        request->is_refused = is_read || !is_error || !request->doubts_errors;
-        word = "refused";
-    }
-    (void)snprintf(request->result, sizeof request->result, "%s", word);
-    if (is_read && result.status == RAFT_KV_OK) { /* A node may return 7.0 or 7e+00 for 7. */
-        char *end = NULL;
-        raft_text_escape(result.value, request->result, sizeof request->result);
-        double value = strtod(request->result, &end);
-        request->is_text = *end != 0;
-        operation->result = *end == 0 && value > 0 && value < 1e18 ? (uint64_t)value : 0;
-    }
-    return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
-}
-
-bool chaos_answers_doubt(struct chaos_answers *answers, struct chaos_request *request)
-{
-    if (!answers->lacks_status || !request->is_text) {
-        return false;
-    }
-    request->is_refused = true;
-    answers->doubted = *request;
-    return true;
 }
 
 /* Stores the value that an executed request has shown, and clears the demands that it meets. A
@@ -172,7 +124,7 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
                          const struct raft_history_operation *operation)
 {
     uint64_t value = operation->argument != 0 ? operation->argument : operation->result;
-    if (value != 0) {
+    if (value != 0 && value != RAFT_HISTORY_FOREIGN) {
         key->value = value;
     }
     if (operation->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
@@ -199,7 +151,7 @@ static bool had_expected_value(const struct chaos_answers *answers, const struct
 {
     bool is_confirmed = false;
     for (uint32_t i = 0; i < key->count + CHAOS_CLIENTS_MAX; i++) {
-        const struct chaos_request *request =
+        const struct client_request *request =
             i < key->count ? &key->requests[i] : &answers->open[i - key->count];
         const struct raft_history_operation *other = &request->facts;
         if (other->object != key->number || other->argument == 0 || request->is_refused) {
@@ -217,13 +169,17 @@ static bool had_expected_value(const struct chaos_answers *answers, const struct
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms)
 {
-    struct chaos_request request = answers->open[client];
+    struct client_request request = answers->open[client];
     struct raft_history_operation *operation = &request.facts;
     struct chaos_key *key = &answers->keys[operation->object % CHAOS_KEYS];
     answers->open[client].facts.object = 0; /* The client has no open request any more. */
     request.end_ms = ms;
     request.doubts_errors = answers->trusts_refusals;
-    bool is_done = chaos_answers_read(&request, answer) && !chaos_answers_doubt(answers, &request);
+    request.doubts_text = answers->lacks_status;
+    bool is_done = client_request_read(&request, answer);
+    if (request.is_doubted) {
+        answers->doubted = request;
+    }
     operation->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
     if (is_done) {
         answers->succeeded[operation->action]++;
@@ -233,11 +189,11 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     if (operation->action == RAFT_HISTORY_CAS && is_tried && !is_done) {
         answers->cas_failed++;
     }
-    if (answers->app == CHAOS_BANK && answers->bank.wrong[0] == 0) {
+    if (answers->app == APP_BANK && answers->bank.wrong[0] == 0) {
         chaos_bank_end(&answers->bank, operation->argument != 0, request.least_balance, answer);
         answers->wrong_ms = ms;
     }
-    operation->order = answers->app == CHAOS_QUEUE && is_done ? answer->index : 0;
+    operation->order = answers->app == APP_QUEUE && is_done ? answer->index : 0;
     if (key->number != operation->object) { /* A newer key has replaced it. */
         return is_done;
     }
@@ -293,7 +249,7 @@ uint32_t chaos_answers_missing(const struct chaos_answers *answers)
     return count;
 }
 
-static void add_request(const struct chaos_request *request, struct raft_json *list, char *lines)
+static void add_request(const struct client_request *request, struct raft_json *list, char *lines)
 {
     const struct raft_history_operation *operation = &request->facts;
     const char *verb = raft_history_action_name(operation->action);
@@ -305,13 +261,9 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     raft_json_add_known(json, "expected", operation->expected != 0, (int64_t)operation->expected);
     raft_json_add_known(json, "value", operation->argument != 0, (int64_t)operation->argument);
     raft_json_add_string(json, "answer", request->result);
-    append(lines, LINES_BYTES, "\n%.3f s to %.3f s  %s", (double)request->begin_ms / 1000,
-           (double)request->end_ms / 1000, verb);
-    /* "%.0" prints nothing for the number 0. */
-    append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->expected != 0 ? " " : "",
-           operation->expected);
-    append(lines, LINES_BYTES, "%s%.0" PRIu64, operation->argument != 0 ? " " : "",
-           operation->argument);
+    append(lines, LINES_BYTES, "\n%.3f s to %.3f s  ", (double)request->begin_ms / 1000,
+           (double)request->end_ms / 1000);
+    client_request_name(operation, false, lines, LINES_BYTES);
     const char *objection = "";
     if (operation->expected == CHAOS_NO_VALUE) {
         objection = " (the key never had the expected value)";
@@ -321,7 +273,7 @@ static void add_request(const struct chaos_request *request, struct raft_json *l
     append(lines, LINES_BYTES, " at n%u: %s%s", request->node, request->result, objection);
 }
 
-static uint32_t find_signs(const struct chaos_request *request, raft_id first_node)
+static uint32_t find_signs(const struct client_request *request, raft_id first_node)
 {
     const struct raft_history_operation *facts = &request->facts;
     bool is_wrong_cas = request->is_wrongly_refused || facts->expected == CHAOS_NO_VALUE;
@@ -356,7 +308,7 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
                 at->call == call || (unlisted == 0 && (at->result == call || at->expected == call));
         }
         if (is_listed) {
-            const struct chaos_request *request = &key->requests[i];
+            const struct client_request *request = &key->requests[i];
             bool is_answered = request->facts.done != RAFT_HISTORY_NEVER || request->is_refused;
             if (is_answered) {
                 answers->wrong_ms = request->end_ms;
@@ -370,7 +322,7 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
     }
     raft_text_mark_cut(lines, sizeof lines);
     (void)snprintf(text, bytes, "wrong answers for %s%" PRIu64 ": no order explains them%s",
-                   answers->app == CHAOS_QUEUE ? "the topic chaos-" : "key ", key->number, lines);
+                   answers->app == APP_QUEUE ? "the topic chaos-" : "key ", key->number, lines);
     raft_text_append_more(text, bytes, "\n", unlisted);
     return json;
 }
@@ -380,11 +332,11 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
 static struct raft_history *make_history(const struct chaos_answers *answers,
                                          const struct chaos_key *key)
 {
-    bool is_queue = answers->app == CHAOS_QUEUE;
+    bool is_queue = answers->app == APP_QUEUE;
     struct raft_history *history =
         raft_history_create(is_queue ? &raft_history_queue : &raft_history_register);
     for (uint32_t i = 0; i < key->count + CHAOS_CLIENTS_MAX; i++) {
-        const struct chaos_request *request =
+        const struct client_request *request =
             i < key->count ? &key->requests[i] : &answers->open[i - key->count];
         struct raft_history_operation facts = request->facts;
         if (is_queue) {
@@ -407,7 +359,7 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
         raft_json_add_string(wrong, "balance", text);
     }
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
-        if (wrong != NULL || !key->is_changed || answers->app == CHAOS_BANK) {
+        if (wrong != NULL || !key->is_changed || answers->app == APP_BANK) {
             continue;
         }
         struct raft_history *history = make_history(answers, key);

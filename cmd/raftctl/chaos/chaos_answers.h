@@ -16,10 +16,8 @@
 #define RAFTCTL_CHAOS_ANSWERS_H
 
 #include "base/random.h"
-#include "chaos/chaos_apps.h"
 #include "chaos/chaos_bank.h"
-#include "client/client.h"
-#include "history/history.h"
+#include "data/client_request.h"
 #include "view/checks.h"
 #include "json/json.h"
 
@@ -29,7 +27,6 @@ extern const struct raft_view_rule chaos_wrong_answers;
 enum {
     CHAOS_CLIENTS = 3, /* the default */
     CHAOS_CLIENTS_MAX = 16,
-    CHAOS_SAID_BYTES = 200,
     CHAOS_NO_VALUE = 999999999, /* a cas that must fail expects it */
     CHAOS_KEYS = 192,           /* the newest ones are remembered */
     CHAOS_CAS_MAX = 10          /* after so many failures and no success, no more cas is sent */
@@ -44,20 +41,6 @@ enum chaos_sign {
     CHAOS_SIGN_WRONG_CAS = 16
 };
 
-struct chaos_request {
-    struct raft_history_operation facts; /* object is the key; 0 = no request */
-    raft_id node;                        /* that was asked */
-    bool is_refused;                     /* it certainly had no effect */
-    bool is_wrongly_refused;             /* a cas, while the key must have the expected value */
-    bool doubts_errors; /* A server may answer HTTP 400 to a write that it applies later. */
-    bool is_text;       /* a get has returned a value that is neither empty nor a number */
-    enum chaos_app app;
-    uint64_t least_balance; /* of a bank, at the call */
-    uint64_t begin_ms;
-    uint64_t end_ms;
-    char result[48]; /* for people */
-};
-
 struct chaos_key {
     uint64_t number;
     uint64_t value;        /* the last one that a client saw; 0 = none */
@@ -65,15 +48,15 @@ struct chaos_key {
     bool is_changed;       /* since the last chaos_answers_judge() */
     uint32_t count;
     size_t capacity;
-    struct chaos_request *requests;    /* in the order of their ends */
-    char read_error[CHAOS_SAID_BYTES]; /* why its last read has failed; the caller writes it */
+    struct client_request *requests;    /* in the order of their ends */
+    char read_error[CLIENT_SAID_BYTES]; /* why its last read has failed; the caller writes it */
 };
 
 /* The caller zeroes it, and sets the first seven fields. */
 struct chaos_answers {
     uint64_t first_key; /* no key from here on may exist */
     struct raft_random random;
-    enum chaos_app app;
+    enum app_kind app;
     bool lacks_cas;
     bool trusts_refusals;  /* of a server: a failed cas and an error are not judged */
     bool has_stale_reads;  /* reads may return old values, and are not checked */
@@ -85,11 +68,11 @@ struct chaos_answers {
     const char *undecided; /* why the last search that gave up did so; NULL = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
-    uint64_t wrong_ms;            /* when the last of the reported wrong answers came */
-    uint32_t signs;               /* of these answers; enum chaos_sign */
-    struct chaos_request doubted; /* the last get that chaos_answers_doubt() took; node 0 = none */
+    uint64_t wrong_ms;             /* when the last of the reported wrong answers came */
+    uint32_t signs;                /* of these answers; enum chaos_sign */
+    struct client_request doubted; /* the last get with is_doubted; node 0 = none */
     struct chaos_bank bank;
-    struct chaos_request open[CHAOS_CLIENTS_MAX]; /* the pending request of each client */
+    struct client_request open[CHAOS_CLIENTS_MAX]; /* of each client; object 0 = none */
     struct chaos_key keys[CHAOS_KEYS];
 };
 
@@ -99,12 +82,6 @@ struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers,
 /* Records its outcome. Returns whether the node has executed it. */
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms);
-
-/* Puts the outcome into the request, but does not record it. Returns whether it was executed. */
-bool chaos_answers_read(struct chaos_request *request, const struct raft_client_answer *answer);
-
-/* Returns whether the value of an executed get may be an error text. It then counts as refused. */
-bool chaos_answers_doubt(struct chaos_answers *answers, struct chaos_request *request);
 
 /* Ends the writes to all keys so far. A program may answer the read of a lost key with any error,
  * and a new write would hide that loss. */

@@ -84,7 +84,7 @@ static void report_unreadable_key(const struct chaos *chaos, struct raft_json *j
 {
     const struct chaos_key *keys = chaos->clients->answers.keys;
     const struct chaos_key *oldest = NULL;
-    char text[CHAOS_SAID_BYTES + 120];
+    char text[CLIENT_SAID_BYTES + 120];
     for (const struct chaos_key *key = keys; key < keys + CHAOS_KEYS; key++) {
         if (key->reread_after != 0 && key->read_error[0] != 0 &&
             (oldest == NULL || key->number < oldest->number)) {
@@ -106,8 +106,8 @@ static void report_final_leaders(const struct chaos *chaos, struct raft_json *js
     chaos_write_nodes(&chaos->before, chaos->readers, text, sizeof text);
     if (text[0] != 0) {
         report_detail(chaos, json,
-                      chaos->app == CHAOS_KV ? "keys read again at the end, under the"
-                                             : "data read again at the end, under the",
+                      chaos->app == APP_KV ? "keys read again at the end, under the"
+                                           : "data read again at the end, under the",
                       "leaders", text);
     }
     chaos_write_nodes(&chaos->before, ~chaos->readers, text, sizeof text);
@@ -127,7 +127,7 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
     if (counts[0] + counts[1] + counts[2] > 0) {
         report_counts(chaos, raft_json_add_object(json, "writes"),
                       "further acknowledged writes, read at the end", states, counts);
-    } else if (chaos->app != CHAOS_BANK) {
+    } else if (chaos->app != APP_BANK) {
         report_detail(chaos, not_checked, "not checked:", "writes", "none was read at the end");
     }
     if (chaos->acked.unread > 0) {
@@ -186,9 +186,9 @@ static void report_answers(const struct chaos *chaos, int code, struct raft_json
     if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
         report_final_leaders(chaos, json);
     }
-    if (chaos->answered[RAFT_HISTORY_CAS] == 0 && chaos->app == CHAOS_KV) {
+    if (chaos->answered[RAFT_HISTORY_CAS] == 0 && chaos->app == APP_KV) {
         const char *said = clients->unclear[RAFT_HISTORY_CAS];
-        char text[CHAOS_SAID_BYTES + 32] = "no cas has succeeded";
+        char text[CLIENT_SAID_BYTES + 32] = "no cas has succeeded";
         append(text, sizeof text, "%s%s", said[0] != 0 ? "; " : "", said);
         report_detail(chaos, not_checked, "not checked:", "cas",
                       clients->answers.lacks_cas ? "the recipe has none" : text);

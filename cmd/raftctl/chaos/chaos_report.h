@@ -24,18 +24,18 @@ struct chaos {
     struct raft_view_checks checks;
     struct chaos_clients *clients; /* NULL = the cluster needs none */
     struct chaos_writes *writes;   /* NULL = no keys are written only once */
-    enum chaos_app app;
+    enum app_kind app;
     bool has_digests; /* our own nodes: their stores are compared without reads */
     struct {
         uint64_t kept, lost, unread;
-        uint64_t doubted;         /* unread, and missing on each node that has answered */
-    } acked;                      /* the keys of `writes`, after they were read */
-    uint64_t unproven;            /* the nodes that were not seen to catch up, as in `readers` */
-    raft_id behind;               /* a node that does not catch up; 0 = none */
-    bool has_surplus;             /* see struct chaos_bank */
-    struct raft_recipe *recipe;   /* of a server; NULL = the cluster has none */
-    bool lacks_missing;           /* its get did not recognize a key that does not exist */
-    struct chaos_request doubted; /* a get whose text leaves the verdict open; node 0 = none */
+        uint64_t doubted;          /* unread, and missing on each node that has answered */
+    } acked;                       /* the keys of `writes`, after they were read */
+    uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
+    raft_id behind;                /* a node that does not catch up; 0 = none */
+    bool has_surplus;              /* see struct chaos_bank */
+    struct raft_recipe *recipe;    /* of a server; NULL = the cluster has none */
+    bool lacks_missing;            /* its get did not recognize a key that does not exist */
+    struct client_request doubted; /* a get whose text leaves the verdict open; node 0 = none */
     struct chaos_plan plan;
     struct chaos_fault next;
     uint64_t begin_ms;

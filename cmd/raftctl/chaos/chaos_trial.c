@@ -12,6 +12,7 @@
 #include "chaos/chaos_foreign.h"
 #include "chaos/chaos_watch.h"
 #include "data/ask.h"
+#include "data/client_keys.h"
 
 enum { ANSWER_MS = 30 * 1000 };
 enum { KEYS = 2 };        /* that one attempt uses */
@@ -40,21 +41,19 @@ static enum trial_outcome try_step(struct chaos *chaos, struct raft_client *clie
 {
     const struct raft_client_target target = {.only = node, .timeout_ms = ANSWER_MS};
     struct raft_client_answer answer;
-    struct chaos_request seen = {.facts = step, .doubts_errors = true};
+    struct client_request seen = {.facts = step, .doubts_errors = true};
     bool must_fail = step.status == RAFT_HISTORY_ABSENT;
-    char reason[CHAOS_SAID_BYTES];
+    char reason[CLIENT_SAID_BYTES];
     seen.facts.result = seen.facts.status = 0; /* The answer replaces the expected outcome. */
-    chaos_app_send(CHAOS_KV, client, &step, &target, &answer);
-    bool is_done = chaos_answers_read(&seen, &answer);
-    chaos_clients_describe(reason, is_done, &answer);
+    client_request_send(APP_KV, client, &step, &target, &answer);
+    bool is_done = client_request_read(&seen, &answer);
+    client_request_describe(reason, is_done, &answer);
     bool has_only_status =
         answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1; /* a kv status */
     const char *result = seen.result[0] != 0 ? seen.result : "an empty value";
-    /* "put 7 101 at n1: RESULT". The precision .0 prints nothing for a number that is 0. */
-    (void)snprintf(line, line_bytes, "%s %" PRIu64 "%s%.0" PRIu64 "%s%.0" PRIu64 " at n%u: %s",
-                   raft_history_action_name(step.action), step.object, step.expected ? " " : "",
-                   step.expected, step.argument ? " " : "", step.argument, node,
-                   is_done || has_only_status ? result : reason);
+    line[0] = 0;
+    client_request_name(&step, true, line, line_bytes);
+    append(line, line_bytes, " at n%u: %s", node, is_done || has_only_status ? result : reason);
     if (must_fail) { /* Any error will do: a recipe need not recognize its cause. */
         bool has_succeeded = is_done && seen.facts.status != RAFT_HISTORY_ABSENT;
         if (step.action == RAFT_HISTORY_GET) {
@@ -99,20 +98,20 @@ int chaos_trial(struct chaos *chaos)
     uint64_t patience_ms = chaos_patience_ms(chaos);
     const struct raft_target *nodes = &chaos->before.nodes;
     struct raft_client *client = NULL;
-    char lines[STEPS * 2 * CHAOS_SAID_BYTES] = "";
-    uint64_t first_key = chaos_clients_draw_key();
+    char lines[STEPS * 2 * CLIENT_SAID_BYTES] = "";
+    uint64_t first_key = client_keys_take(chaos->call, KEYS);
     uint64_t began = raft_clock_ms();
     uint64_t last_step_ms = began; /* when the previous step ended */
     uint32_t attempts = 0;
     int code = ask_open_client(chaos->call, NULL, &client);
     for (size_t i = 0; code == EXIT_DONE && chaos->child.signal == 0 && i < STEPS;) {
         struct raft_history_operation step = steps[i];
-        char line[CHAOS_SAID_BYTES + 64];
+        char line[CLIENT_SAID_BYTES + 64];
         char shown[sizeof line];
         if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
             break;
         }
-        step.object += first_key + (uint64_t)attempts * KEYS;
+        step.object += first_key;
         enum trial_outcome outcome =
             try_step(chaos, client, step, nodes->ids[attempts % nodes->count], line, sizeof line);
         uint64_t now = raft_clock_ms();
@@ -134,6 +133,7 @@ int chaos_trial(struct chaos *chaos)
         if (outcome == UNANSWERED) {
             code = chaos_watch(chaos);
             attempts++;
+            first_key = client_keys_take(chaos->call, KEYS);
             i = 0;
             lines[0] = 0;
         }

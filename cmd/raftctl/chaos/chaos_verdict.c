@@ -172,7 +172,7 @@ static void print_passed(const struct chaos *chaos)
     bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
     bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
     bool has_read_all =
-        chaos->app == CHAOS_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0);
+        chaos->app == APP_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0);
     bool has_kept_data = has_clients && (may_kill || chaos_disks_has_cut(chaos)) && has_read_all;
     bool is_only_alive = chaos_is_safety_unknown(chaos);
     bool has_few_answers = chaos->has_few_answers;

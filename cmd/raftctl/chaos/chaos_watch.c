@@ -191,9 +191,9 @@ static void update_clients_and_judge(struct chaos *chaos)
     clients->leader = chaos->call->view->leader;
     clients->is_healed = chaos->is_healed;
     clients->asks_leader = chaos->asks_leader;
-    for (uint32_t i = 0; chaos->asks_leader && i < clients->count; i++) {
+    for (uint32_t i = 0; chaos->asks_leader && i < clients->pool.count; i++) {
         if (clients->answers.open[i].node != clients->leader) {
-            raft_client_abort(clients->workers[i].client);
+            raft_client_abort(clients->pool.threads[i].client);
         }
     }
     clients->answer_ms =

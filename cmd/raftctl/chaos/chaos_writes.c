@@ -10,11 +10,10 @@
 #include "base/clock.h"
 #include "chaos/chaos_causes.h"
 #include "chaos/chaos_watch.h"
-#include "data/ask.h"
+#include "data/client_keys.h"
 #include "history/acked.h"
 
 enum {
-    KEY_OFFSET = 1000000000, /* from the keys of the other clients; the sum fits into 31 bits */
     PAUSE_MS = 50,
     READERS = 4,
     READING_MS_MAX = 60 * 1000,
@@ -29,22 +28,15 @@ enum {
     STALL_MS = 15 * 1000 /* after that, the reads end if none has decided a key for so long */
 };
 
-struct writes_thread {
-    struct chaos_writes *writes;
-    pthread_t thread;
-    struct raft_client *client;
-    uint32_t position; /* in `nodes`, of the node that it asks */
-};
-
 /* The lock of `clients` guards all that the threads change. Times are those of raft_clock_ms(). */
 struct chaos_writes {
     struct chaos_clients *clients;
     struct raft_target nodes;
-    struct writes_thread threads[RAFT_NODES_MAX];
-    uint32_t threads_count;
-    atomic_bool is_over;
+    struct client_pool pool;
+    uint32_t first_reader; /* position in `nodes` of the node that the readers ask first */
     struct raft_acked acked;
-    uint64_t first_key;
+    struct client_keys keys;
+    uint64_t topic;      /* of a queue */
     uint64_t sent;       /* writes; each has its number as its value */
     uint64_t calm_count; /* acknowledged writes that began long after a fault */
     uint64_t span_ms;    /* over which the writes are spread */
@@ -53,23 +45,29 @@ struct chaos_writes {
 };
 
 /* Sends a request without the lock, which the caller holds. Returns whether it was executed. */
-static bool send_request(struct writes_thread *self, struct chaos_request *request)
+static bool send_request(struct client_thread *self, struct client_request *request)
 {
-    struct chaos_clients *clients = self->writes->clients;
+    const struct chaos_writes *writes = self->pool->context;
+    struct chaos_clients *clients = writes->clients;
     const struct raft_client_target target = {.only = request->node,
                                               .timeout_ms = clients->answer_ms};
     struct raft_client_answer answer;
     request->app = clients->answers.app;
+    request->doubts_text = clients->answers.lacks_status;
     pthread_mutex_unlock(&clients->lock);
     request->begin_ms = raft_clock_ms();
-    chaos_app_send(request->app, self->client, &request->facts, &target, &answer);
+    client_request_send(request->app, self->client, &request->facts, &target, &answer);
     request->end_ms = raft_clock_ms();
     pthread_mutex_lock(&clients->lock);
-    return chaos_answers_read(request, &answer) && !chaos_answers_doubt(&clients->answers, request);
+    bool is_done = client_request_read(request, &answer);
+    if (request->is_doubted) {
+        clients->answers.doubted = *request;
+    }
+    return is_done;
 }
 
 /* Pauses without the lock, which the caller holds. */
-static void pause_after(struct chaos_clients *clients, const struct chaos_request *request)
+static void pause_after(struct chaos_clients *clients, const struct client_request *request)
 {
     int ms = chaos_clients_pause_ms(clients, request->end_ms - request->begin_ms);
     pthread_mutex_unlock(&clients->lock);
@@ -86,12 +84,12 @@ static bool may_write(const struct chaos_writes *writes, bool is_calm)
     return writes->acked.count <= allowed && (!is_calm || writes->calm_count <= allowed / 2);
 }
 
-static void write_key(struct writes_thread *self, struct chaos_request *request, bool is_calm)
+static void write_key(struct client_thread *self, struct client_request *request, bool is_calm)
 {
-    struct chaos_writes *writes = self->writes;
-    bool is_queue = writes->clients->answers.app == CHAOS_QUEUE;
+    struct chaos_writes *writes = self->pool->context;
+    bool is_queue = writes->clients->answers.app == APP_QUEUE;
     struct raft_acked_write write = {.value = ++writes->sent, .node = request->node};
-    write.key = writes->first_key + (is_queue ? 0 : write.value);
+    write.key = is_queue ? writes->topic : client_keys_next(self->pool->call, &writes->keys);
     request->facts = (struct raft_history_operation){
         .action = RAFT_HISTORY_PUT, .object = write.key, .argument = write.value};
     if (send_request(self, request)) {
@@ -103,13 +101,12 @@ static void write_key(struct writes_thread *self, struct chaos_request *request,
     }
 }
 
-static void *write_keys(void *context)
+static void write_keys(struct client_thread *self)
 {
-    struct writes_thread *self = context;
-    struct chaos_writes *writes = self->writes;
+    struct chaos_writes *writes = self->pool->context;
     pthread_mutex_lock(&writes->clients->lock);
-    while (!atomic_load(&writes->is_over)) {
-        struct chaos_request request = {.node = writes->nodes.ids[self->position]};
+    while (!self->pool->is_over) {
+        struct client_request request = {.node = writes->nodes.ids[self->number]};
         bool is_calm = raft_clock_ms() > writes->fault_ms + AFTER_FAULT_MS;
         if (may_write(writes, is_calm)) {
             write_key(self, &request, is_calm);
@@ -117,50 +114,45 @@ static void *write_keys(void *context)
         pause_after(writes->clients, &request);
     }
     pthread_mutex_unlock(&writes->clients->lock);
-    return NULL;
 }
 
 /* Stays with a node while it answers. */
-static void *read_keys(void *context)
+static void read_keys(struct client_thread *self)
 {
-    struct writes_thread *self = context;
-    struct chaos_writes *writes = self->writes;
+    struct chaos_writes *writes = self->pool->context;
     struct raft_acked_write *write = NULL;
+    uint32_t position = writes->first_reader;
     pthread_mutex_lock(&writes->clients->lock);
-    while (!atomic_load(&writes->is_over) && (write = raft_acked_next(&writes->acked)) != NULL) {
-        while ((write->missing >> self->position & 1) != 0) { /* An unread key has a node left. */
-            self->position = (self->position + 1) % writes->nodes.count;
+    while (!self->pool->is_over && (write = raft_acked_next(&writes->acked)) != NULL) {
+        while ((write->missing >> position & 1) != 0) { /* An unread key has a node left. */
+            position = (position + 1) % writes->nodes.count;
         }
-        struct chaos_request request = {.facts = {.action = RAFT_HISTORY_GET, .object = write->key},
-                                        .node = writes->nodes.ids[self->position]};
+        struct client_request request = {
+            .facts = {.action = RAFT_HISTORY_GET, .object = write->key},
+            .node = writes->nodes.ids[position]};
         bool is_answered = send_request(self, &request);
         uint64_t value = request.facts.result;
-        if (value == 0 && request.facts.status != RAFT_HISTORY_ABSENT) {
-            value = UINT64_MAX; /* It is no number. */
-        }
         if (is_answered && (value == write->value || request.begin_ms >= writes->settled_ms)) {
-            raft_acked_note(&writes->acked, write, UINT64_C(1) << self->position, value);
+            raft_acked_note(&writes->acked, write, UINT64_C(1) << position, value);
         } else {
-            self->position = (self->position + 1) % writes->nodes.count;
+            position = (position + 1) % writes->nodes.count;
             pause_after(writes->clients, &request);
         }
     }
     pthread_mutex_unlock(&writes->clients->lock);
-    return NULL;
 }
 
 /* Takes all messages of the topic. Those that have not come are lost, unless a get with an unknown
  * outcome may have taken them. */
-static void *read_topic(void *context)
+static void read_topic(struct client_thread *self)
 {
-    struct writes_thread *self = context;
-    struct chaos_writes *writes = self->writes;
+    struct chaos_writes *writes = self->pool->context;
     bool is_empty = false;
     bool is_certain = true;
     pthread_mutex_lock(&writes->clients->lock);
-    while (!atomic_load(&writes->is_over) && !is_empty) {
-        struct chaos_request request = {
-            .facts = {.action = RAFT_HISTORY_GET, .object = writes->first_key}};
+    while (!self->pool->is_over && !is_empty) {
+        struct client_request request = {
+            .facts = {.action = RAFT_HISTORY_GET, .object = writes->topic}};
         is_certain &= send_request(self, &request) || request.is_refused;
         is_empty = request.facts.status == RAFT_HISTORY_ABSENT;
         for (size_t i = 0; i < writes->acked.count; i++) {
@@ -172,46 +164,20 @@ static void *read_topic(void *context)
         }
     }
     pthread_mutex_unlock(&writes->clients->lock);
-    return NULL;
-}
-
-static void start_thread(struct chaos *chaos, uint32_t position, void *(*run)(void *))
-{
-    struct writes_thread *thread = &chaos->writes->threads[chaos->writes->threads_count++];
-    *thread = (struct writes_thread){.writes = chaos->writes, .position = position};
-    must(ask_open_client(chaos->call, NULL, &thread->client));
-    int failed = pthread_create(&thread->thread, NULL, run, thread);
-    ASSERT(failed == 0);
-}
-
-static void stop_threads(struct chaos_writes *writes)
-{
-    atomic_store(&writes->is_over, true);
-    for (uint32_t i = 0; i < writes->threads_count; i++) {
-        raft_client_abort(writes->threads[i].client);
-    }
-    for (uint32_t i = 0; i < writes->threads_count; i++) {
-        int failed = pthread_join(writes->threads[i].thread, NULL);
-        ASSERT(failed == 0);
-        raft_client_close(&writes->threads[i].client);
-    }
-    writes->threads_count = 0;
-    atomic_store(&writes->is_over, false);
 }
 
 void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
 {
-    if (chaos->app == CHAOS_BANK) {
+    if (chaos->app == APP_BANK) {
         return;
     }
     struct chaos_writes *writes = chaos->writes = raft_calloc(1, sizeof *writes);
     writes->clients = chaos->clients;
     writes->nodes = chaos->before.nodes;
-    writes->first_key = chaos->clients->answers.first_key + KEY_OFFSET;
+    writes->topic = client_keys_next(chaos->call, &writes->keys);
     writes->span_ms = for_ms + LAST_TESTS_MS;
-    for (uint32_t i = 0; i < writes->nodes.count; i++) {
-        start_thread(chaos, i, write_keys);
-    }
+    client_pool_open(chaos->call, &writes->pool, MAX(writes->nodes.count, READERS), writes);
+    client_pool_start(&writes->pool, writes->nodes.count, write_keys);
 }
 
 void chaos_writes_note_fault(struct chaos_writes *writes)
@@ -228,17 +194,18 @@ static void start_readers(struct chaos *chaos)
     struct chaos_writes *writes = chaos->writes;
     bool is_stale = chaos->clients->answers.has_stale_reads;
     uint64_t settle_ms = SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos);
-    uint32_t leader = 0;
     writes->nodes = chaos->before.nodes;
     writes->settled_ms = raft_clock_ms() + (is_stale ? MIN(settle_ms, READING_MS_MAX / 2) : 0);
     raft_acked_begin(&writes->acked, is_stale ? UINT64_MAX >> (64 - writes->nodes.count) : 0);
     for (uint32_t i = 0; i < writes->nodes.count; i++) {
         if (writes->nodes.ids[i] == chaos->call->view->leader) {
-            leader = i;
+            writes->first_reader = i;
         }
     }
-    for (uint32_t i = 0; i < (chaos->app == CHAOS_QUEUE ? 1 : READERS); i++) {
-        start_thread(chaos, leader, chaos->app == CHAOS_QUEUE ? read_topic : read_keys);
+    if (chaos->app == APP_QUEUE) {
+        client_pool_start(&writes->pool, 1, read_topic);
+    } else {
+        client_pool_start(&writes->pool, READERS, read_keys);
     }
 }
 
@@ -295,10 +262,10 @@ int chaos_writes_check(struct chaos *chaos)
         return EXIT_DONE;
     }
     const struct raft_acked *acked = &chaos->writes->acked;
-    stop_threads(chaos->writes);
+    client_pool_stop(&chaos->writes->pool);
     start_readers(chaos);
     int code = await_readers(chaos);
-    stop_threads(chaos->writes);
+    client_pool_stop(&chaos->writes->pool);
     chaos->acked.kept = raft_acked_count(acked, RAFT_ACKED_KEPT);
     chaos->acked.lost = raft_acked_count(acked, RAFT_ACKED_LOST);
     chaos->acked.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
@@ -313,7 +280,7 @@ int chaos_writes_check(struct chaos *chaos)
 void chaos_writes_stop(struct chaos_writes **writes)
 {
     if (*writes != NULL) {
-        stop_threads(*writes);
+        client_pool_close(&(*writes)->pool);
         raft_acked_finish(&(*writes)->acked);
     }
     free(*writes);

@@ -337,7 +337,7 @@ static uint32_t choose_clients(struct chaos *chaos)
     if (count > 0 && lacks_steps) {
         fatal(call, EXIT_REFUSED, "--clients: the recipe lacks put or get (man raftctl-servers)");
     }
-    if (count > 0 && chaos->has_digests && !chaos_app_find(call->view->cluster.app, &chaos->app)) {
+    if (count > 0 && chaos->has_digests && !app_find(call->view->cluster.app, &chaos->app)) {
         fatal(call, EXIT_REFUSED, "--clients needs the app kv, queue or bank, not %s",
               call->view->cluster.app);
     }

@@ -5,8 +5,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -17,14 +15,13 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/file.h"
-#include "base/lock.h"
+#include "data/client_pool.h"
 #include "data/workload.h"
 
 enum { SECOND_US = 1000000, ERROR_PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
 
 struct bench_worker {
     struct bench *bench;
-    pthread_t thread;
     struct workload workload;
     char name[NAME_BYTES];
     uint64_t requests;
@@ -44,7 +41,8 @@ struct bench {
     struct bench_stats stats; /* under lock */
     uint32_t count;           /* workers */
     struct bench_worker *workers;
-    char app[16]; /* a copy, because the view changes meanwhile */
+    struct client_pool pool; /* has a thread for each worker */
+    char app[16];            /* a copy, because the view changes meanwhile */
     char value[RAFT_KV_VALUE_BYTES_MAX];
 };
 
@@ -106,9 +104,15 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
     return is_done;
 }
 
-static void *run_worker(void *context)
+static struct bench_worker *find_worker(const struct client_thread *thread)
 {
-    struct bench_worker *worker = context;
+    const struct bench *bench = thread->pool->context;
+    return &bench->workers[thread->number];
+}
+
+static void run_worker(struct client_thread *thread)
+{
+    struct bench_worker *worker = find_worker(thread);
     uint64_t due_us = 0;
     pthread_mutex_lock(&worker->bench->lock); /* waits until all threads are started */
     pthread_mutex_unlock(&worker->bench->lock);
@@ -117,7 +121,6 @@ static void *run_worker(void *context)
             sleep_until(worker->bench, workload_now_us() + ERROR_PAUSE_US);
         }
     }
-    return NULL;
 }
 
 /* Each session has a socket for each node. Raises the limit of open files if it is too low. */
@@ -141,6 +144,7 @@ static void open_workers(struct call *call, struct bench *bench)
 {
     bool has_text = raft_view_can(call->view, RAFT_CAN_STORE_TEXT);
     raise_file_limit(call, bench->count);
+    client_pool_open(call, &bench->pool, bench->count, bench);
     for (uint32_t i = 0; i < bench->count; i++) {
         struct bench_worker *worker = &bench->workers[i];
         snprintf(worker->name, sizeof worker->name, "%s%u", has_text ? "bench-" : "",
@@ -149,45 +153,24 @@ static void open_workers(struct call *call, struct bench *bench)
         worker->workload = (struct workload){.app = bench->app,
                                              .name = worker->name,
                                              .value = {bench->value, bench->plan.value_bytes},
+                                             .client = bench->pool.threads[i].client,
                                              .target = bench->plan.target};
         worker->changes = 1; /* make_first_change() uses the number 1. */
-        must(ask_open_client(call, NULL, &worker->workload.client));
     }
 }
 
-/* Starts a thread for each of the first `count` workers. These threads receive no signals. */
-static void start_threads(const struct call *call, struct bench *bench, uint32_t count,
-                          void *(*run)(void *))
+static void make_first_change(struct client_thread *thread)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        int error = raft_start_thread(&bench->workers[i].thread, run, &bench->workers[i]);
-        if (error != 0) {
-            fatal(call, EXIT_FALSE, "cannot start %u threads: %s: lower --clients or --outstanding",
-                  count, strerror(error));
-        }
-    }
-}
-
-static void join_threads(struct bench *bench, uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        (void)pthread_join(bench->workers[i].thread, NULL); /* cannot fail */
-    }
-}
-
-static void *make_first_change(void *context)
-{
-    struct bench_worker *worker = context;
+    struct bench_worker *worker = find_worker(thread);
     workload_send(&worker->workload, 1, worker->command, sizeof worker->command, &worker->first);
-    return NULL;
 }
 
 /* Makes the first change of each client's key or topic, which shows that the cluster works. The
  * clients run in parallel, because a link may be slow. */
 static void make_first_changes(struct call *call, struct bench *bench)
 {
-    start_threads(call, bench, bench->plan.clients, make_first_change);
-    join_threads(bench, bench->plan.clients);
+    client_pool_start(&bench->pool, bench->plan.clients, make_first_change);
+    client_pool_join(&bench->pool);
     const char *refusal = NULL;
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
         const struct raft_client_answer *first = &bench->workers[i].first;
@@ -205,11 +188,11 @@ static void make_first_changes(struct call *call, struct bench *bench)
 }
 
 /* The requests of all threads begin together. */
-static void start_requests(const struct call *call, struct bench *bench)
+static void start_requests(struct bench *bench)
 {
     (void)prctl(PR_SET_TIMERSLACK, 1UL); /* Without it a thread wakes up to 50 us late. */
     pthread_mutex_lock(&bench->lock);
-    start_threads(call, bench, bench->count, run_worker);
+    client_pool_start(&bench->pool, bench->count, run_worker);
     bench->begin_us = workload_now_us();
     atomic_store(&bench->end_us, bench->begin_us + bench->plan.for_ms * 1000);
     pthread_mutex_unlock(&bench->lock);
@@ -232,7 +215,7 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     }
     open_workers(call, bench);
     make_first_changes(call, bench);
-    start_requests(call, bench);
+    start_requests(bench);
     return bench;
 }
 
@@ -256,7 +239,7 @@ uint64_t bench_stop(struct bench *bench)
     end_us = MIN(end_us, now);
     atomic_store(&bench->end_us, end_us);
     (void)eventfd_write(bench->stop, 1); /* The counter cannot overflow. */
-    join_threads(bench, bench->count);
+    client_pool_join(&bench->pool);
     uint64_t due = ((end_us - bench->begin_us) * bench->plan.rate + SECOND_US - 1) / SECOND_US;
     uint64_t sent = atomic_load(&bench->sent);
     return due > sent ? due - sent : 0;
@@ -265,9 +248,7 @@ uint64_t bench_stop(struct bench *bench)
 void bench_free(struct bench **pointer)
 {
     struct bench *bench = *pointer;
-    for (uint32_t i = 0; i < bench->count; i++) {
-        raft_client_close(&bench->workers[i].workload.client);
-    }
+    client_pool_close(&bench->pool);
     raft_file_close(&bench->stop);
     pthread_mutex_destroy(&bench->lock);
     free(bench->workers);

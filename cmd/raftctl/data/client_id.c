@@ -80,8 +80,7 @@ static bool advance_slot(int fd, unsigned number, struct slot *slot)
     return pwrite(fd, slot, sizeof *slot, at) == (ssize_t)sizeof *slot && fdatasync(fd) == 0;
 }
 
-/* With sudo, the file must stay usable for the owner of the cluster. */
-static void give_to_owner(int fd, const char *folder)
+void client_id_give_to_owner(int fd, const char *folder)
 {
     struct stat owner;
     struct stat file_status;
@@ -99,7 +98,7 @@ void client_id_take(const struct call *call, struct client_id *id)
     raft_paths_clients(&call->paths, path, sizeof path);
     id->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (id->fd >= 0) {
-        give_to_owner(id->fd, call->paths.data);
+        client_id_give_to_owner(id->fd, call->paths.data);
     }
     unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
     bool has_slot = id->fd >= 0 && number < SLOTS;

@@ -32,4 +32,7 @@ void client_id_take(const struct call *call, struct client_id *id);
 /* Unlocks the identity for the next command. */
 void client_id_release(struct client_id *id);
 
+/* With sudo, a file in the data folder must stay usable for the owner of the cluster. */
+void client_id_give_to_owner(int fd, const char *folder);
+
 #endif

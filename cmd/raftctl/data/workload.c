@@ -3,74 +3,31 @@
  * from 1; WORKLOAD_READ stands for a read. A queue gets one create, then put and get in turn. */
 #include "data/workload.h"
 
-#include <string.h>
-
-#include "app/bank.h"
-#include "app/kv.h"
-#include "app/queue.h"
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "data/apps.h"
 #include "data/ask.h"
 
-static size_t encode(const struct workload *workload, uint64_t number, void *buffer, size_t bytes)
+static enum app_verb choose_verb(enum app_kind app, uint64_t number)
 {
-    bool reads = number == WORKLOAD_READ;
-    const struct raft_span none = {NULL, 0};
-    if (strcmp(workload->app, "bank") == 0) {
-        const struct raft_bank_command bank = {.op = reads ? RAFT_BANK_QUERY : RAFT_BANK_CREDIT,
-                                               .amount = reads ? 0 : 1};
-        return raft_bank_encode(&bank, buffer, bytes);
+    if (number == WORKLOAD_READ) {
+        return APP_LOOK;
     }
-    if (strcmp(workload->app, "queue") == 0) {
-        enum raft_queue_op op = RAFT_QUEUE_GET;
-        if (reads) {
-            op = RAFT_QUEUE_TOPICS;
-        } else if (number == 1) {
-            op = RAFT_QUEUE_CREATE;
-        } else if (number % 2 == 0) {
-            op = RAFT_QUEUE_PUT;
-        }
-        const struct raft_queue_command queue = {.op = op,
-                                                 .topic = reads ? none : ask_span(workload->name),
-                                                 .message =
-                                                     op == RAFT_QUEUE_PUT ? workload->value : none};
-        return raft_queue_encode(&queue, buffer, bytes);
+    if (app != APP_QUEUE || number % 2 == 0) {
+        return APP_PUT;
     }
-    const struct raft_kv_command kv = {.op = reads ? RAFT_KV_GET : RAFT_KV_PUT,
-                                       .key = ask_span(workload->name),
-                                       .value = reads ? none : workload->value};
-    return raft_kv_encode(&kv, buffer, bytes);
+    return number == 1 ? APP_CREATE : APP_GET;
 }
 
 struct raft_span workload_encode(const struct workload *workload, uint64_t number, void *buffer,
                                  size_t bytes)
 {
-    struct raft_span command = {buffer, encode(workload, number, buffer, bytes)};
-    ASSERT(command.bytes > 0);
-    return command;
-}
-
-/* Returns whether the app has answered with an error. *why is meaningful only then. */
-static bool is_refused(const char *app, uint64_t number, struct raft_span result,
-                       struct raft_span *why)
-{
-    struct raft_bank_result bank;
-    struct raft_kv_result kv;
-    if (strcmp(app, "bank") == 0) {
-        *why = ask_span("the balance is at its limit");
-        return raft_bank_result(result, &bank) && bank.status == RAFT_BANK_TOO_LARGE;
-    }
-    if (strcmp(app, "queue") == 0) {
-        *why = ask_span("the topic does not exist");
-        return result.bytes > 0 && *(const uint8_t *)result.data == RAFT_QUEUE_NO_TOPIC;
-    }
-    if (strcmp(app, "kv") != 0 || !raft_kv_result(result, &kv)) {
-        return false;
-    }
-    *why = kv.value;
-    bool reads_missing_key = kv.status == RAFT_KV_NOT_FOUND && number == WORKLOAD_READ;
-    return kv.status != RAFT_KV_OK && !reads_missing_key;
+    enum app_kind app = APP_KV;
+    (void)app_find(workload->app, &app); /* Any other app gets the commands of kv. */
+    const struct app_command command = {.verb = choose_verb(app, number),
+                                        .name = ask_span(workload->name),
+                                        .value = workload->value};
+    return app_encode(app, &command, buffer, bytes);
 }
 
 void workload_check(const struct workload *workload, uint64_t number,
@@ -78,8 +35,9 @@ void workload_check(const struct workload *workload, uint64_t number,
 {
     struct raft_span why;
     char text[120];
-    if (answer->outcome != RAFT_CLIENT_OK ||
-        !is_refused(workload->app, number, answer->result, &why)) {
+    enum app_kind app = APP_KV;
+    if (answer->outcome != RAFT_CLIENT_OK || !app_find(workload->app, &app) ||
+        !app_has_refused(app, choose_verb(app, number), answer->result, &why)) {
         return;
     }
     raft_text_escape(why, text, sizeof text);

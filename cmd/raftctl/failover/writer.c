@@ -8,54 +8,47 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "app/kv.h"
 #include "base/array.h"
-#include "base/assert.h"
 #include "base/clock.h"
+#include "data/client_request.h"
 #include "data/workload.h"
 
 enum { PERIOD_MS = 10, ANSWER_MS = 5000, COMMAND_BYTES = 1100, NUMBER_BYTES = 24, MS_NS = 1000000 };
 enum { HELD_ANSWER_MS = 50 };
-/* Some programs accept only numbers of 32 bits as keys and values. */
-enum { FIRST_KEY = 2000000000, FIRST_VALUE_MAX = 1000000000 };
 
 void failover_writer_open(struct call *call, struct failover_writer *writer)
 {
-    *writer = (struct failover_writer){.shm = call->shm,
-                                       .opened = raft_shm_wall(call->shm),
-                                       .first_value = raft_random_system() % FIRST_VALUE_MAX,
-                                       .threads_count =
-                                           raft_view_can(call->view, RAFT_CAN_DEDUPLICATE) ? 1 : 3};
+    *writer =
+        (struct failover_writer){.shm = call->shm,
+                                 .opened = raft_shm_wall(call->shm),
+                                 .is_server = !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)};
     memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
     pthread_mutex_init(&writer->lock, NULL);
-    for (uint32_t i = 0; i < writer->threads_count; i++) {
-        writer->threads[i].writer = writer;
-        must(ask_open_client(call, NULL, &writer->threads[i].client));
-    }
+    uint32_t threads = raft_view_can(call->view, RAFT_CAN_DEDUPLICATE) ? 1 : 3;
+    client_pool_open(call, &writer->pool, threads, writer);
 }
 
 void failover_writer_close(struct failover_writer *writer)
 {
-    for (uint32_t i = 0; i < writer->threads_count; i++) {
-        raft_client_close(&writer->threads[i].client);
-    }
+    client_pool_close(&writer->pool);
     pthread_mutex_destroy(&writer->lock);
     raft_acked_finish(&writer->acked);
     free(writer->spans);
 }
 
 /* Sends one write, and waits until the next one is due. */
-static void write_once(const struct failover_thread *thread, struct raft_client_target target)
+static void write_once(const struct client_thread *thread, struct raft_client_target target)
 {
-    struct failover_writer *writer = thread->writer;
+    struct failover_writer *writer = thread->pool->context;
     struct raft_client_answer answer;
     char buffer[COMMAND_BYTES];
     char key[NUMBER_BYTES];
     char value[NUMBER_BYTES];
-    uint64_t number = ++writer->sent;
     uint64_t next_ms = raft_clock_ms() + PERIOD_MS;
-    struct raft_acked_write write = {.key = FIRST_KEY + number,
-                                     .value = writer->first_value + number};
+    pthread_mutex_lock(&writer->lock);
+    struct raft_acked_write write = {.key = client_keys_next(thread->pool->call, &writer->keys),
+                                     .value = ++writer->sent};
+    pthread_mutex_unlock(&writer->lock);
     snprintf(key, sizeof key, "%" PRIu64, write.key);
     snprintf(value, sizeof value, "%" PRIu64, write.value);
     const struct workload workload = {writer->app,
@@ -72,20 +65,19 @@ static void write_once(const struct failover_thread *thread, struct raft_client_
         writer->spans = raft_array_reserve(writer->spans, &writer->spans_room, writer->acked.count,
                                            sizeof span);
         writer->spans[writer->acked.count - 1] = span;
-    } else if (writer->is_running || writer->why[0] == 0) {
+    } else if (!thread->pool->is_over || writer->why[0] == 0) {
         ask_describe_failure(&answer, writer->why);
     }
     pthread_mutex_unlock(&writer->lock);
     (void)poll(NULL, 0, raft_clock_left_ms(next_ms)); /* An early write does no harm. */
 }
 
-static void *write_steadily(void *context)
+static void write_steadily(const struct client_thread *thread)
 {
-    const struct failover_thread *thread = context;
-    for (raft_id hint = thread->writer->leader; thread->writer->is_running; hint = 0) {
+    const struct failover_writer *writer = thread->pool->context;
+    for (raft_id hint = writer->leader; !thread->pool->is_over; hint = 0) {
         write_once(thread, (struct raft_client_target){.hint = hint, .timeout_ms = ANSWER_MS});
     }
-    return NULL;
 }
 
 /* Returns the running node, other than the old leader, that leads the highest term; 0 = none. */
@@ -107,20 +99,19 @@ static raft_id find_successor(const struct failover_writer *writer)
     return id;
 }
 
-static void *write_to_successor(void *context)
+static void write_to_successor(const struct client_thread *thread)
 {
-    const struct failover_thread *thread = context;
-    while (thread->writer->is_running) {
-        uint32_t bell = raft_shm_bell(thread->writer->shm);
-        raft_id successor = find_successor(thread->writer);
+    const struct failover_writer *writer = thread->pool->context;
+    while (!thread->pool->is_over) {
+        uint32_t bell = raft_shm_bell(writer->shm);
+        raft_id successor = find_successor(writer);
         if (successor != 0) {
             write_once(thread,
                        (struct raft_client_target){.hint = successor, .timeout_ms = ANSWER_MS});
         } else { /* The loop looks again in any case. */
-            (void)raft_shm_bell_wait(thread->writer->shm, bell, (uint64_t)PERIOD_MS * MS_NS);
+            (void)raft_shm_bell_wait(writer->shm, bell, (uint64_t)PERIOD_MS * MS_NS);
         }
     }
-    return NULL;
 }
 
 /* Returns how long the last acknowledged write took. */
@@ -134,11 +125,10 @@ static uint32_t last_write_ms(struct failover_writer *writer)
 }
 
 /* Gives each write only the time that it needs to arrive. */
-static void *write_to_held_leader(void *context)
+static void write_to_held_leader(const struct client_thread *thread)
 {
-    const struct failover_thread *thread = context;
-    struct failover_writer *writer = thread->writer;
-    while (writer->is_running) {
+    struct failover_writer *writer = thread->pool->context;
+    while (!thread->pool->is_over) {
         if (writer->is_disk_held && find_successor(writer) == 0) {
             uint32_t ms = HELD_ANSWER_MS + last_write_ms(writer);
             write_once(thread,
@@ -147,32 +137,25 @@ static void *write_to_held_leader(void *context)
             (void)poll(NULL, 0, PERIOD_MS); /* The loop looks again in any case. */
         }
     }
-    return NULL;
+}
+
+static void run_thread(struct client_thread *thread)
+{
+    static void (*const jobs[])(const struct client_thread *) = {write_steadily, write_to_successor,
+                                                                 write_to_held_leader};
+    jobs[thread->number](thread);
 }
 
 void failover_writer_start(struct failover_writer *writer, raft_id leader)
 {
-    static void *(*const jobs[])(void *) = {write_steadily, write_to_successor,
-                                            write_to_held_leader};
     writer->is_disk_held = false;
     writer->leader = leader;
-    writer->is_running = true;
-    for (uint32_t i = 0; i < writer->threads_count && i < sizeof jobs / sizeof jobs[0]; i++) {
-        int error = pthread_create(&writer->threads[i].thread, NULL, jobs[i], &writer->threads[i]);
-        ASSERT(error == 0);
-    }
+    client_pool_start(&writer->pool, writer->pool.count, run_thread);
 }
 
 void failover_writer_stop(struct failover_writer *writer)
 {
-    if (!writer->is_running) {
-        return;
-    }
-    writer->is_running = false;
-    for (uint32_t i = 0; i < writer->threads_count; i++) {
-        raft_client_abort(writer->threads[i].client);
-        pthread_join(writer->threads[i].thread, NULL);
-    }
+    client_pool_stop(&writer->pool);
 }
 
 size_t failover_writer_count(struct failover_writer *writer)
@@ -211,19 +194,12 @@ bool failover_writer_read(struct failover_writer *writer, const struct raft_acke
                           struct raft_client_target target, uint64_t *value)
 {
     struct raft_client_answer answer;
-    struct raft_kv_result result;
-    char buffer[COMMAND_BYTES];
-    char text[NUMBER_BYTES];
-    snprintf(text, sizeof text, "%" PRIu64, write->key);
+    /* Unlike chaos, this run has not tried the recipe, so a wrong rule may return any text. */
+    struct client_request request = {.facts = {.action = RAFT_HISTORY_GET, .object = write->key},
+                                     .doubts_text = writer->is_server};
     target.timeout_ms = ANSWER_MS;
-    const struct workload workload = {
-        .app = writer->app, .name = text, .client = writer->threads[0].client, .target = target};
-    workload_send(&workload, WORKLOAD_READ, buffer, sizeof buffer, &answer);
-    if (answer.outcome != RAFT_CLIENT_OK || !raft_kv_result(answer.result, &result)) {
-        return false;
-    }
-    *value = 0;
-    raft_text_escape(result.value, text, sizeof text);
-    /* A value that is no number may come from a wrong rule of a recipe, so it proves no loss. */
-    return result.status == RAFT_KV_NOT_FOUND || raft_text_number(text, value);
+    client_request_send(APP_KV, writer->pool.threads[0].client, &request.facts, &target, &answer);
+    bool is_done = client_request_read(&request, &answer);
+    *value = request.facts.result;
+    return is_done && (request.result[0] != 0 || !writer->is_server);
 }

@@ -12,29 +12,22 @@
 #ifndef RAFTCTL_FAILOVER_WRITER_H
 #define RAFTCTL_FAILOVER_WRITER_H
 
-#include <pthread.h>
-
 #include "data/ask.h"
+#include "data/client_keys.h"
+#include "data/client_pool.h"
 #include "history/acked.h"
-
-struct failover_thread {
-    struct failover_writer *writer;
-    struct raft_client *client;
-    pthread_t thread;
-};
 
 struct failover_writer {
     const struct raft_shm *shm;
     char app[16];
     uint64_t opened;
-    uint64_t first_value; /* random, so that no value of an earlier run hides a loss */
-    raft_id leader;       /* the one that this round hits */
-    uint32_t threads_count;
-    struct failover_thread threads[3];
-    _Atomic bool is_running;
+    bool is_server;
+    raft_id leader; /* the one that this round hits */
+    struct client_pool pool;
     _Atomic bool is_disk_held; /* The caller sets it after the fault, for the third thread. */
     _Atomic uint64_t sent;
     pthread_mutex_t lock; /* for the rest */
+    struct client_keys keys;
     struct raft_acked acked;
     struct failover_span {
         uint64_t begun;

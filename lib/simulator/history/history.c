@@ -204,3 +204,15 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
         raft_history_shrink(part, report);
     }
 }
+
+bool raft_history_read_value(const char *text, uint64_t *value)
+{
+    char *end = NULL;
+    double number = strtod(text, &end);
+    bool is_number = end != text && *end == 0;
+    *value = RAFT_HISTORY_FOREIGN;
+    if (is_number && number >= 1 && number < 1e18) {
+        *value = (uint64_t)number;
+    }
+    return is_number;
+}

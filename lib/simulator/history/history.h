@@ -25,7 +25,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RAFT_HISTORY_NEVER UINT64_MAX
+#define RAFT_HISTORY_NEVER   UINT64_MAX
+#define RAFT_HISTORY_FOREIGN UINT64_MAX
 
 /* cas sets argument if the register holds expected. */
 #define RAFT_HISTORY_ACTIONS(X)                                                                    \
@@ -65,6 +66,11 @@ struct raft_history_operation {
     enum raft_history_status status;
     uint64_t result;
 };
+
+/* Reads the value that a get of a test client has returned. Such clients write numbers from 1 on,
+ * and a node may return 7.0 or 7e+00 for 7. Any other value becomes RAFT_HISTORY_FOREIGN, which no
+ * write explains. Returns whether the text is a number. */
+bool raft_history_read_value(const char *text, uint64_t *value);
 
 /* Is it a failed cas whose answer lacks the present value? */
 bool raft_history_hides_value(const struct raft_history_operation *operation);

@@ -201,9 +201,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
         (void)snprintf(request->result, sizeof request->result, "no such key");
     } else if (request->is_read) {
         raft_text_escape(result->value, request->result, sizeof request->result);
-        if (!raft_text_number(request->result, &operation->result) || operation->result == 0) {
-            operation->result = UINT64_MAX; /* No request has written this value. */
-        }
+        (void)raft_history_read_value(request->result, &operation->result); /* Any text is wrong. */
     }
 }
 

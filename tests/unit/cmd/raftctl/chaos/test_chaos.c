@@ -178,8 +178,8 @@ static void only_the_error_of_a_server_may_hide_a_write(void **state)
     const char error[] = {RAFT_KV_BAD};
     (void)state;
     for (int is_server = 0; is_server < 2; is_server++) {
-        struct chaos_request put = {.facts.action = RAFT_HISTORY_PUT, .doubts_errors = is_server};
-        assert_false(chaos_answers_read(&put, &(struct raft_client_answer){.result = {error, 1}}));
+        struct client_request put = {.facts.action = RAFT_HISTORY_PUT, .doubts_errors = is_server};
+        assert_false(client_request_read(&put, &(struct raft_client_answer){.result = {error, 1}}));
         assert_int_equal(put.is_refused, !is_server);
     }
 }
@@ -309,8 +309,8 @@ static void only_a_clear_answer_counts_as_executed_or_refused(void **state)
     } cases[] = {
         {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07", true, false, 7},
         {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07e+01", true, false, 70},
-        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07x", true, false, 0},
-        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "0-7", true, false, 0},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "07x", true, false, RAFT_HISTORY_FOREIGN},
+        {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "0-7", true, false, RAFT_HISTORY_FOREIGN},
         {RAFT_HISTORY_GET, RAFT_CLIENT_OK, "1", true, false, 0},
         {RAFT_HISTORY_GET, RAFT_CLIENT_UNKNOWN, "07", false, true, 0},
         {RAFT_HISTORY_PUT, RAFT_CLIENT_OK, "0", true, false, 0},
@@ -323,12 +323,12 @@ static void only_a_clear_answer_counts_as_executed_or_refused(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char result[16];
-        struct chaos_request request = {.facts.action = cases[i].action};
+        struct client_request request = {.facts.action = cases[i].action};
         snprintf(result, sizeof result, "%s", cases[i].result);
         const struct raft_client_answer answer = {.outcome = cases[i].outcome,
                                                   .result = {result, strlen(result)}};
         result[0] -= '0';
-        assert_int_equal(chaos_answers_read(&request, &answer), cases[i].is_done);
+        assert_int_equal(client_request_read(&request, &answer), cases[i].is_done);
         assert_int_equal(request.is_refused, cases[i].is_refused);
         assert_int_equal(request.facts.result, cases[i].value);
     }
@@ -464,7 +464,7 @@ static void wrong_answers_are_listed_with_their_times(void **state)
     store.answers.keys[FIRST_KEY % CHAOS_KEYS].number = FIRST_KEY;
     for (uint32_t i = 0; i < 2; i++) {
         store.answers.open[1] =
-            (struct chaos_request){facts[i], .node = 4 + i, .begin_ms = 1000 * i};
+            (struct client_request){facts[i], .node = 4 + i, .begin_ms = 1000 * i};
         store.answers.open[1].facts.object = FIRST_KEY;
         store.answers.moment = facts[i].call;
         assert_true(chaos_answers_end(&store.answers, 1, &ok, 1000 * i + 250));

@@ -30,7 +30,7 @@ static size_t apply(const struct raft_history_operation *request, uint32_t times
         store.messages[topic][store.end[topic]++] = request->argument;
         store.balance++;
     }
-    if (answers.app == CHAOS_BANK) { /* A result has the form of a command. */
+    if (answers.app == APP_BANK) { /* A result has the form of a command. */
         const struct raft_bank_command form = {RAFT_BANK_CREDIT, (int64_t)store.balance};
         size_t bytes = raft_bank_encode(&form, result, 32);
         result[0] = RAFT_BANK_OK;
@@ -46,7 +46,7 @@ static size_t apply(const struct raft_history_operation *request, uint32_t times
 }
 
 /* The tenth put is applied `times` times. Later some answers get lost. */
-static bool is_accused(enum chaos_app app, uint32_t times)
+static bool is_accused(enum app_kind app, uint32_t times)
 {
     answers = (struct chaos_answers){.first_key = 1, .app = app, .lacks_cas = true};
     raft_random_seed(&answers.random, 1);
@@ -72,7 +72,7 @@ static void a_message_comes_exactly_once(void **state)
 {
     (void)state;
     for (uint32_t times = 0; times <= 2; times++) {
-        assert_int_equal(is_accused(CHAOS_QUEUE, times), times != 1);
+        assert_int_equal(is_accused(APP_QUEUE, times), times != 1);
         assert_null(answers.undecided);
     }
     assert_non_null(strstr(text, "wrong answers for the topic chaos-"));
@@ -82,7 +82,7 @@ static void a_lost_credit_is_wrong_and_a_surplus_may_be_of_another_client(void *
 {
     (void)state;
     for (uint32_t times = 0; times <= 2; times++) {
-        assert_int_equal(is_accused(CHAOS_BANK, times), times == 0);
+        assert_int_equal(is_accused(APP_BANK, times), times == 0);
         assert_int_equal(answers.bank.has_surplus, times == 2);
     }
 }

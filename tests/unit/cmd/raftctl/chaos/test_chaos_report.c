@@ -192,8 +192,8 @@ static void a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key(void 
 {
     struct chaos_key *keys = clients.answers.keys;
     (void)state;
-    snprintf(clients.last_outcome[1][0], CHAOS_SAID_BYTES, "wrote");
-    snprintf(clients.last_outcome[1][1], CHAOS_SAID_BYTES, "read");
+    snprintf(clients.last_outcome[1][0], CLIENT_SAID_BYTES, "wrote");
+    snprintf(clients.last_outcome[1][1], CLIENT_SAID_BYTES, "read");
     keys[0] = (struct chaos_key){.number = 9, .reread_after = 1, .read_error = "newer"};
     keys[1] = (struct chaos_key){.number = 7, .value = 4, .reread_after = 1, .read_error = "gone"};
     keys[2] = (struct chaos_key){.number = 6, .reread_after = 1};
@@ -236,7 +236,7 @@ static void a_write_that_may_be_lost_is_no_pass(void **state)
     expect_output("give get a rule missing");
     chaos.acked.unread = 0;
     assert_int_equal(chaos_judge_run(&chaos, EXIT_DONE, 0), EXIT_DONE);
-    clients.answers.doubted = (struct chaos_request){.node = 2, .result = "moved"};
+    clients.answers.doubted = (struct client_request){.node = 2, .result = "moved"};
     assert_int_equal(chaos_judge_run(&chaos, EXIT_DONE, 0), EXIT_INCONCLUSIVE);
     report(EXIT_INCONCLUSIVE, false);
     expect_output(" is an error text or a damaged value");

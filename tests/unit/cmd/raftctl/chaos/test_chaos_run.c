@@ -30,7 +30,7 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
 }
 
 struct chaos_clients *chaos_clients_start(struct call *of, const struct raft_target *nodes,
-                                          const struct raft_recipe *server, enum chaos_app app,
+                                          const struct raft_recipe *server, enum app_kind app,
                                           uint32_t count)
 {
     (void)of, (void)nodes, (void)server, (void)app, (void)count;

@@ -301,7 +301,7 @@ static struct chaos_clients *start_clients(enum mistake mistake, const struct ra
     server = (struct server){.mistake = mistake};
     assert_true(sem_init(&may_send, 0, 0) == 0 && sem_init(&has_paused, 0, 0) == 0);
     struct chaos_clients *clients =
-        chaos_clients_start(&call, &chaos.before.nodes, of, CHAOS_KV, CHAOS_CLIENTS);
+        chaos_clients_start(&call, &chaos.before.nodes, of, APP_KV, CHAOS_CLIENTS);
     for (int i = 0; i < CHAOS_CLIENTS; i++) {
         assert_int_equal(sem_wait(&has_paused), 0);
     }
@@ -320,7 +320,7 @@ static uint32_t send_requests(uint32_t count)
 
 static void stop_clients(struct chaos_clients *clients)
 {
-    clients->is_over = true;
+    clients->pool.is_over = true;
     for (int i = 0; i < CHAOS_CLIENTS; i++) {
         assert_int_equal(sem_post(&may_send), 0);
     }
@@ -342,8 +342,8 @@ static void the_clients_ask_all_nodes_and_then_those_that_work(void **state)
         assert_string_equal(clients->answers.keys[i].read_error, "");
     }
     for (int i = 0; i < CHAOS_CLIENTS; i++) {
-        assert_true(clients->workers[i].node == 4 || clients->workers[i].node == 0);
-        clients->workers[i].node = 4;
+        assert_true(clients->writers[i] == 4 || clients->writers[i] == 0);
+        clients->writers[i] = 4;
     }
     clients->is_healed = clients->answers.lacks_cas = true;
     clients->leader = 9;

@@ -7,6 +7,7 @@
 #include "app/queue.h"
 #include "data/ask.h"
 #include "data/bench_clients.h"
+#include "data/client_keys.h"
 #include "data/latency.h"
 #include "data/workload.h"
 #include "supervisor/spawn.h"
@@ -218,6 +219,28 @@ static void a_client_is_used_again_with_much_higher_numbers(void **state)
     assert_true(first_again.seq > UINT32_MAX && second_again.seq == first_again.seq);
 }
 
+static void two_runs_never_share_keys(void **state)
+{
+    static struct call call;
+    struct client_keys keys = {0};
+    char path[PATH_MAX + 16];
+    (void)state;
+    temp_folder(call.paths.data);
+    uint64_t first = client_keys_take(&call, 10);
+    uint64_t second = client_keys_next(&call, &keys);
+    uint64_t third = client_keys_take(&call, 1);
+    keys.next = keys.end;
+    uint64_t fourth = client_keys_next(&call, &keys);
+    snprintf(path, sizeof path, "%s/client-keys", call.paths.data);
+    assert_true(unlink(path) == 0 && rmdir(call.paths.data) == 0);
+
+    assert_in_range(first, 1000001, INT32_MAX);
+    assert_int_equal(second, first + 10);
+    assert_int_equal(third, second + 4096);
+    assert_int_equal(fourth, third + 1);
+    assert_in_range(client_keys_take(&call, 1), 1000001, INT32_MAX); /* without the folder */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +250,7 @@ int main(void)
         cmocka_unit_test(a_percentile_is_the_latency_of_its_rank),
         cmocka_unit_test(a_percentile_is_never_too_low_and_the_maximum_is_exact),
         cmocka_unit_test(bench_counts_each_request_but_the_first_writes_once),
+        cmocka_unit_test(two_runs_never_share_keys),
         cmocka_unit_test(a_client_is_used_again_with_much_higher_numbers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+/* Turns an operation of a history into a command, and the answer back into its outcome. */
+#include "data/client_request.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "data/ask.h"
+
+enum { WORD_BYTES = 32, COMMAND_BYTES = 1100 };
+
+/* The number 0 gives no digits. */
+static struct raft_span write_word(char word[WORD_BYTES], const char *prefix, uint64_t number)
+{
+    (void)snprintf(word, WORD_BYTES, "%s%.0" PRIu64, prefix, number);
+    return ask_span(word);
+}
+
+static void send_command(enum app_kind app, struct raft_client *client,
+                         const struct app_command *command, const struct raft_client_target *target,
+                         struct raft_client_answer *answer)
+{
+    uint8_t bytes[COMMAND_BYTES];
+    ask_send(client, app_encode(app, command, bytes, sizeof bytes),
+             app_only_reads(app, command->verb) ? RAFT_READ_INDEX : RAFT_READ_NOT, target, answer);
+}
+
+void client_request_send(enum app_kind app, struct raft_client *client,
+                         const struct raft_history_operation *operation,
+                         const struct raft_client_target *target, struct raft_client_answer *answer)
+{
+    char words[3][WORD_BYTES];
+    struct raft_kv_result result;
+    struct app_command command = {
+        .verb = APP_PUT,
+        .name = write_word(words[0], app == APP_QUEUE ? "chaos-" : "", operation->object),
+        .value = write_word(words[1], "", operation->argument),
+        .expected = write_word(words[2], "", operation->expected)};
+    if (operation->action == RAFT_HISTORY_GET) {
+        command.verb = APP_GET;
+    } else if (operation->action == RAFT_HISTORY_CAS) {
+        command.verb = APP_CAS;
+    }
+    send_command(app, client, &command, target, answer);
+    if (app == APP_QUEUE && command.verb == APP_PUT && answer->outcome == RAFT_CLIENT_OK &&
+        app_decode(app, answer->result, &result) && result.status == RAFT_KV_NOT_FOUND) {
+        const struct app_command create = {.verb = APP_CREATE, .name = command.name};
+        send_command(app, client, &create, target, answer);
+        send_command(app, client, &command, target, answer);
+    }
+}
+
+/* Returns whether the value counts as an answer. */
+static bool read_value(struct client_request *request, struct raft_span value)
+{
+    raft_text_escape(value, request->result, sizeof request->result);
+    bool is_number = raft_history_read_value(request->result, &request->facts.result);
+    request->is_doubted = request->doubts_text && !is_number && value.bytes > 0;
+    request->is_refused = request->is_doubted;
+    return !request->is_doubted;
+}
+
+/* A failed cas does not return the present value. It counts as refused, with the status MISMATCH.
+ */
+bool client_request_read(struct client_request *request, const struct raft_client_answer *answer)
+{
+    struct raft_history_operation *operation = &request->facts;
+    struct raft_kv_result result = {.status = RAFT_KV_BAD};
+    bool is_read = operation->action == RAFT_HISTORY_GET;
+    const char *word = "ok";
+    if (answer->outcome == RAFT_CLIENT_UNKNOWN ||
+        (answer->outcome == RAFT_CLIENT_OK && !app_decode(request->app, answer->result, &result))) {
+        /* A read has no effect, but a write or the get of a queue may have had one. */
+        request->is_refused = is_read && app_only_reads(request->app, APP_GET);
+        word = "outcome unknown";
+    } else if (is_read && result.status == RAFT_KV_OK) {
+        return read_value(request, result.value);
+    } else if (is_read && result.status == RAFT_KV_NOT_FOUND) {
+        operation->status = RAFT_HISTORY_ABSENT;
+        word = request->app == APP_QUEUE ? "no message" : "no such key";
+    } else if (result.status != RAFT_KV_OK) {
+        bool differs = result.status == RAFT_KV_MISMATCH || result.status == RAFT_KV_NOT_FOUND;
+        if (differs) {
+            operation->status = RAFT_HISTORY_MISMATCH;
+        }
+        bool is_error = answer->outcome == RAFT_CLIENT_OK && !differs;
+        request->is_refused = is_read || !is_error || !request->doubts_errors;
+        word = "refused";
+    }
+    (void)snprintf(request->result, sizeof request->result, "%s", word);
+    return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
+}
+
+void client_request_name(const struct raft_history_operation *operation, bool with_key, char *text,
+                         size_t bytes)
+{
+    append(text, bytes, "%s", raft_history_action_name(operation->action));
+    if (with_key) {
+        append(text, bytes, " %" PRIu64, operation->object);
+    }
+    if (operation->expected != 0) {
+        append(text, bytes, " %" PRIu64, operation->expected);
+    }
+    if (operation->argument != 0) {
+        append(text, bytes, " %" PRIu64, operation->argument);
+    }
+}
+
+void client_request_describe(char text[CLIENT_SAID_BYTES], bool is_done,
+                             const struct raft_client_answer *answer)
+{
+    if (is_done) {
+        (void)snprintf(text, CLIENT_SAID_BYTES, "ok");
+    } else if (answer->outcome == RAFT_CLIENT_OK && answer->result.bytes > 0) {
+        /* The result is a status byte and a text. */
+        (void)snprintf(text, CLIENT_SAID_BYTES, "refused: %.*s", (int)answer->result.bytes - 1,
+                       (const char *)answer->result.data + 1);
+    } else if (answer->said[0] == 0 && answer->status == RAFT_REPLY_NOT_LEADER) {
+        (void)snprintf(text, CLIENT_SAID_BYTES, "not sent, because this node follows a leader");
+    } else {
+        (void)snprintf(text, CLIENT_SAID_BYTES, "%s",
+                       answer->said[0] != 0 ? answer->said : answer->why);
+    }
+}
