@@ -7,10 +7,12 @@ load cli.bash
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
 teardown() { cluster_down; }
 
-# Two servers share their files. They lose one key: the first above 1001000000, which is written only once.
+# Two servers share their files. They lose one key: the first of those that are written only once.
+# These follow the keys of the other clients, which reserve more than 20,000.
 start_losing() {
   cat > put << END
-if [ \$1 -le 1001000000 ] || ! mkdir $PWD/lost 2> /dev/null; then echo \$2 > $PWD/new\$\$ && mv $PWD/new\$\$ $PWD/\$1; fi
+[ -e $PWD/first ] || echo \$1 > $PWD/first
+if [ \$1 -le \$((\$(cat $PWD/first) + 20000)) ] || ! mkdir $PWD/lost 2> /dev/null; then echo \$2 > $PWD/new\$\$ && mv $PWD/new\$\$ $PWD/\$1; fi
 echo ok
 END
   cat > recipe.yaml << END
