@@ -42,12 +42,10 @@ enum { NOTICE_MS = 100 };   /* the time for a program to notice that another has
 struct server server;
 static bool is_terminated; /* the program has got SIGTERM */
 
-void server_tell_change(uint32_t change, uint64_t number, const char *text)
+void server_tell_change(struct raft_shm_event event, const char *text)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .node = adapter.common.id,
-                                   .numbers[0] = number,
-                                   .data.change = change};
+    event.type = RAFT_SHM_EVENT_CLUSTER;
+    event.node = adapter.common.id;
     (void)snprintf(event.text, sizeof event.text, "%s", text);
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
 }

@@ -32,8 +32,8 @@ const char *server_folder(void);
  * print it, also after a restart of the node. */
 void server_note_missed(const char *key, const char *text);
 
-/* node.c: writes an event CLUSTER with a RAFT_SHM_CHANGE_* and its one number (shm/event.h). */
-void server_tell_change(uint32_t change, uint64_t number, const char *text);
+/* node.c: writes the event as one of this node, with the type CLUSTER. */
+void server_tell_change(struct raft_shm_event event, const char *text);
 /* While no loop runs: waits for the program or the relay (-1 = no limit), and runs the relay. */
 void server_wait(int ms);
 /* Logs what the program has printed. Returns whether it has ended; `why` then says how. */

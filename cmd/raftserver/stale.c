@@ -58,6 +58,6 @@ void stale_check(const struct raft_node_status *told)
         (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
         written = change;
         since_ms = 0;
-        server_tell_change(change, 0, texts[change]);
+        server_tell_change((struct raft_shm_event){.data.change = change}, texts[change]);
     }
 }

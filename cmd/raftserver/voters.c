@@ -21,6 +21,7 @@
 #include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
+#include "shm/event_fields.h"
 #include "view/view.h"
 
 /* The server has named a leader that is not one of our nodes, and has shown no voters since. Some
@@ -153,5 +154,8 @@ void voters_report(void)
     char text[RAFT_SHM_TEXT];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);
     raft_text_format(text, sizeof text, "its voters: %s", shown);
-    server_tell_change(RAFT_SHM_CHANGE_VOTERS, had_outside_voters, text);
+    struct raft_shm_event event = {.voters.has_others = had_outside_voters,
+                                   .data.change = RAFT_SHM_CHANGE_VOTERS};
+    raft_shm_set_members(&event, &nodes);
+    server_tell_change(event, text);
 }

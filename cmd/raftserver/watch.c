@@ -102,7 +102,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
         (void)snprintf(text, sizeof text,
                        "%s: the cluster may be restored or new, so the checks begin anew",
                        is_term_lower ? "its term went back" : other_reason);
-        server_tell_change(RAFT_SHM_CHANGE_ANEW, 0, text);
+        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW}, text);
     }
     was_away = !has_answer(now->unknown);
     commit = has_commit ? now->core.commit : 0;

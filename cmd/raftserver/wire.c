@@ -100,8 +100,9 @@ static void fall_back_to_probes(void)
     wire.has_ended = true;
     probes_note_unchecked();
     if (wire.unknown != 0) {
-        server_tell_change(RAFT_SHM_CHANGE_PROBED, wire.unknown,
-                           "its state is read by probes, not from messages");
+        const struct raft_shm_event event = {.probed.unknown_before = wire.unknown,
+                                             .data.change = RAFT_SHM_CHANGE_PROBED};
+        server_tell_change(event, "its state is read by probes, not from messages");
     }
 }
 

@@ -65,6 +65,8 @@ static const struct stored_field event_fields[] = {
     LIST("network_ids", data.network.ids, data.network.ids[0]),
     LIST("network_sides", data.network.sides, data.network.sides[0]),
     NUMBER("has_cuts", data.cuts),
+    LIST("link_ids", data.links.ids, data.links.ids[0]),
+    LIST("link_rows", data.links.rows, data.links.rows[0]),
     {.name = NULL}};
 #undef TYPE
 

@@ -85,11 +85,19 @@ static bool set_term(struct raft_shm_node *record, raft_term term)
     return term != 0 || (record->unknown & RAFT_KNOWN_TERM) == 0;
 }
 
+/* Call it before the record gets the change that the event reports. */
+static void add_contact(const struct raft_server_publisher *publisher, struct raft_shm_event *event)
+{
+    raft_shm_add_contact(event, raft_shm_now(publisher->shm),
+                         raft_shm_last_contact(&publisher->record));
+}
+
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
                                    .role = {.from = from, .to = to, .term = term}};
+    add_contact(publisher, &event);
     publisher->record.role = to;
     if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
         publisher->record.substate = RAFT_SUBSTATE_SENT_HEARTBEAT; /* A program reports none. */
@@ -130,6 +138,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER,
                                    .leader = {.id = leader, .term = term}};
+    add_contact(publisher, &event);
     if (leader != 0) {
         publisher->has_led = leader == publisher->record.id;
     }
@@ -202,6 +211,11 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         if (status.core.config_index == event.trace.index) { /* It may have changed again. */
             raft_shm_set_members(&event, &status.core.config);
         }
+    } else if (code == RAFT_TRACE_WON) {
+        raft_node_status(publisher->node, &status);
+        raft_shm_set_members(&event, &status.core.config);
+    } else if (code == RAFT_TRACE_TERM_SEEN) {
+        add_contact(publisher, &event);
     }
     if (code == RAFT_TRACE_TIMEOUT) {
         b = publisher->is_commanded; /* 1 = by a command */

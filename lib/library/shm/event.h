@@ -103,6 +103,12 @@ enum raft_shm_role_news {
     RAFT_SHM_ROLE_BASE /* + enum raft_role: it is known again */
 };
 
+/* The links between nodes that deliver no message. */
+struct raft_cuts {
+    raft_id ids[RAFT_NODES_MAX];   /* all 0 = no link is cut */
+    uint64_t rows[RAFT_NODES_MAX]; /* bit d of rows[s]: the link from ids[s] to ids[d] */
+};
+
 /* Fields that do not belong to the change are 0, and take no space in the table. */
 struct raft_shm_event_data {
     uint32_t change; /* enum raft_shm_change */
@@ -119,6 +125,7 @@ struct raft_shm_event_data {
     union {
         uint32_t member_now;    /* MEMBER */
         uint32_t killed_ago_us; /* PROCESS: cluster time from SIGKILL to this exit; 0 = unknown */
+        uint32_t heard_ago_us;  /* ROLE, LEADER, TERM_SEEN: see shm/timers.h; 0 = unknown */
     };
 #else
     uint32_t action, member_was, member_now;
@@ -145,6 +152,7 @@ struct raft_shm_event_data {
     struct raft_sides nodes, network;
     uint32_t has_cuts;
 #endif
+    struct raft_cuts links; /* after this change; runs of version 0.5 have only `network` */
 };
 
 struct raft_shm_event {

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "faults/split.h"
+#include "shm/reach.h"
 
 static const struct {
     const char *name;  /* NULL = no subtype has this number */
@@ -65,6 +66,7 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
     memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
+    raft_cuts_of_faults(faults, now, &event.data.links);
     if (!raft_sides_of_network(faults, now, &event.data.network)) {
         event.data.cuts = RAFT_SHM_CUTS_NONE;
     } else if (event.data.network.count > 0) {

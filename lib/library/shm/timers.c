@@ -2,7 +2,11 @@
 /* Adds the state of election timers to trace events. */
 #include "shm/timers.h"
 
+#include <sys/param.h>
+
 #include "raft/config.h"
+#include "raft/effect.h"
+#include "shm/reach.h"
 
 enum { US_PER_MS = 1000 };
 
@@ -50,4 +54,46 @@ void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time h
     uint64_t ago = heard != 0 && now >= heard ? (now - heard) / US_PER_MS + 1 : 0;
     /* The lower half keeps the reason of the refusal. */
     event->trace.refusal |= (ago < UINT32_MAX ? ago : UINT32_MAX) << 32;
+}
+
+static bool has_heard_majority(const struct raft_shm_node *leader, raft_time since)
+{
+    struct raft_reach reach = {.members = leader->config};
+    raft_reach_enable(&reach, leader->id);
+    for (uint32_t i = 0; i < leader->peers_count; i++) {
+        if (leader->peers[i].heard >= since) {
+            raft_reach_enable(&reach, leader->peers[i].id);
+        }
+    }
+    return raft_reach_has_majority(&reach, leader->id);
+}
+
+/* Some messages of a program may not be read. So their absence does not prove "never". */
+raft_time raft_shm_last_contact(const struct raft_shm_node *record)
+{
+    bool is_own = record->unknown == 0;
+    if (record->role != RAFT_ROLE_LEADER) {
+        return is_own ? MAX(record->heard, 1) : record->heard;
+    }
+    if (!is_own || has_heard_majority(record, UINT64_MAX)) { /* A lone voter needs no reply. */
+        return 0;
+    }
+    raft_time last = 1;
+    for (uint32_t i = 0; i < record->peers_count; i++) {
+        if (record->peers[i].heard > last && has_heard_majority(record, record->peers[i].heard)) {
+            last = record->peers[i].heard;
+        }
+    }
+    return last;
+}
+
+void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time contact)
+{
+    bool has_field =
+        event->type == RAFT_SHM_EVENT_ROLE || event->type == RAFT_SHM_EVENT_LEADER ||
+        (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TERM_SEEN);
+    if (has_field && contact != 0) {
+        raft_time ago = now > contact ? now - contact : 1;
+        event->data.heard_ago_us = (uint32_t)MIN(ago, UINT32_MAX);
+    }
 }

@@ -7,6 +7,8 @@
  *
  * RAFT_TRACE_VOTE_REFUSED with RAFT_VOTE_REASON_LEADER: the upper half of `refusal` is 1 + the ms
  * since this node heard its leader, or 0 = unknown. Read it with the two functions below.
+ *
+ * An event by which a node may leave its leader also says when they were last in contact.
  */
 #ifndef RAFT_SHM_TIMERS_H
 #define RAFT_SHM_TIMERS_H
@@ -20,6 +22,13 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
 /* Adds to a VOTE_REFUSED event how long ago the node heard its leader. `now` and `heard` are
  * microseconds of one clock; heard 0 = never. */
 void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time heard);
+
+/* Returns when a follower has last heard its leader, or a leader a majority. 1 = never, and 0 = it
+ * is not known. */
+raft_time raft_shm_last_contact(const struct raft_shm_node *record);
+
+/* Sets heard_ago_us, if the event has that field. `contact` is from before the event. */
+void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time contact);
 
 static inline uint32_t raft_shm_vote_reason(const struct raft_shm_event *event)
 {

@@ -23,6 +23,7 @@
 #include "faults/split.h"
 #include "player/internal.h"
 #include "shm/abilities.h"
+#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 #include "story/view.h"
@@ -196,6 +197,10 @@ static void write_process_changes(struct raft_player *player)
             shown->ended = sim->elapsed * 1000 + 1;
         }
         shown->timer = is_up ? raft_node_deadline(process->node) : 0;
+        if (is_up) {
+            const struct raft_shm_node record = raft_story_record(process);
+            shown->contact = raft_shm_last_contact(&record);
+        }
         shown->lives = is_up ? process->lives : 0;
         shown->is_up = is_up;
         shown->is_paused = process->paused;
@@ -267,6 +272,11 @@ static void add_times(const struct raft_player_node *shown, struct raft_shm_even
         struct raft_node_status status;
         raft_node_status(process->node, &status);
         raft_shm_add_heard(event, raft_sim_process_time(process), status.core.heard);
+    } else if (event->trace.code == RAFT_TRACE_WON ||
+               event->trace.code == RAFT_TRACE_CONFIG_ADOPTED) {
+        struct raft_node_status status;
+        raft_node_status(sim->processes[shown->id - 1].node, &status);
+        raft_shm_set_members(event, &status.core.config);
     }
 }
 
@@ -394,6 +404,10 @@ static void add_event(struct raft_player *player, struct raft_shm_event event)
 {
     if (!player->is_quiet) {
         set_clock(player);
+        if (event.node != 0) {
+            raft_shm_add_contact(&event, raft_shm_now(player->shm),
+                                 player->nodes[event.node - 1].contact);
+        }
         event.seq = raft_shm_event_write(
             player->shm, event.node == 0 ? RAFT_SHM_RING_SUPERVISOR : event.node - 1, &event);
         if (player->observer != NULL && player->observer->event != NULL) {
