@@ -209,6 +209,22 @@ compare(*([json.loads(line) for line in file] for file in (open(sys.argv[1]), sy
   raftctl -c ended down
 }
 
+@test "upgrade: a file with holes from an older version is read and written, also after kill -9" {
+  head -c 1000000 /dev/zero | tr '\0' x > "$BATS_TEST_TMPDIR/large"
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/holes.tar.xz; do
+    open_data "$archive"
+    assert_success
+    for _ in 1 2 3; do raftctl -c holes -q queue put large - < "$BATS_TEST_TMPDIR/large"; done
+    raftctl -c holes snapshot n1
+    raftctl -c holes kill all
+    raftctl -c holes start all
+    assert_equal "$(raftctl -c holes queue get jobs) $(raftctl -c holes queue get jobs)" "before after"
+    for _ in 1 2 3 4; do raftctl -c holes queue get large --raw | cmp - "$BATS_TEST_TMPDIR/large"; done
+    run -1 raftctl -c holes queue get large
+    raftctl -c holes down --wipe --yes
+  done
+}
+
 @test "upgrade: data of an older version is kept when a journal is added, also after kill -9" {
   open_data "$BATS_TEST_DIRNAME/../compat/data/0.1/kv.tar.xz"
   assert_success

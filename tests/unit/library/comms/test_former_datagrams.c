@@ -89,6 +89,8 @@ int main(void)
                                   CHECKOUT "/tests/compat/data/0.3/datagrams"),
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
                                   CHECKOUT "/tests/compat/data/0.4/datagrams"),
+        cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
+                                  CHECKOUT "/tests/compat/data/0.5/datagrams"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
