@@ -88,7 +88,8 @@ struct raft_server_publisher {
     struct raft_last contradicted;    /* term and commit index when a leader lacked a commit */
     raft_index asked_snapshot;        /* that `raftctl snapshot` waits for; 0 = none */
     enum raft_shm_cause_kind cause;   /* the problem that was reported last and is not over */
-    raft_time cause_seen;             /* when this problem was last observed */
+    raft_time elected;    /* a candidate of a program got its deciding vote then; 0 = it has not */
+    raft_time cause_seen; /* when this problem was last observed */
     struct {
         raft_id sender; /* 0 = clients */
         uint32_t version;

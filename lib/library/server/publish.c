@@ -98,6 +98,11 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
                                    .role = {.from = from, .to = to, .term = term}};
     add_contact(publisher, &event);
+    if (to == RAFT_ROLE_LEADER && publisher->elected != 0) {
+        raft_time ago = raft_shm_now(publisher->shm) - publisher->elected;
+        event.data.elected_ago_us = ago <= UINT32_MAX ? (uint32_t)ago : 0;
+    }
+    publisher->elected = 0;
     publisher->record.role = to;
     if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
         publisher->record.substate = RAFT_SUBSTATE_SENT_HEARTBEAT; /* A program reports none. */
@@ -185,6 +190,20 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     raft_shm_node_write(publisher->shm, publisher->slot, record);
 }
 
+/* Only its first append shows that a program leads: a wrong one may stay a candidate in spite of
+ * its votes. So the time of the deciding vote is kept for the event of the new role. */
+static void note_votes(struct raft_server_publisher *publisher, enum raft_trace_code code,
+                       uint64_t votes)
+{
+    bool is_program = (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0;
+    if (code == RAFT_TRACE_ELECTION_STARTED) {
+        publisher->elected = 0;
+    } else if (code == RAFT_TRACE_VOTE_RECEIVED && is_program && publisher->elected == 0 &&
+               votes > publisher->record.config.count / 2) {
+        publisher->elected = raft_shm_now(publisher->shm);
+    }
+}
+
 static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
                        uint64_t b)
 {
@@ -194,6 +213,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
     }
+    note_votes(publisher, code, a);
     if (code == RAFT_TRACE_TIMEOUT && publisher->has_led) {
         a = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
     }

@@ -117,6 +117,9 @@ struct raft_shm_event_data {
         uint32_t action;       /* HIT: enum raft_break_action */
         uint32_t message_type; /* DROPPED */
         uint32_t down;         /* PROCESS: enum raft_shm_down */
+        /* ROLE, a leader whose role is read from messages: cluster time from its deciding vote to
+         * this event, which comes with its first append. 0 = that vote was not read. */
+        uint32_t elected_ago_us;
     };
     union {
         uint32_t member_was;  /* MEMBER: flags of enum raft_member_flag; 0 = no member */

@@ -170,6 +170,35 @@ static void a_new_entry_of_a_program_refreshes_its_record(void **state)
     assert_true(publisher.is_dirty);
 }
 
+static void a_new_leader_of_a_program_has_the_time_of_its_deciding_vote(void **state)
+{
+    static const struct {
+        uint64_t votes;
+        bool campaigns_again;
+        uint32_t ago_us;
+    } rows[] = {{2, false, 0}, {3, false, 300000}, {4, false, 300000}, {3, true, 0}};
+    const struct raft_node_observer *observer = &publisher.observer;
+    struct raft_shm_event event;
+    (void)state;
+    publisher.record.config.count = 5;
+    cursor = (struct raft_shm_cursor){.next = 1};
+    for (uint64_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        raft_time begin = (i + 1) * 1000000;
+        for (uint64_t votes = 2; votes <= rows[i].votes; votes++) {
+            set_clock(begin + votes * 100000);
+            observer->trace(observer->context, RAFT_TRACE_VOTE_RECEIVED, 1, votes, 0);
+        }
+        if (rows[i].campaigns_again) {
+            observer->trace(observer->context, RAFT_TRACE_ELECTION_STARTED, 0, 3, 0);
+        }
+        (void)count_events(RAFT_SHM_EVENT_TRACE, 0);
+        set_clock(begin + 600000);
+        observer->role(observer->context, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, 3);
+        assert_true(raft_shm_event_next(shm, &cursor, &event));
+        assert_int_equal(event.data.elected_ago_us, rows[i].ago_us);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +207,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(at_a_low_rate_every_substate_is_published, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_frequent_substate_is_published_with_the_number_left_out,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_new_leader_of_a_program_has_the_time_of_its_deciding_vote,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(rare_substates_are_always_published, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_program_with_a_leader_is_not_starting, set_up, tear_down),
