@@ -70,10 +70,9 @@ def record(raftctl, folder):
             run('kill', 'leader')
             time.sleep(3.5)
             run('start', 'down')
-        terminal.keys(run('status', 'leader', '-o', 'id').strip()[1:])
         time.sleep(4)
         frames = [(terminal.until('healthy'), 3)]
-        terminal.keys('X')
+        terminal.keys('K')
         frames.append((terminal.until('down .* killed'), 1.5))
         frames.append((terminal.until('4/5 up +leader n'), 1.5))
         for seconds in 1.5, 3:

@@ -18,8 +18,9 @@ teardown() { cluster_down; }
   assert_equal "$(grep -c '^n[1-3] ' <<< "$output")" 3
   assert_line --regexp "^[0-9:.]+ +$old down +n[1-3] +[0-9]+ +[0-9.]+ m?s"
   assert_equal "$(awk 'length > 80' <<< "$output")" ""
-  assert_line --regexp "^$old .*L.*Dx*$"
+  assert_line --regexp "^$old .*L.*D_*$"
   assert_line --regexp "^$new .*L"
+  assert_line --regexp '^L= leader '
 }
 
 @test "the strips of long ids begin below the first time" {
@@ -49,9 +50,9 @@ assert any(node["spans"][-1]["state"] == "down" for node in nodes)' <<< "$output
 @test "timeline shows a paused node" {
   raftctl pause n2
   # L and C hide P until the pause fills the last column.
-  while raftctl timeline | grep -q '^n2 .*[LSC0-9=~]$'; do poll_pause; done
+  while raftctl timeline | grep -q '^n2 .*[-LSC0-9=~^]$'; do poll_pause; done
   run -0 raftctl timeline --last 1h
-  assert_line --regexp '^n2 .*P\.*$'
+  assert_line --regexp '^n2 .*P:*$'
   run -0 raftctl --json timeline --last 1ms
   python3 -c '
 import datetime, json, sys

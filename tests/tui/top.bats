@@ -86,14 +86,6 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
   [ "$status" -eq 1 ]
 }
 
-@test "timeline explains its letters on a terminal" {
-  up 1
-  "$raftctl" wait stable --timeout 30 # The term is shown only if the role fills two columns.
-  screen_open 80 24 "$quoted timeline"
-  screen_until '^n1 .*L1'
-  screen_until 'L leader, S stale leader, C candidate, F follower, D down, P paused; then term'
-}
-
 @test "top refuses an unknown terminal type, and one that cannot place the cursor" {
   up 1
   screen_open 80 24 "for type in \"\" no-such-thing dumb; do TERM=\$type $quoted top; echo \$type=\$?; done"
@@ -125,6 +117,26 @@ has_colour() { screen_tmux capture-pane -e -p -t screen | grep -qF '[38;5;'; }
   screen_until "> $old +follower"
   screen_keys R
   screen_until "^:kill $old; start $old +killed $old.*; started $old"
+}
+
+@test "K and s kill and start three leaders, each failover has its time, and l follows a log" {
+  up 5
+  open_top
+  for _ in 1 2 3; do
+    keep_leader
+    old=$(leader)
+    screen_until "5/5 up +leader $old "
+    screen_keys K
+    screen_until "> $old +down"
+    "$raftctl" rate 1
+    screen_until '4/5 up +leader n.* failover ~?[0-9]'
+    screen_keys s
+    "$raftctl" wait up all --timeout 60
+  done
+  screen_keys l
+  screen_until "log of $old"
+  echo "a later line" >> "$RAFTCTL_HOME/data/demo/$old.log"
+  screen_until "a later line"
 }
 
 @test "p pauses and resumes, i isolates and rejoins, c cuts, d delays, u and H heal, w writes" {

@@ -22,10 +22,8 @@ const struct command command_timeline = {
     .group = GROUP_WATCH,
     .summary = "show roles and failovers",
     .usage = "",
-    .details = "One line for each node. L1=== is the leader of term 1, S a stale leader, C a\n"
-               "candidate, F a follower, D a node that is down, P one that is paused. If\n"
-               "several of them share a column, the first of L, S, C, D, P, F stands there.\n"
-               "A run with many changes shows the role that lasted longest in each column.\n"
+    .details = "One line for each node, with a legend: L1=== is the leader of term 1. A column\n"
+               "shows its most important role, or in a run with many changes the longest one.\n"
                "--last 10s shows more detail. The last 20 failovers follow, with -v all.",
     .options = timeline_options,
     .run = run_timeline,

@@ -9,9 +9,9 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "common/print.h"
+#include "top/words.h"
 
 /* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.
  */
@@ -19,17 +19,16 @@ enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
 enum { CROWDED_SPANS = 20 }; /* of one node */
 enum { FAILOVER_ROWS = 20, TIME_TEXT = 32 };
 
-/* How a state is drawn: its letter comes first, and `fill` in the other columns. */
+/* How a state is drawn: its letter comes first, then its line as in the dashboard. */
 static const struct {
     char letter;
-    char fill;
     enum colour colour;
 } looks[] = {
-    [RAFT_TIMELINE_UNKNOWN] = {' ', ' ', PLAIN},    [RAFT_TIMELINE_FOLLOWER] = {'F', '-', PLAIN},
-    [RAFT_TIMELINE_INSTALLING] = {'F', '-', PLAIN}, [RAFT_TIMELINE_PAUSED] = {'P', '.', MAGENTA},
-    [RAFT_TIMELINE_DOWN] = {'D', 'x', RED},         [RAFT_TIMELINE_PRE_VOTE] = {'C', '~', YELLOW},
-    [RAFT_TIMELINE_CANDIDATE] = {'C', '~', YELLOW}, [RAFT_TIMELINE_STALE] = {'S', '=', YELLOW},
-    [RAFT_TIMELINE_LEADER] = {'L', '=', GREEN},
+    [RAFT_TIMELINE_UNKNOWN] = {' ', PLAIN},    [RAFT_TIMELINE_FOLLOWER] = {'F', PLAIN},
+    [RAFT_TIMELINE_INSTALLING] = {'F', PLAIN}, [RAFT_TIMELINE_PAUSED] = {'P', MAGENTA},
+    [RAFT_TIMELINE_DOWN] = {'D', RED},         [RAFT_TIMELINE_PRE_VOTE] = {'C', YELLOW},
+    [RAFT_TIMELINE_CANDIDATE] = {'C', YELLOW}, [RAFT_TIMELINE_STALE] = {'S', YELLOW},
+    [RAFT_TIMELINE_LEADER] = {'L', GREEN},
 };
 
 /* The time at which a column begins. */
@@ -106,7 +105,7 @@ static void write_piece(const struct raft_timeline_span *span, uint32_t columns,
     bool has_term = span->term != 0 && span->state != RAFT_TIMELINE_PAUSED &&
                     span->state != RAFT_TIMELINE_DOWN && span->state != RAFT_TIMELINE_UNKNOWN;
     bool is_plain = crowded || (letter == 'F' && has_term);
-    memset(text, looks[span->state].fill, columns);
+    memset(text, top_roles[span->state].ascii, columns);
     text[columns] = 0;
     if (has_term && (is_plain ? bytes < columns : bytes <= columns)) {
         memcpy(text, label, bytes);
@@ -115,25 +114,45 @@ static void write_piece(const struct raft_timeline_span *span, uint32_t columns,
     }
 }
 
-/* Adjacent columns with the same letter and term form one piece. */
-static void print_strip(const struct raft_timeline *timeline, const struct raft_timeline_node *node,
-                        bool colour)
+/* Adjacent columns with the same state and term form one piece. Returns the mask of the states. */
+static uint32_t print_strip(const struct raft_timeline *timeline,
+                            const struct raft_timeline_node *node, bool colour)
 {
+    uint32_t states = 0;
     for (uint32_t begin = 0, end; begin < STRIP_COLUMNS; begin = end) {
         char text[STRIP_COLUMNS + 1];
         struct raft_timeline_span piece = read_column(timeline, node, begin);
         for (end = begin + 1; end < STRIP_COLUMNS; end++) {
             struct raft_timeline_span next = read_column(timeline, node, end);
-            if (looks[next.state].letter != looks[piece.state].letter || next.term != piece.term) {
+            if (next.state != piece.state || next.term != piece.term) {
                 break;
             }
         }
+        states |= 1U << piece.state;
         write_piece(&piece, end - begin, is_crowded(timeline), text);
         bool is_painted = colour && looks[piece.state].colour != PLAIN;
         printf("%s%s%s", print_colour(is_painted, looks[piece.state].colour), text,
                print_colour(is_painted, PLAIN));
     }
     printf("\n");
+    return states;
+}
+
+static void print_legend(const struct call *call, uint32_t states)
+{
+    enum { ITEM_COLUMNS = 18 }; /* the longest item, or the note about terms */
+    char text[2 * STRIP_COLUMNS] = "";
+    for (int state = RAFT_TIMELINE_LEADER; state > RAFT_TIMELINE_UNKNOWN; state--) {
+        if ((states >> state & 1) != 0) {
+            append(text, sizeof text, "%c%c %s  ", looks[state].letter, top_roles[state].ascii,
+                   top_roles[state].name);
+        }
+        if (strlen(text) + ITEM_COLUMNS > NAME_COLUMNS + STRIP_COLUMNS) {
+            say(call, "%.*s", (int)strlen(text) - 2, text);
+            text[0] = 0;
+        }
+    }
+    say(call, "%s(number: term)", text);
 }
 
 /* The times of the beginning, the middle and the end. */
@@ -151,6 +170,7 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
 {
     char time[TIME_TEXT];
     int name_columns = NAME_COLUMNS;
+    uint32_t states = 0;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         int columns = snprintf(NULL, 0, "n%u ", timeline->nodes[i].id);
         name_columns = MAX(name_columns, columns);
@@ -158,16 +178,13 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     print_clocks(timeline, name_columns);
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         printf("n%-*u", name_columns - 1, timeline->nodes[i].id);
-        print_strip(timeline, &timeline->nodes[i], call->colour);
+        states |= print_strip(timeline, &timeline->nodes[i], call->colour);
     }
     (void)fflush(stdout); /* The legend goes to stderr. A failed write is reported at the end. */
+    print_legend(call, states);
     if (is_crowded(timeline)) {
-        say(call,
-            "= leader (L and term), S stale leader, ~ candidate, - follower, x down, . paused");
         say(call, "A column shows the longest role of %s. --last T shows more detail.",
             write_time((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000, time));
-    } else if (isatty(STDOUT_FILENO)) {
-        say(call, "L leader, S stale leader, C candidate, F follower, D down, P paused; then term");
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
@@ -172,13 +173,31 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
             break;
         }
         bool take_notable = notable && (!routine || notable->order > routine->order);
-        events[count++] = take_notable ? notable : routine;
+        const struct top_event *event = take_notable ? notable : routine;
+        if (log->shown_until == 0 || event->order <= log->shown_until) {
+            events[count++] = event;
+        }
         if (take_notable) {
             notable_back++;
-        }
-        if (!take_notable) {
+        } else {
             routine_back++;
         }
     }
     return count;
+}
+
+void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows, int pages)
+{
+    const struct top_event *events[2 * TOP_EVENTS_KEPT];
+    uint64_t until = log->shown_until;
+    log->shown_until = 0;
+    int count = (int)top_eventlog_list(log, filter, events, 2 * TOP_EVENTS_KEPT);
+    int newer = 0;
+    while (until != 0 && newer < count && events[newer]->order > until) {
+        newer++;
+    }
+    newer = MIN(newer + rows * pages, count - rows);
+    if (newer > 0) {
+        log->shown_until = events[newer]->order;
+    }
 }

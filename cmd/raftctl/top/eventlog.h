@@ -31,6 +31,7 @@ struct top_event_ring {
 
 struct top_eventlog {
     uint64_t order;                  /* of the newest event */
+    uint64_t shown_until;            /* the order of the last event that is shown; 0 = the newest */
     raft_id waiting[RAFT_NODES_MAX]; /* nodes with no new role since their timeout; 0 = free */
     raft_id leading[RAFT_NODES_MAX]; /* nodes that lead or led; 0 = free */
     struct top_event_ring notable;
@@ -43,9 +44,13 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
 void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
                        const char *text);
 
-/* Lists at most `max` events that match the filter, the newest first; returns their number. */
+/* Lists at most `max` events that match the filter, from `shown_until` back; returns their number.
+ */
 uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
                            const struct top_event **events, uint32_t max);
+
+/* Moves `shown_until` back by some pages of so many rows, or forwards if `pages` is negative. */
+void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows, int pages);
 
 /* Is this one of the many events that are hidden by default? */
 bool top_event_is_routine(const struct raft_shm_event *event);

@@ -25,6 +25,9 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
 {
     *request = (struct top_request){.want = TOP_WANT_NOTHING};
     model->notice[0] = '\0';
+    if (key < '0' || key > '9') {
+        model->typed_number = 0;
+    }
     if (key == KEY_CTRL_L || key == KEY_CTRL_Z) {
         request->want = key == KEY_CTRL_L ? TOP_WANT_REPAINT : TOP_WANT_SUSPEND;
         return;
@@ -65,11 +68,23 @@ static void move_selection(struct top_model *model, raft_id *id, int step)
     *id = model->view.nodes[MAX(0, MIN(place, count - 1))].id;
 }
 
-/* The digits 1 to 9 select n1 to n9, 0 selects n10. */
-static bool select_digit(const struct top_model *model, uint32_t key, raft_id *id)
+/* Selects the node whose number is being typed: 1 selects n1, and a 2 right after it n12 if there
+ * is one. 0 alone selects n10. */
+static bool select_digit(struct top_model *model, uint32_t key, raft_id *id)
 {
-    raft_id wanted = key == '0' ? 10 : key - '0';
-    if (key < '0' || key > '9' || !raft_view_find(&model->view, wanted)) {
+    if (key < '0' || key > '9') {
+        return false;
+    }
+    raft_id wanted = model->typed_number * 10 + (key - '0');
+    if (wanted > top_model_highest_id(model)) {
+        wanted = key - '0';
+    }
+    model->typed_number = wanted;
+    if (wanted == 0) {
+        wanted = 10;
+    }
+    if (!raft_view_find(&model->view, wanted)) {
+        snprintf(model->notice, sizeof model->notice, "there is no n%u", wanted);
         return false;
     }
     *id = wanted;
@@ -207,6 +222,8 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
         model->has_mouse = !model->has_mouse;
         request->want = TOP_WANT_MOUSE;
         return;
+    case TOP_ACT_KILL_LEADER:
+    case TOP_ACT_START:
     case TOP_ACT_FREEZE:
     case TOP_ACT_STEP:
     case TOP_ACT_PAUSE:
@@ -236,7 +253,8 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     }
 }
 
-/* Cancels a command that runs or waits. Else clears the tags, the filter and the last result. */
+/* Cancels a command that runs or waits. Else clears the tags, the filter and the last result,
+ * and shows the newest events. */
 static void press_escape(struct top_model *model, struct top_request *request)
 {
     if (model->prompt.state == TOP_RUN_RUNNING || model->waiting[0] != '\0') {
@@ -245,6 +263,7 @@ static void press_escape(struct top_model *model, struct top_request *request)
     }
     memset(model->tagged, 0, sizeof model->tagged);
     model->filter[0] = '\0';
+    model->log.shown_until = 0;
     model->prompt.state = TOP_RUN_NONE;
 }
 
@@ -376,6 +395,11 @@ static void press_filter(struct top_model *model, uint32_t key, struct top_reque
     snprintf(model->filter, sizeof model->filter, "%s", model->edit.text);
 }
 
+static bool is_quit(const char *line)
+{
+    return strcmp(line, "q") == 0 || strcmp(line, "q!") == 0 || strcmp(line, "quit") == 0;
+}
+
 static void press_prompt(struct top_model *model, uint32_t key, struct top_request *request)
 {
     if (key == TOP_KEY_UP) {
@@ -387,7 +411,7 @@ static void press_prompt(struct top_model *model, uint32_t key, struct top_reque
         if (model->edit.text[strspn(model->edit.text, " ")] != '\0') { /* not only blanks */
             model->last_command = model->edit;
             snprintf(request->text, sizeof request->text, "%s", model->edit.text);
-            request->want = TOP_WANT_RUN;
+            request->want = is_quit(request->text) ? TOP_WANT_DETACH : TOP_WANT_RUN;
         }
     } else if (key == TOP_KEY_TAB) {
         top_complete(&model->edit);
@@ -415,8 +439,11 @@ static void press_cut(struct top_model *model, uint32_t key, struct top_request 
 {
     raft_id id = model->cut_to;
     bool is_other_node = select_digit(model, key, &id) && id != model->selected;
+    bool may_get_digit = id * 10 <= top_model_highest_id(model);
     if (key == 'j' || key == TOP_KEY_DOWN || key == 'k' || key == TOP_KEY_UP) {
         move_cut(model, key == 'j' || key == TOP_KEY_DOWN ? 1 : -1);
+    } else if (is_other_node && may_get_digit) {
+        model->cut_to = id;
     } else if (is_other_node || key == TOP_KEY_ENTER || key == '\n') {
         model->mode = TOP_MODE_NODES;
         snprintf(request->text, sizeof request->text, "partition cut n%u-n%u --add",

@@ -184,7 +184,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     } else if (model->mode == TOP_MODE_CUT) {
         top_pen_format(&pen, TOP_BOLD, ":partition cut n%u-n%u --add", model->selected,
                        model->cut_to);
-        top_pen_text(&pen, TOP_DIM, "  the other node: a digit, or j/k and Enter");
+        top_pen_text(&pen, TOP_DIM, "  the other node: its number or j/k, Enter");
     } else if (prompt->state == TOP_RUN_RUNNING) {
         draw_unfinished(model, prompt->command, "running", &pen);
     } else if (prompt->state != TOP_RUN_NONE) {
@@ -205,10 +205,10 @@ struct hint {
 
 static const struct hint *choose_hints(const struct top_model *model)
 {
-    static const struct hint running[] = {{'X', "kill"},    {'s', "start"},  {'i', "isolate"},
-                                          {'H', "heal"},    {'f', "freeze"}, {'m', "more"},
-                                          {'w', "write"},   {'p', "pause"},  {'u', "undo"},
-                                          {':', "command"}, {0, NULL}};
+    static const struct hint running[] = {
+        {'K', "kill leader"}, {'s', "start"},   {'W', "load"}, {'X', "kill"},  {'i', "isolate"},
+        {'H', "heal"},        {'f', "freeze"},  {'m', "more"}, {'w', "write"}, {'p', "pause"},
+        {'u', "undo"},        {':', "command"}, {0, NULL}};
     static const struct hint frozen[] = {{'.', "step"},    {'f', "thaw"}, {TOP_KEY_TAB, "messages"},
                                          {'w', "write"},   {'m', "more"}, {'b', "break"},
                                          {':', "command"}, {0, NULL}};
@@ -226,7 +226,7 @@ static const struct hint *choose_hints(const struct top_model *model)
         {TOP_KEY_ENTER, "deliver"}, {'x', "drop"}, {'r', "repeat"}, {'b', "break"}, {'.', "step"},
         {TOP_KEY_TAB, "nodes"},     {0, NULL}};
     static const struct hint watched[] = {
-        {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
+        {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
     if (model->mode == TOP_MODE_HELD) {
         return held;
     }
@@ -260,7 +260,8 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     struct top_pen pen = top_pen_at(frame, 1, y);
     char tagged[TOP_COMMAND_BYTES];
     pen.end = right.x - 2;
-    if (!is_held && top_model_targets(model, tagged, sizeof tagged)) {
+    bool has_tags = !is_held && top_model_targets(model, tagged, sizeof tagged);
+    if (has_tags) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
         pen.x++;
         draw_hint(&pen, TOP_KEY_ESCAPE, "untag");
@@ -270,7 +271,9 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
         if (key == NULL) {
             key = top_key_find(hint->key);
         }
-        if (!model->readonly || !key->changes) { /* readonly hides keys that change the cluster. */
+        bool is_forbidden = model->readonly && key->changes;
+        bool ignores_tags = key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD;
+        if (!is_forbidden && !(has_tags && ignores_tags)) {
             const char *reversal = model->simulated ? NULL : top_request_reversal(model, key);
             draw_hint(&pen, hint->key, reversal != NULL ? reversal : hint->name);
         }

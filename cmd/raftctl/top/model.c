@@ -269,6 +269,12 @@ uint32_t top_model_place(const struct top_model *model, raft_id id)
     return node != NULL ? (uint32_t)(node - model->view.nodes) : 0;
 }
 
+raft_id top_model_highest_id(const struct top_model *model)
+{
+    uint32_t count = model->view.nodes_count;
+    return count > 0 ? model->view.nodes[count - 1].id : 0;
+}
+
 bool top_model_is_tagged(const struct top_model *model, const struct raft_view_node *node)
 {
     return node->slot < RAFT_NODES_MAX && model->tagged[node->slot] == node->id;
@@ -459,6 +465,7 @@ void top_model_show(struct top_model *model, const char *title, const char *byte
     struct top_text *text = &model->text;
     copy_plain(text, bytes, length);
     text->scroll = 0;
+    text->log_of = 0;
     snprintf(text->title, sizeof text->title, "%s", title);
     model->mode = TOP_MODE_TEXT;
 }

@@ -69,6 +69,7 @@ struct top_dialog {
 struct top_text {
     char title[TOP_TITLE_BYTES];
     int scroll;
+    raft_id log_of; /* the node whose log file this is; 0 = another text */
     char bytes[TOP_TEXT_BYTES];
 };
 
@@ -108,6 +109,7 @@ struct top_model {
     bool simulated; /* the cluster is simulated, so its time can go back */
     enum top_mode mode;
     raft_id selected;
+    raft_id typed_number;           /* the digits that were just pressed; 0 = none */
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */
     raft_id tagged[RAFT_NODES_MAX]; /* by slot: id of a tagged node, 0 = none */
     bool has_used_tags;             /* a key has acted on the tagged nodes */
@@ -178,6 +180,9 @@ void top_model_choose_held(struct top_model *model, int64_t place);
 
 /* Returns the node's position in model->view.nodes; 0 if there is no such node. */
 uint32_t top_model_place(const struct top_model *model, raft_id id);
+
+/* Returns 0 if there is no node. */
+raft_id top_model_highest_id(const struct top_model *model);
 
 bool top_model_is_tagged(const struct top_model *model, const struct raft_view_node *node);
 

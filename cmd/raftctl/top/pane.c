@@ -73,10 +73,8 @@ void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pe
                    top_pane_name_width(model) - 1, id);
 }
 
-/* The last node has the highest id. The width includes one blank. */
+/* The width includes one blank. */
 int top_pane_name_width(const struct top_model *model)
 {
-    const struct raft_view *view = &model->view;
-    return snprintf(NULL, 0, "n%u ",
-                    view->nodes_count > 0 ? view->nodes[view->nodes_count - 1].id : 0);
+    return snprintf(NULL, 0, "n%u ", top_model_highest_id(model));
 }

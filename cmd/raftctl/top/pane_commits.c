@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws the dashboard's graph of commits a second. Its columns are those of the roles above it.
- * The newest column stays empty: its half second is not over, so it would look like a dip.
+ * The newest half second stays empty: it is not over, so it would look like a dip.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,27 +17,39 @@ static bool knows_rate(const struct top_model *model)
     return !model->simulated && (model->view.unknown & RAFT_KNOWN_COMMIT) == 0;
 }
 
+/* Returns the rate in a column of the pane; age 0 is the newest. Half a second may have several. */
+static uint64_t find_rate(const struct top_model *model, const struct top_box *box, int age)
+{
+    uint64_t length = top_pane_column_ns(model, box);
+    uint64_t zoom = UINT64_C(1000000) * TOP_RATES_MS / length;
+    uint64_t to_come =
+        zoom - 1 - model->timeline.end / length % zoom; /* of the newest half second */
+    uint32_t half_seconds = (uint32_t)(((uint64_t)age + to_come) / zoom);
+    return half_seconds > 0 ? top_rates_at(&model->rates, half_seconds) : 0;
+}
+
 /* Returns the highest rate of the columns that this pane has room for. A burst of half a
  * second is clipped at the peak, which counts whole seconds. */
 static uint64_t find_highest(const struct top_model *model, const struct top_box *box)
 {
     uint64_t highest = 0;
     for (int age = 1; age < box->width - 2 * TOP_PANE_MARGIN - top_pane_name_width(model); age++) {
-        uint64_t rate = top_rates_at(&model->rates, (uint32_t)age);
+        uint64_t rate = find_rate(model, box, age);
         highest = MAX(highest, rate);
     }
     uint64_t peak = top_rates_peak(&model->rates);
     return highest < peak ? highest : peak;
 }
 
-/* Draws one row of a graph whose top is the rate `top`; row 0 is the lowest. */
-static void draw_row(const struct top_model *model, uint64_t top, int row, int rows,
+/* Draws one row of the graph; row 0 is the lowest. */
+static void draw_row(const struct top_model *model, const struct top_box *box, int row, int rows,
                      struct top_pen *pen)
 {
+    uint64_t top = find_highest(model, box);
+    top = MAX(top, LOAD_RATE_MIN);
     static const char ascii[] = "_.:-=+*#";
     while (pen->x < pen->end) {
-        uint32_t age = (uint32_t)(pen->end - pen->x - 1);
-        uint64_t rate = age > 0 ? top_rates_at(&model->rates, age) : 0;
+        uint64_t rate = find_rate(model, box, pen->end - pen->x - 1);
         int height = (int)((rate * (uint64_t)rows * LEVELS + top - 1) / top) - row * LEVELS;
         int level = (height < LEVELS ? height : LEVELS) - 1;
         int rune;
@@ -74,7 +86,7 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
     for (int row = 0; row < rows; row++) {
         pen = top_pane_row(frame, box, rows - 1 - row);
         pen.x += top_pane_name_width(model);
-        draw_row(model, top, row, rows, &pen);
+        draw_row(model, box, row, rows, &pen);
     }
 }
 
@@ -86,6 +98,6 @@ void top_pane_commits_line(const struct top_model *model, struct top_frame *fram
         struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         pen.x--; /* The label begins in the margin, so that a blank follows it. */
         top_pen_field(&pen, TOP_DIM, "c/s", top_pane_name_width(model) + 1);
-        draw_row(model, top, 0, 1, &pen);
+        draw_row(model, box, 0, 1, &pen);
     }
 }

@@ -1,16 +1,33 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws the dashboard's pane with the newest entries of all logs, one row for each node. An entry
- * is shown as its term, such as "t4". The indexes are in the lower border.
+ * Draws the dashboard's pane with the ends of all logs, one row for each node. An entry is shown as
+ * its term, such as "t4". While time runs, logs that do not fit are bars on a common scale, each in
+ * the colour of its last term. The indexes are in the lower border.
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "top/panes.h"
 #include "top/why.h"
 #include "view/fields.h"
 
 enum { LABEL_WIDTH = 6, UP_ARROW = 0x2191 }; /* The label is a node's name, or "index". */
+
+enum { LAG_WIDTH = 6, BAR_MIN = 4 };
+
+/* The bars have the entries after the index `low`, up to `high`. */
+struct scale {
+    raft_index low;
+    raft_index high;
+    int columns;
+};
+
+static uint8_t colour_of(raft_term term)
+{
+    static const uint8_t colours[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA};
+    return colours[term % sizeof colours];
+}
 
 /* Returns the width of an entry with the blank after it. */
 static int measure_entry(const struct raft_view *view)
@@ -24,14 +41,62 @@ uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_b
     if (box->rows == 0 || fits < 1) {
         return 0;
     }
-    return fits < TOP_LOG_ENTRIES ? (uint32_t)fits : TOP_LOG_ENTRIES;
+    uint32_t entries = (uint32_t)MIN(fits, TOP_LOG_ENTRIES);
+    bool runs = !model->simulated && !top_model_is_frozen(model);
+    return runs && top_log_end(&model->view) > entries ? 0 : entries;
+}
+
+/* Returns a scale on which the shortest log still has a fifth of the columns. */
+static struct scale choose_scale(const struct raft_view *view, const struct top_box *box)
+{
+    int room = box->width - 2 * TOP_PANE_MARGIN - LABEL_WIDTH - measure_entry(view) - LAG_WIDTH;
+    struct scale scale = {.high = top_log_end(view), .columns = MAX(room, BAR_MIN)};
+    raft_index lag = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_field_knows(view, &view->nodes[i], RAFT_KNOWN_LOG)) {
+            lag = MAX(lag, scale.high - view->nodes[i].node.last);
+        }
+    }
+    raft_index span = (raft_index)scale.columns;
+    while (span - span / 5 < lag && span <= scale.high / 2) {
+        span *= 2;
+    }
+    scale.low = span - span / 5 < lag ? 0 : scale.high - MIN(span, scale.high);
+    return scale;
+}
+
+static int count_columns(const struct scale *scale, raft_index index)
+{
+    if (index <= scale->low) {
+        return 0;
+    }
+    double share = (double)(index - scale->low) / (double)(scale->high - scale->low);
+    return (int)(share * scale->columns + 0.5);
+}
+
+/* Draws the term of the last entry, the bar, and how many entries the log lacks. */
+static void draw_bar(const struct raft_view *view, const struct raft_view_node *node,
+                     const struct scale *scale, struct top_pen *pen)
+{
+    const struct raft_shm_node *record = &node->node;
+    uint8_t style = record->last_term != 0 ? colour_of(record->last_term) : TOP_DIM;
+    raft_index commit = raft_view_knows(node, RAFT_KNOWN_COMMIT) ? record->commit : 0;
+    int committed = count_columns(scale, MIN(commit, record->last));
+    int all = count_columns(scale, record->last);
+    char text[24];
+    snprintf(text, sizeof text, "t%" PRIu64, record->last_term);
+    top_pen_field(pen, style, record->last_term != 0 ? text : "-", measure_entry(view));
+    top_pen_repeat(pen, style, pen->frame->utf8 ? U'■' : '#', committed);
+    top_pen_repeat(pen, style, pen->frame->utf8 ? U'□' : 'o', all - committed);
+    if (all < scale->columns) {
+        top_pen_format(pen, TOP_DIM, " -%" PRIu64, scale->high - record->last);
+    }
 }
 
 /* Draws the log of one node. Returns true if an entry differs from the log of the leader. */
 static bool draw_entries(const struct top_model *model, const struct raft_view_node *node,
                          struct top_pen *pen)
 {
-    static const uint8_t colours[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA};
     const struct top_log *log = &model->details.logs[node->slot];
     int width = measure_entry(&model->view) - 1; /* The last column is a blank or a star. */
     bool has_different = false;
@@ -43,8 +108,7 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
         char text[24];
         snprintf(text, sizeof text, "t%" PRIu64, term);
         if (term != 0) { /* 0 = not known */
-            top_pen_field(pen, colours[term % sizeof colours] | (is_committed ? TOP_REVERSE : 0),
-                          text, width);
+            top_pen_field(pen, colour_of(term) | (is_committed ? TOP_REVERSE : 0), text, width);
         } else {
             top_pen_field(pen, TOP_DIM, "-", width);
         }
@@ -81,6 +145,7 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
                    const struct top_box *box)
 {
     uint32_t entries = top_pane_logs_entries(model, box);
+    struct scale scale = choose_scale(&model->view, box);
     bool has_different = false;
     int row = 0;
     bool is_inferred = false;
@@ -98,6 +163,8 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
             top_pen_text(&pen, TOP_DIM, "-");
         } else if (node->node.last == 0) {
             top_pen_text(&pen, TOP_DIM, "empty");
+        } else if (entries == 0) {
+            draw_bar(&model->view, node, &scale, &pen);
         } else if (model->details.logs[node->slot].count == 0) {
             top_pen_format(&pen, TOP_DIM, "ends at index %" PRIu64, node->node.last);
         } else {
@@ -109,5 +176,11 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     top_pane_note(frame, box, false, "t = term, filled = committed");
     top_pane_note(frame, box, false, "t = term"); /* for a narrow pane */
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
-    draw_indexes(model, entries, &pen);
+    if (entries > 0) {
+        draw_indexes(model, entries, &pen);
+    } else if (scale.high > 0) {
+        pen.x--; /* for the blank before the label */
+        top_pen_format(&pen, TOP_DIM, " index %" PRIu64 " to %" PRIu64 " ", scale.low + 1,
+                       scale.high);
+    }
 }

@@ -12,19 +12,32 @@
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { NS_PER_MS = 1000000 };
+enum { NS_PER_MS = 1000000, SIMULATED_COLUMN_MS = 5, ZOOM_MAX = 4 };
 enum { LEGEND_EXTRA = 4 }; /* An item of the legend has a name, a symbol and three blanks. */
 
-/* Returns the interval of a column. It is short for a simulated cluster, which runs in steps. */
-static uint64_t column_ms(const struct top_model *model)
+static int count_columns(const struct top_model *model, const struct top_box *box)
 {
-    return model->simulated ? 5 : TOP_RATES_MS;
+    return MAX(0, box->width - 2 * TOP_PANE_MARGIN - top_pane_name_width(model));
 }
 
-enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age)
+uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box *box)
+{
+    if (model->simulated) { /* It runs in steps. */
+        return (uint64_t)SIMULATED_COLUMN_MS * NS_PER_MS;
+    }
+    uint64_t longest = (uint64_t)TOP_RATES_MS * NS_PER_MS;
+    uint64_t length = longest / ZOOM_MAX;
+    uint64_t age = model->timeline.end - model->timeline.begin;
+    while (length < longest && length * (uint64_t)count_columns(model, box) < age) {
+        length *= 2;
+    }
+    return length;
+}
+
+enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
+                                          uint64_t length)
 {
     const struct raft_timeline_node *node = raft_timeline_find(&model->timeline, id);
-    uint64_t length = column_ms(model) * NS_PER_MS;
     uint64_t column = model->timeline.end / length;
     if (node == NULL || age > column) {
         return RAFT_TIMELINE_UNKNOWN;
@@ -58,14 +71,16 @@ struct shown {
     uint32_t named;
 };
 
-static void draw_node_row(const struct top_model *model, raft_id id, struct top_pen *pen,
-                          struct shown *shown)
+static void draw_node_row(const struct top_model *model, raft_id id, uint64_t length,
+                          struct top_pen *pen, struct shown *shown)
 {
     for (int columns_left = pen->end - pen->x; columns_left > 0;) {
-        enum raft_timeline_state state = top_pane_role_at(model, id, (uint32_t)columns_left - 1);
+        enum raft_timeline_state state =
+            top_pane_role_at(model, id, (uint32_t)columns_left - 1, length);
         int columns = 1;
         while (columns < columns_left &&
-               top_pane_role_at(model, id, (uint32_t)(columns_left - 1 - columns)) == state) {
+               top_pane_role_at(model, id, (uint32_t)(columns_left - 1 - columns), length) ==
+                   state) {
             columns++;
         }
         shown->drawn |= 1U << state;
@@ -96,21 +111,20 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
     char title[64] = "Roles, last ";
-    struct top_pen pen = top_pane_row(frame, box, 0);
-    int columns = pen.end - pen.x - top_pane_name_width(model);
-    top_words_duration((uint64_t)(columns > 0 ? columns : 0) * column_ms(model),
+    uint64_t length = top_pane_column_ns(model, box);
+    top_words_duration((uint64_t)count_columns(model, box) * length / NS_PER_MS,
                        title + strlen(title), sizeof title - strlen(title));
     top_pane_border(frame, box, title, false);
     top_pane_note(frame, box, false, "now");
     struct shown shown = {0, 0};
     int row = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
-        pen = top_pane_row(frame, box, row);
+        struct top_pen pen = top_pane_row(frame, box, row);
         top_pane_name(model, node->id, &pen);
-        draw_node_row(model, node->id, &pen, &shown);
+        draw_node_row(model, node->id, length, &pen, &shown);
     }
-    pen = top_pane_row(frame, box, row); /* the lower border, for the legend */
-    pen.x--;                             /* Its outer blanks may be in the margins. */
+    struct top_pen pen = top_pane_row(frame, box, row); /* the lower border, for the legend */
+    pen.x--; /* Its outer blanks may be in the margins. */
     pen.end++;
     (void)top_pane_roles_legend(shown.drawn & ~shown.named, &pen); /* The help has the rest. */
 }

@@ -202,6 +202,29 @@ static void request_toggle(struct top_model *model, const struct top_key *key,
     }
 }
 
+static void request_kill_leader(struct top_model *model, const struct top_key *key,
+                                struct top_request *request)
+{
+    if (model->view.leader != 0) {
+        top_model_drop_used_tags(model);
+        model->selected = model->view.leader;
+    }
+    top_request_command(model, key->command, request);
+}
+
+/* After a kill in another terminal, the selection is seldom on the killed node. */
+static void request_start(struct top_model *model, const struct top_key *key,
+                          struct top_request *request)
+{
+    bool has_tags = top_model_targets(model, request->text, sizeof request->text);
+    bool is_any_down = false;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        is_any_down |= raft_view_is_down(&model->view.nodes[i]);
+    }
+    bool means_others = is_any_down && !has_tags && !raft_view_is_down(top_model_selected(model));
+    top_request_command(model, means_others ? "start down" : key->command, request);
+}
+
 static void request_undo(struct top_model *model, struct top_request *request)
 {
     top_model_undo(model, request->text, sizeof request->text);
@@ -255,6 +278,10 @@ void top_request_key(struct top_model *model, const struct top_key *key,
         request_time(model, key, request);
     } else if (key->act == TOP_ACT_PAUSE || key->act == TOP_ACT_ISOLATE) {
         request_toggle(model, key, request);
+    } else if (key->act == TOP_ACT_KILL_LEADER) {
+        request_kill_leader(model, key, request);
+    } else if (key->act == TOP_ACT_START) {
+        request_start(model, key, request);
     } else if (key->act == TOP_ACT_UNDO) {
         request_undo(model, request);
     } else if (key->act == TOP_ACT_TRANSFER) {

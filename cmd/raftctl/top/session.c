@@ -80,7 +80,7 @@ static const struct fault_verb {
                    {"partition ", false},
                    {"link ", false}};
 
-/* Returns the first fault of a line that names this node, or NULL. */
+/* Returns the first fault of a line that names this leader, or NULL. */
 static const struct fault_verb *find_fault(const char *line, raft_id id)
 {
     const char *step = line;
@@ -88,7 +88,7 @@ static const struct fault_verb *find_fault(const char *line, raft_id id)
         if (ends_step(at) || (at == step && *at == ' ')) {
             step = at + 1;
         }
-        bool is_named = at > step && match_node(step, at, id) > 0;
+        bool is_named = at > step && (match_node(step, at, id) > 0 || strcmp(at, " leader") == 0);
         for (size_t i = 0; is_named && i < sizeof fault_verbs / sizeof fault_verbs[0]; i++) {
             if (begins_with(step, fault_verbs[i].words)) {
                 return &fault_verbs[i];

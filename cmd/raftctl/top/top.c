@@ -34,6 +34,7 @@
 enum {
     DRAW_GAP_MS = 100,   /* between frames, and between looks for changes */
     UNFOCUSED_MS = 5000, /* between updates while another window has the focus */
+    DIGIT_GAP_MS = 1000, /* After a longer pause, a digit begins a new number of a node. */
     TENTH_MS = 100,      /* the unit of -d */
     DEFAULT_TENTHS = 10, /* one update a second */
     READ_BYTES = 4096    /* the kernel's buffer of a terminal */
@@ -196,6 +197,16 @@ static uint32_t press_mouse(struct top *top)
     return top_pointer_press(&top->model, &layout, &top->keyboard.mouse);
 }
 
+static void scroll_events(struct top *top, int pages)
+{
+    struct top_layout layout;
+    top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
+    int rows = layout.boxes[TOP_PANE_EVENTS].rows - TOP_BORDER_ROWS;
+    if (rows > 0) {
+        top_eventlog_scroll(&top->model.log, top->model.filter, rows, pages);
+    }
+}
+
 static void copy_marked(struct top *top)
 {
     static char text[TOP_TEXT_BYTES];
@@ -222,6 +233,9 @@ static void press_key(struct top *top, uint32_t key)
     }
     if (key == 0) {
         return;
+    }
+    if ((key == TOP_KEY_PAGE_UP || key == TOP_KEY_PAGE_DOWN) && !top_model_has_page(&top->model)) {
+        scroll_events(top, key == TOP_KEY_PAGE_UP ? 1 : -1);
     }
     top_input(&top->model, key, &request);
     switch (request.want) {
@@ -275,6 +289,9 @@ static void read_keys(struct top *top)
     if (!top_screen_read(top->screen, bytes, sizeof bytes, &count)) {
         top->done = true;
         top->exit_code = EXIT_SIGNAL + SIGHUP;
+    }
+    if (raft_clock_ms() > top->input_ms + DIGIT_GAP_MS) {
+        top->model.typed_number = 0;
     }
     top->input_ms = raft_clock_ms();
     top_keyboard_feed(&top->keyboard, bytes, count);
@@ -332,6 +349,11 @@ static void draw(struct top *top, uint64_t now_ms)
 {
     int width = 0;
     int height = 0;
+    const struct top_text *text = &top->model.text;
+    bool shows_log = top->model.mode == TOP_MODE_TEXT && text->log_of != 0;
+    if (shows_log && text->scroll >= top->frame.scroll_max) { /* It stays while one scrolls. */
+        top_tail_show(top->options->paths, text->log_of, &top->model);
+    }
     top_screen_size(&width, &height);
     top_view_draw(&top->model, &top->frame, width, height);
     if (top->model.text.scroll > top->frame.scroll_max) {

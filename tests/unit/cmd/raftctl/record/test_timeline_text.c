@@ -60,8 +60,8 @@ static void a_long_run_shows_who_led_and_its_last_failovers(void **state)
 {
     (void)state;
     print(false);
-    expect_output("n1   L1=------L4=------");
-    expect_output("n2   ---L2=------L5=------");
+    expect_output("n1   L1=......L4=......");
+    expect_output("n2   ...L2=......L5=......");
     expect_output("the last 20 of 23");
     expect_output("500 ms  no majority for 300 ms\n");
     expect_output("23 failovers: median 500 ms, worst 500 ms; 1 of them waited for a majority\n");
@@ -74,8 +74,9 @@ static void a_part_of_it_has_all_details_and_its_own_figures(void **state)
     (void)state;
     timeline.begin = timeline.end - (uint64_t)2 * TERM_MS * NS_PER_MS;
     print(false);
-    expect_output("F23---");
+    expect_output("F23...");
     expect_output("=D");
+    expect_output("L= leader  D_ down  F. follower  (number: term)\n");
     expect_output("\n2 failovers: ");
 }
 

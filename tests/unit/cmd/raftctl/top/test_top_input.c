@@ -132,6 +132,40 @@ static void test_selection(void **state)
     assert_int_equal(tf_model.selected, 2);
 }
 
+static void test_kill_the_leader_and_start_it(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    expect_nothing('1');
+    expect_run('K', "kill leader");
+    tf_kill(3);
+    expect_run('s', "start n3");
+    expect_nothing('1');
+    expect_run('s', "start down");
+    expect_nothing(' ');
+    expect_run('s', "start n1");
+}
+
+static void test_events_scroll(void **state)
+{
+    const struct top_event *events[3];
+    (void)state;
+    tf_begin(3);
+    for (char text[] = "a"; text[0] <= 'h'; text[0]++) {
+        top_eventlog_note(&tf_model.log, TF_NOW, TOP_PLAIN, false, text);
+    }
+    top_eventlog_scroll(&tf_model.log, "", 3, 1);
+    top_eventlog_note(&tf_model.log, TF_NOW, TOP_PLAIN, false, "i");
+    assert_int_equal(top_eventlog_list(&tf_model.log, "", events, 3), 3);
+    assert_string_equal(events[0]->text, "e");
+    top_eventlog_scroll(&tf_model.log, "", 3, 1);
+    assert_int_equal(top_eventlog_list(&tf_model.log, "", events, 3), 3);
+    assert_string_equal(events[2]->text, "a");
+    top_eventlog_scroll(&tf_model.log, "", 3, -2);
+    assert_int_equal(tf_model.log.shown_until, 0);
+}
+
 static void test_tags(void **state)
 {
     (void)state;
@@ -232,6 +266,12 @@ static void test_cut(void **state)
     expect_nothing('c');
     expect_nothing(TOP_KEY_ESCAPE);
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
+    tf_begin(12);
+    tf_update();
+    tf_type("c1");
+    expect_run('2', "partition cut n3-n12 --add");
+    tf_type("c1");
+    expect_run(TOP_KEY_ENTER, "partition cut n3-n1 --add");
     tf_begin(1);
     tf_update();
     expect_nothing('c');
@@ -448,6 +488,8 @@ int main(void)
         cmocka_unit_test(test_completion),
         cmocka_unit_test(test_keys_are_commands),
         cmocka_unit_test(test_selection),
+        cmocka_unit_test(test_kill_the_leader_and_start_it),
+        cmocka_unit_test(test_events_scroll),
         cmocka_unit_test(test_tags),
         cmocka_unit_test(test_isolate_and_rejoin),
         cmocka_unit_test(test_undo),

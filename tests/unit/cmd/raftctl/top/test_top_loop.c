@@ -25,6 +25,7 @@ static const struct happening *next;
 static struct happening present;
 static struct top_model *model;
 static char notes[1024];
+static uint32_t nodes = 3;
 static bool notes_frames;
 static int lines_below; /* how far the last frame can still be scrolled down */
 
@@ -178,7 +179,10 @@ static void expect_run_of(struct raft_top_options options, const struct happenin
                                              .run = run_line,
                                              .work = work};
     sigset_t blocked;
-    tf_begin(3);
+    tf_begin(nodes);
+    for (raft_id id = 1; id <= nodes; id++) {
+        tf_node(id)->node.last = 5; /* The entries of longer logs are not shown. */
+    }
     standing = 1000;
     standing_ms = 0;
     notes[0] = '\0';
@@ -285,6 +289,18 @@ static void one_key_scrolls_back_after_many_beyond_the_end(void **state)
     assert_int_equal(lines_below, 1);
 }
 
+static void digits_are_one_number_unless_there_is_a_pause(void **state)
+{
+    (void)state;
+    nodes = 12;
+    expect_run_of(usual,
+                  HAPPENINGS({.ms = 1, .keys = "1"}, {.ms = 900, .keys = "2X1"},
+                             {.ms = 2000, .keys = "2X"}, {.ms = 2100, .keys = "15X"},
+                             {.ms = 2200, .keys = ":q\r"}),
+                  0, "900 run kill n12, 2000 run kill n2, 2100 run kill n5, 2200 close");
+    nodes = 3;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +311,7 @@ int main(void)
         cmocka_unit_test(signals_repaint_suspend_or_end_it),
         cmocka_unit_test(keys_reach_the_source_and_the_screen),
         cmocka_unit_test(the_wheel_selects_only_while_the_mouse_is_on),
+        cmocka_unit_test(digits_are_one_number_unless_there_is_a_pause),
         cmocka_unit_test(one_key_scrolls_back_after_many_beyond_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -94,7 +94,7 @@ static void what_is_unknown_is_a_dash(void **state)
     expect_shown("| n2    -   ");
     expect_shown("| n12   empty ");
     expect_shown("from n2      -   - ");
-    expect_shown("\n w write  m more  : command  ");
+    expect_shown("\n W load  w write  m more  : command  ");
     expect_nothing(TOP_KEY_ENTER);
     check_shown(180, "match index", false);
 
@@ -416,18 +416,35 @@ static void a_kill_shows_as_a_time_and_a_dip(void **state)
     for (size_t i = 0; i < sizeof commits / sizeof commits[0]; i++) {
         top_rates_add(&tf_model.rates, TF_NOW / TF_MS + i * TOP_RATES_MS, commits[i]);
     }
+    tf_model.timeline.begin = tf_model.timeline.end - 60 * TF_SECOND;
     memset(tf_model.name, 'a', RAFT_CLUSTER_NAME_MAX);
     check_shown(80, "healthy  failover 612 ms", true);
     check_shown(80, " 0 to 160 ", true);
     check_shown(80, "  ##  #  ||   612 ms  n2 down, n3 elected ", true);
     check_shown(80, "  ## ##  ||", true);
     check_shown(60, "  ## -# -+", true);
+    tf_model.timeline.begin = tf_model.timeline.end; /* A young cluster has wider columns. */
+    check_shown(80, "  ########    ########  ", true);
     tf_model.view.leader = 0;
     check_shown(80, "failover 612 ms", false);
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4000, 790); /* a burst of half a second */
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4500, 790);
     check_shown(80, "peak 500 ", true);
     check_shown(80, " 0 to 500 ", true);
+}
+
+static void long_logs_are_bars_on_one_scale(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        struct raft_shm_node *record = &tf_model.view.nodes[i].node;
+        record->last = i == 0 ? 900 : 1000;
+        record->commit = i == 0 ? 860 : 1000;
+        record->last_term = i == 0 ? 5 : 7;
+    }
+    expect_shown("n2    t5 ##########ooooo -100 ");
+    expect_shown("n3    t7 ########################### ");
+    expect_shown(" index 785 to 1000 ");
 }
 
 static int finish(void **state)
@@ -458,6 +475,7 @@ int main(void)
         cmocka_unit_test_setup(no_half_of_a_wide_character_is_left, set_up),
         cmocka_unit_test_setup(the_substate_of_a_busy_node_stands_still, set_up),
         cmocka_unit_test_setup(a_kill_shows_as_a_time_and_a_dip, set_up),
+        cmocka_unit_test_setup(long_logs_are_bars_on_one_scale, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

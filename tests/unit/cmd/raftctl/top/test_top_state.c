@@ -404,12 +404,24 @@ static void test_script_waits_only_for_a_leader_that_was_there(void **state)
     assert_string_equal(session.text, "# In the frozen cluster, beside the steps: get a\n");
 }
 
+static void test_script_starts_the_leader_that_it_has_killed(void **state)
+{
+    static struct top_session session;
+    (void)state;
+    top_session_add(&session, &(struct top_outcome){.command = "kill leader"}, &tf_model);
+    top_session_add(&session, &(struct top_outcome){"kill leader", .has_ended = true}, &tf_model);
+    top_session_add(&session, &(struct top_outcome){"start n3", .has_ended = true}, &tf_model);
+    assert_string_equal(session.text, "wait leader\nlet leader1 = status leader -o id\n"
+                                      "kill leader\nstart $leader1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_write_to_a_program_has_only_numbers, set_up),
         cmocka_unit_test_setup(test_neighbour_of_a_removed_node_is_selected, set_up),
         cmocka_unit_test_setup(test_tag_belongs_to_its_node, set_up),
+        cmocka_unit_test_setup(test_script_starts_the_leader_that_it_has_killed, set_up),
         cmocka_unit_test_setup(test_editing_keys, set_up),
         cmocka_unit_test_setup(test_page_keys, set_up),
         cmocka_unit_test_setup(test_roles_of_nodes_without_a_vote, set_up),

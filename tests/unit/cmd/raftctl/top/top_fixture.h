@@ -437,7 +437,7 @@ static inline void tf_golden(const char *name, int width, int height)
 /* Returns a letter for the state of a node in a column of the roles; age 0 is the newest. */
 static inline char tf_role_letter(raft_id id, uint32_t age)
 {
-    return " .szxpclL"[top_pane_role_at(&tf_model, id, age)];
+    return " .szxpclL"[top_pane_role_at(&tf_model, id, age, TOP_RATES_MS * TF_MS)];
 }
 
 #endif
