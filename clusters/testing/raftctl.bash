@@ -11,7 +11,8 @@
 #   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
 #   cluster_down              ends the raftctl commands and clusters of the home and removes it; fails if a
 #                             process, a socket or a lock is left. After a failed test it shows the status and
-#                             the last changes, and keeps the logs and a report
+#                             the last changes, and keeps the logs and a report. If a node has crashed, it
+#                             warns and keeps them too; with --fail-on-crash the test then fails
 #   leader, followers         print n3; n1 n2 ..
 #   node_pid NODE             the pid of a node
 #   supervisor_pid            the pid of the supervisor
@@ -127,11 +128,25 @@ _raftctl_keep() {
     return
   fi
   for name in $names; do _raftctl_keep_cluster "$name" "$folder/$name"; done
-  if [[ -n ${BATS_TEARDOWN_STARTED:-} ]]; then
-    echo "The logs and a report are in $folder"
+  echo "The logs and a report are in $folder"
+}
+
+# A filter for what must be seen: bats shows stderr only for a failed test, and not for teardown_file.
+_raftctl_notice() {
+  if [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || -z ${BATS_RUN_TMPDIR:-} || ! -e /dev/fd/3 ]]; then
+    cat >&2
   else
-    echo "# The logs and a report are in $folder" >&3 # bats hides other output of teardown_file.
+    sed 's/^/# /' >&3
   fi
+}
+
+# Prints a line for each crash of a node, in the last run of each cluster.
+_raftctl_list_crashes() {
+  local name
+  for name in $(raftctl names clusters); do
+    { raftctl -c "$name" events --type process --json || raftctl -c "$name" events --type process --json --previous; } 2> /dev/null |
+      sed -nE '/"crashed":true/s/.*"node":"([^"]*)","text":"(.*)","numbers".*/cluster_down: \1 of cluster '"$name"' crashed: \2/p'
+  done
 }
 
 # Is this the teardown of a failed test, or the teardown_file after one?
@@ -141,11 +156,15 @@ _raftctl_has_failed() {
 
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
-  local status=0 left pid
+  local status=0 left pid crashes
+  crashes=$(_raftctl_list_crashes) || true
   if _raftctl_has_failed; then
     _raftctl_show >&2 || true
-    _raftctl_keep >&2 || true
   fi
+  if [[ -n $crashes ]] || _raftctl_has_failed; then
+    { [[ -z $crashes ]] || echo "$crashes"; _raftctl_keep; } | _raftctl_notice || true
+  fi
+  if [[ -n $crashes && ${1:-} == --fail-on-crash ]]; then status=1; fi
   _raftctl_end_commands
   cluster_await_guards
   # A server that is cut off waits for its peers, which is of no use for data that is deleted.

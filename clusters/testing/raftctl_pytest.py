@@ -8,18 +8,21 @@
         assert cluster("get", "colour") == "blue"
 
 Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it
-ends. A failed test shows the status and the last events, and keeps the logs and a report.
+ends. A failed test shows the status and the last events, and keeps the logs and a report. So does
+a test in which a node crashed: it gets a warning, or an error after `cluster.fail_on_crash = True`.
 
     RAFTCTL_BIN               the program; the default is the raftctl of PATH
     RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
     RAFTCTL_TEST_TIMEOUT      the default of --timeout for all commands that wait
     RAFTCTL_TEST_ARTIFACTS    the folder for the files of failed tests (./raftctl-failures)
 """
+import json
 import os
 import re
 import secrets
 import shutil
 import subprocess
+import warnings
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -39,6 +42,7 @@ class Cluster:
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):
             self.env["RAFTCTL_TIMEOUT"] = timeout
+        self.fail_on_crash = False
         self._started: list[subprocess.Popen[bytes]] = []
 
     def _command(self, words: tuple[object, ...]) -> list[str]:
@@ -93,6 +97,19 @@ class Cluster:
         self("wait", f"leader!={old}")
         return old
 
+    def crashes(self) -> list[str]:
+        """Describes each crash of a node, in the last run of each cluster."""
+        found = []
+        for name in self.run("names", "clusters").stdout.split():
+            words = ("-c", name, "events", "--type", "process", "--json")
+            result = self.run(*words)
+            if result.returncode == NOT_RUNNING:
+                result = self.run(*words, "--previous")
+            for event in map(json.loads, result.stdout.splitlines()):
+                if event.get("crashed"):
+                    found.append(f"{event['node']} of cluster {name} crashed: {event['text']}")
+        return found
+
     def keep(self, folder: Path) -> None:
         """Saves the logs and a report of each cluster, but neither its data nor its key."""
         folder.mkdir(parents=True, exist_ok=True)
@@ -120,7 +137,8 @@ class Cluster:
         self("down", "--all", "--wipe", "--yes")
 
 
-def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> None:
+def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> str:
+    """Shows the cluster and keeps its logs. Returns a sentence that says where."""
     events = made.run("events", "--type", "command,process,fault,role,cause,program")
     print(made.run("status").stdout, *events.stdout.splitlines()[-15:], sep="\n")
     parent = made.env.get("RAFTCTL_TEST_ARTIFACTS") or "raftctl-failures"
@@ -128,9 +146,9 @@ def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> None:
     folder = request.config.invocation_params.dir / parent / f"{title}.{secrets.token_hex(3)}"
     try:
         made.keep(folder)
-        print(f"The logs and a report are in {folder}")
     except OSError as error:
-        print(f"The logs are not kept: {error}. Set RAFTCTL_TEST_ARTIFACTS to another folder.")
+        return f"The logs are not kept: {error}. Set RAFTCTL_TEST_ARTIFACTS to another folder."
+    return f"The logs and a report are in {folder}"
 
 
 @pytest.fixture
@@ -143,7 +161,15 @@ def cluster(request: pytest.FixtureRequest,
     failures_before = request.session.testsfailed
     yield made
     try:
+        crashes = made.crashes()
         if request.session.testsfailed > failures_before:
-            _report_failure(made, request)
+            print(*crashes, _report_failure(made, request), sep="\n")
+        elif crashes:
+            message = "\n".join([*crashes, _report_failure(made, request)])
+            if made.fail_on_crash:
+                pytest.fail(message, pytrace=False)
+            with warnings.catch_warnings():
+                warnings.simplefilter("always")  # also with -W error, the test keeps its result
+                warnings.warn(message, stacklevel=1)
     finally:
         made.close()

@@ -164,7 +164,7 @@ static const char time_help[] =
     "man 7 raftctl-time plays Figures 7 and 8 of the Raft paper in this way.\n";
 
 static const char bats_example[] = "setup() { cluster_up 3; }\n"
-                                   "teardown() { cluster_down; }\n\n"
+                                   "teardown() { cluster_down --fail-on-crash; }\n\n"
                                    "@test \"a value outlives its leader\" {\n"
                                    "  raftctl put colour blue\n"
                                    "  raftctl kill leader\n"

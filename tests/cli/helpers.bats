@@ -53,6 +53,35 @@ END
   assert_equal "$(echo ./*/*)" "$(echo ./{default,stopped}/{events.txt,n1.log,report.html,status.txt,supervisor.log})"
 }
 
+@test "a crash of a node gives a warning and keeps the logs, or fails the test; a kill does neither" {
+  write_tests my.bats << 'END'
+end_node() { cluster_up 1; kill "-$1" "$(node_pid n1)"; wait_for down n1; }
+teardown() { cluster_down $option; }
+ATtest "warns" { end_node SEGV; raftctl down; }
+ATtest "fails" { option=--fail-on-crash; end_node ABRT; }
+ATtest "kills" { option=--fail-on-crash; end_node KILL; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --partial "# cluster_down: n1 of cluster default crashed: killed by signal 11"
+  assert_equal "$(grep -E '^(not )?ok' <<< "$output" | paste -sd,)" "ok 1 warns,not ok 2 fails,ok 3 kills"
+  assert_equal "$(find raftctl-failures -name n1.log | wc -l)" 2
+
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import os, signal, pytest
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_crash(cluster, fails):
+    cluster.fail_on_crash = fails
+    cluster.up(1)
+    os.kill(int(cluster("status", "n1", "-o", "pid")), signal.SIGSEGV)
+    cluster("wait", "down", "n1")
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q -W error::UserWarning --basetemp homes
+  assert_output --partial '2 passed, 1 warning, 1 error'
+  assert_output --partial 'UserWarning: n1 of cluster default crashed: killed by signal 11'
+}
+
 @test "a bats test gets the timing of CI and the pid of a command, and its servers get little time to end" {
   write_tests my.bats << 'END'
 teardown() { cluster_down; }

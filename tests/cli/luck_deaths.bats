@@ -139,7 +139,7 @@ teardown() { cluster_down; }
   raftctl up 1 -d --timing fast
   for signal in TERM INT HUP; do
     mkfifo "$BATS_TEST_TMPDIR/$signal"
-    env --default-signal=INT "$RAFTCTL_BIN" events -f > "$BATS_TEST_TMPDIR/$signal" 3>&- &
+    env --default-signal=INT,HUP "$RAFTCTL_BIN" events -f > "$BATS_TEST_TMPDIR/$signal" 3>&- &
     pid=$!
     exec 7< "$BATS_TEST_TMPDIR/$signal"
     read -r _ <&7 # It runs: it has spoken.

@@ -97,7 +97,7 @@ END
   run -1 raftctl put a "$(printf %0600d 1)"
   assert_output --partial 'request is too large'
   run -0 raftctl up 1 -d --like etcd
-  assert_output --partial 'keeps the flags after -- of its first up (down, then up --fresh'
+  assert_output --partial 'keeps the flags after -- of its first up (up --fresh --force'
   run -2 raftctl up 1 -d --like etcd -- --max-request-bytes 900
   assert_output --partial 'has other words after --'
 }

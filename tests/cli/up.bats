@@ -176,6 +176,44 @@ teardown() { cluster_down; }
   run -0 raftctl status n5
 }
 
+@test "up --fresh --force starts anew from every state" {
+  run -0 raftctl up 1 --fresh --force --yes -d
+  must_put key value
+  run -5 raftctl up --fresh --force -d < /dev/null
+  assert_equal "$(raftctl get key)" value
+  run -0 --separate-stderr raftctl up 2 --fresh --force --yes -d --json
+  assert_equal "$(json '["up"]' <<< "$output")" 2
+  run -1 raftctl get key
+  kill -9 "$(supervisor_pid)"
+  run -0 raftctl up 1 --fresh --force --yes -d
+  run -2 raftctl up --force
+}
+
+@test "the cluster of one folder's file is deleted from the folder of another only with -c" {
+  mkdir "$RAFTCTL_HOME"/{shop,blog}
+  echo 'nodes: 1' | tee "$RAFTCTL_HOME"/{shop,blog}/raftctl.yaml
+  cd "$RAFTCTL_HOME/shop"
+  raftctl up -d
+  cd ../blog
+  run -0 raftctl up -d
+  assert_output --regexp 'warning: .*/shop/raftctl.yaml'
+  run -5 raftctl down --wipe --yes
+  run -5 raftctl up --fresh --force --yes -d
+  raftctl up -c default --fresh --force --yes -d
+  cd ../shop
+  run -5 raftctl down --wipe --yes
+  rm ../blog/raftctl.yaml
+  raftctl down --wipe --yes
+  assert [ ! -e "$RAFTCTL_HOME/data/default" ]
+}
+
+@test "a picked node is not named beside a value for a script" {
+  cluster_up 3 --timing wan
+  wait_for converged
+  run -0 raftctl status follower -o id
+  assert_output --regexp '^n[1-3]$'
+}
+
 @test "up --json prints the status object and nothing else" {
   run -0 --separate-stderr raftctl --json up 3 -d
   assert_equal "$(json '["schema"]' <<< "$output")" raftctl.status/1

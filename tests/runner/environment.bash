@@ -61,7 +61,12 @@ prepare_run() {
   export TMPDIR=$work/tmp
   export RAFTCTL_HOME=$work/tmp/home
   export RAFTCTL_PORT_COUNTER=$work/ports
-  install -m 666 /dev/null "$RAFTCTL_PORT_COUNTER" # some tests run as other users
+  # Runs in other checkouts share the counter, so that none takes the ports of a cluster that another has stopped.
+  local other
+  for other in "${work%.*}".*/ports; do
+    if [[ -O $other ]] && ln "$other" "$RAFTCTL_PORT_COUNTER" 2>/dev/null; then break; fi
+  done
+  [[ -e $RAFTCTL_PORT_COUNTER ]] || install -m 666 /dev/null "$RAFTCTL_PORT_COUNTER" # some tests run as other users
   # The tests start Python thousands of times; that of a version manager can take three times as long.
   ln -s /usr/bin/python3 "$work/bin/python3"
   export PATH=$work/bin:$PATH

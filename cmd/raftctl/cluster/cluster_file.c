@@ -2,10 +2,13 @@
 /* Finds and reads the cluster file of a command. */
 #include "cluster/cluster_file.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "common/node_program.h"
 #include "dialect/names.h"
 
@@ -97,4 +100,45 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
         path != NULL && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
     snprintf(name, bytes, "%s", has_name ? last_file.spec.name : "");
     return code;
+}
+
+static bool is_same_file(const char *left, const char *right)
+{
+    struct stat one;
+    struct stat other;
+    return stat(left, &one) == 0 && stat(right, &other) == 0 && one.st_dev == other.st_dev &&
+           one.st_ino == other.st_ino;
+}
+
+void cluster_file_remember(const struct call *call, const char *path)
+{
+    char note[PATH_MAX + 8];
+    char origin[PATH_MAX];
+    const char *own = find_default();
+    snprintf(note, sizeof note, "%s/origin", call->paths.data);
+    if (own != NULL && is_same_file(own, path) && realpath(own, origin) != NULL &&
+        !raft_file_replace(note, (struct raft_span){origin, strlen(origin)}, 0)) {
+        call_warn(call, "cannot write %s: %s", note, strerror(errno));
+    }
+}
+
+bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX])
+{
+    char note[PATH_MAX + 8];
+    const char *own = find_default();
+    snprintf(note, sizeof note, "%s/origin", call->paths.data);
+    return own != NULL && !options_given(&call->options, "cluster") &&
+           raft_file_read(note, origin, PATH_MAX) > 0 && access(origin, F_OK) == 0 &&
+           !is_same_file(own, origin);
+}
+
+void cluster_file_protect(const struct call *call)
+{
+    char origin[PATH_MAX];
+    if (cluster_file_is_foreign(call, origin)) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s was made from %s, not from the file in this folder (-c %s deletes it all "
+              "the same; name: in this file gives it a cluster of its own)",
+              call->paths.name, origin, call->paths.name);
+    }
 }

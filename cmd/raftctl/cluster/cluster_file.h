@@ -21,6 +21,17 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
  * no file or no name in it. Returns an exit code. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes);
 
+/* Projects in two folders may mean the same cluster, such as "default". This remembers that the
+ * file in the working directory has made the cluster, if `path` is that file. */
+void cluster_file_remember(const struct call *call, const char *path);
+
+/* True if there is no -c, the working directory has a cluster file, and that of another folder has
+ * made the cluster. It must still exist; `origin` gets its path. */
+bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX]);
+
+/* Refuses to delete such a cluster. An error is fatal. */
+void cluster_file_protect(const struct call *call);
+
 #define LIKE_OPTION                                                                                \
     ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|zookeeper",                                 \
                 "an installed recipe: etcd, consul, nats or zookeeper")

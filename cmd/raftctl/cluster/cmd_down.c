@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "spec/processes.h"
@@ -32,7 +33,7 @@ const struct command command_down = {
     .run = run_down,
 };
 
-enum { GRACE_MS = 10000, WIPE_GRACE_MS = 2000, ANSWER_MS = 30000 };
+enum { GRACE_MS = 10000, ANSWER_MS = 30000 };
 
 static struct raft_json *make_request(const struct call *call, uint32_t grace)
 {
@@ -59,9 +60,8 @@ static void clear_run_files(struct call *call)
     }
 }
 
-/* Stops a cluster whose status table this version cannot read. The control protocol is the same in
- * all versions; if it fails, signals end the processes. */
-static int down_other_version(struct call *call, uint32_t grace)
+/* The control protocol is the same in all versions; if it fails, signals end the processes. */
+int down_end_processes(struct call *call, uint32_t grace)
 {
     if (try_down(call, grace)) {
         await_supervisor_end(call);
@@ -74,7 +74,6 @@ static int down_other_version(struct call *call, uint32_t grace)
         }
         clear_run_files(call);
     }
-    print_change(call, call->answer, NULL, "%s is down", call->paths.name);
     return EXIT_DONE;
 }
 
@@ -98,7 +97,11 @@ static int stop_cluster(struct call *call)
     }
     uint32_t grace = choose_grace(call);
     if (call->view != NULL && call->view->is_probed) { /* The table cannot be read. */
-        return down_other_version(call, grace);
+        code = down_end_processes(call, grace);
+        if (code == EXIT_DONE) {
+            print_change(call, call->answer, NULL, "%s is down", call->paths.name);
+        }
+        return code;
     }
     if (!view_runs(call->view)) {
         say(call, "cluster %s is not running", call->paths.name);
@@ -185,6 +188,9 @@ static int run_down(struct call *call)
     if (options_given(&call->options, "wipe")) {
         if (!all && !call_exists(call) && !remove_has_leftovers(call)) {
             return call_open(call, true); /* complains that there is no such cluster */
+        }
+        if (!all) {
+            cluster_file_protect(call);
         }
         call_confirm(call, "Remove all data of %s%s?", all ? "all clusters" : "cluster ",
                      all ? "" : call->paths.name);

@@ -77,6 +77,10 @@ static const struct option_row up_options[] = {
     LIKE_OPTION,
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and run the solution of MIT's Raft lab in DIR"),
     FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
+    {.kind = OPTION_FLAG,
+     .name = "force",
+     .since = 6,
+     .help = "with --fresh: stop the cluster first if it runs"},
     {.kind = OPTION_COUNT,
      .name = "base-port",
      .metavar = "P",
@@ -159,6 +163,25 @@ static void check_timing(const struct call *call)
     }
 }
 
+static void delete_cluster(struct up *up)
+{
+    struct call *call = up->call;
+    if (up->runs && !options_given(&call->options, "force")) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s runs: --fresh would delete its data (--force stops it first)",
+              call->paths.name);
+    }
+    cluster_file_protect(call);
+    call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
+    if (up->runs) {
+        must(remove_check(call));
+        must(down_end_processes(call, WIPE_GRACE_MS));
+        up->runs = false;
+    }
+    raft_shm_close(&call->shm);
+    must(remove_cluster(call));
+}
+
 static int run_up(struct call *call)
 {
     check_timing(call);
@@ -168,6 +191,9 @@ static int run_up(struct call *call)
     bool fresh = options_given(&call->options, "fresh");
     if (app != NULL && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "no app \"%s\" (there is: " RAFT_APP_NAMES ")", app);
+    }
+    if (!fresh && options_given(&call->options, "force")) {
+        fatal(call, EXIT_USAGE, "--force needs --fresh");
     }
     up.nodes = read_node_count(call, call->argc - up_read_program(&up));
     up.path = cluster_file_like(call);
@@ -191,17 +217,18 @@ static int run_up(struct call *call)
         must(call_open(call, true));
     }
     up.runs = view_runs(call->view);
-    if (fresh && up.runs) {
-        fatal(call, EXIT_REFUSED,
-              "cluster %s runs: --fresh would delete its data (raftctl -c %s down first)",
-              call->paths.name, call->paths.name);
-    }
     if (fresh && (existed || remove_has_leftovers(call))) {
-        call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
-        raft_shm_close(&call->shm);
-        must(remove_cluster(call));
+        delete_cluster(&up);
+    }
+    char origin[PATH_MAX];
+    if (cluster_file_is_foreign(call, origin) && up.file != NULL) {
+        call_warn(call, "cluster %s was made from %s; name: in %s gives it a cluster of its own",
+                  call->paths.name, origin, up.path);
     }
     up_prepare_data(&up);
+    if ((fresh || !existed) && up.file != NULL) {
+        cluster_file_remember(call, up.path);
+    }
     lab_build(call);
     uint64_t seq;
     int code = up_start(&up, &seq);

@@ -7,6 +7,12 @@
 
 #include "common/command.h"
 
+enum { WIPE_GRACE_MS = 2000 }; /* between SIGTERM and SIGKILL, if the data is deleted anyway */
+
+/* Ends the nodes and the supervisor of a cluster of any version (cmd_down.c). Returns an exit code.
+ */
+int down_end_processes(struct call *call, uint32_t grace_ms);
+
 /* Does the data directory have stores of nodes, but no cluster.json? Then a removal was
  * interrupted, or somebody deleted the file. */
 bool remove_has_leftovers(const struct call *call);

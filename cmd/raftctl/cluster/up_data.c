@@ -411,23 +411,23 @@ void up_prepare_data(struct up *up)
                        (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
     if (find_difference(up, &spec, message, sizeof message) && !update_recipe(up, &spec)) {
         fatal(call, EXIT_USAGE,
-              "cluster %s has %s (raftctl -c %s up %s it as it is; %sup --fresh begins "
+              "cluster %s has %s (raftctl -c %s up %s it as it is; up --fresh%s begins "
               "anew; -c OTHER makes another cluster)",
-              name, message, name, up->runs ? "takes" : "resumes", up->runs ? "down, then " : "");
+              name, message, name, up->runs ? "takes" : "resumes", up->runs ? " --force" : "");
     }
     update_names(up, &spec, is_file_new);
     uint64_t seed = options_number(&call->options, "seed", 0);
     if (seed != 0 && seed != spec.seed) {
         call_warn(call,
-                  "cluster %s keeps its seed %llu, and %llu is ignored (%sup --fresh begins "
+                  "cluster %s keeps its seed %llu, and %llu is ignored (up --fresh%s begins "
                   "anew)",
                   name, (unsigned long long)spec.seed, (unsigned long long)seed,
-                  up->runs ? "down, then " : "");
+                  up->runs ? " --force" : "");
     }
     if (options_given(&call->options, "like") && up->file->digest == spec.file &&
         !is_like_stored(up, &spec)) {
         call_warn(call,
-                  "cluster %s keeps the flags after -- of its first up (down, then up --fresh "
+                  "cluster %s keeps the flags after -- of its first up (up --fresh --force "
                   "begins anew)",
                   name);
     }

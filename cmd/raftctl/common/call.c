@@ -404,7 +404,10 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
         return complain(call, target->lacks_leader ? EXIT_NO_LEADER : exit_of(error), "%s",
                         message);
     }
-    if (target->picked) {
+    /* Scripts use the output of these commands as a value, and bats adds stderr to it. */
+    bool prints_value = call->command == &command_status || call->command == &command_port ||
+                        call->command->app != NULL;
+    if (target->picked && (!prints_value || isatty(STDERR_FILENO))) {
         char names[512];
         names_of(target, names, sizeof names);
         say(call, "picked %s", names);
