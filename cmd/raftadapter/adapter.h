@@ -82,9 +82,18 @@ void adapter_publish_checked(struct raft_adapter *common);
 /* Reports a broken rule of Raft; context is not used. */
 void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,
                          const char *text);
-/* Reports that this server and another one have led a term, with an append of each. */
-void adapter_tell_two_leaders(raft_id other, raft_term term, const char *const lines[2],
-                              bool has_restarts);
+/* A broken rule that the traffic of this server proves. */
+struct adapter_proof {
+    enum raft_program_rule rule;
+    raft_term term;
+    const char *text;
+    const char *const *lines; /* the messages; up to a NULL */
+    uint32_t lines_max;
+    const char *causes;
+    bool has_one_cause;   /* which the messages prove; else they are the usual ones */
+    bool follows_restart; /* of any node */
+};
+void adapter_tell_proof(const struct adapter_proof *proof);
 /* Looks for a second leader of a term. */
 void adapter_compare_leaders(struct raft_adapter *common, int64_t id);
 /* Keeps the message with an entry for the commands that compare logs. */

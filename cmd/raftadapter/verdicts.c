@@ -143,37 +143,27 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     write_verdict(verdict, node, text, note);
 }
 
-void adapter_tell_two_leaders(raft_id other, raft_term term, const char *const lines[2],
-                              bool has_restarts)
+void adapter_tell_proof(const struct adapter_proof *proof)
 {
-    const struct raft_program_verdict verdict = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER,
-                                                 .term = term};
-    char text[128];
-    char causes[512] = "";
+    const struct raft_program_verdict verdict = {.rule = proof->rule, .term = proof->term};
     if (!may_publish(verdict.rule)) {
         return;
     }
-    (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", other, adapter.common.id,
-                   (unsigned long long)term);
-    if (has_restarts) {
-        (void)snprintf(
-            causes, sizeof causes,
-            "a node does not store its term and vote, and uses a term again after a restart; ");
-    }
-    raft_adapter_causes(verdict.rule, 0, causes, sizeof causes);
     struct raft_json *note = raft_json_object();
-    raft_json_add_string(note, "text", text);
+    raft_json_add_string(note, "text", proof->text);
     raft_json_add_string(note, "rule", raft_adapter_rule(verdict.rule)->rule);
     raft_json_add_id(note, "node", 'n', adapter.common.id);
     raft_json_add_count(note, "cluster_time_ms", adapter.common.now / 1000);
     struct raft_json *messages = raft_json_add_array(note, "messages");
-    raft_json_add_string(messages, NULL, lines[0]);
-    raft_json_add_string(messages, NULL, lines[1]);
-    raft_json_add_string(note, "causes", causes);
-    if (has_restarts) {
+    for (uint32_t i = 0; i < proof->lines_max && proof->lines[i] != NULL; i++) {
+        raft_json_add_string(messages, NULL, proof->lines[i]);
+    }
+    raft_json_add_string(note, "causes", proof->causes);
+    raft_json_add_bool(note, "cause_is_proved", proof->has_one_cause);
+    if (proof->follows_restart) {
         add_cause_if_nothing_stored(note);
     }
-    write_verdict(&verdict, adapter.common.id, text, note);
+    write_verdict(&verdict, adapter.common.id, proof->text, note);
 }
 
 void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,

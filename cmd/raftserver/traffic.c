@@ -17,8 +17,6 @@
 #include "base/text.h"
 #include "probes.h"
 #include "raft/known.h"
-#include "traffic/claims.h"
-#include "traffic/state.h"
 #include "traffic_note.h"
 
 enum { EARLY_MAX = 16 };
@@ -30,9 +28,9 @@ struct tap {
     raft_id peer;
     uint16_t port; /* the one that was dialled */
     enum raft_traffic_side own_side;
-    bool has_messages;          /* of Raft */
-    bool is_lost;               /* it has had such messages, and cannot be read any more */
-    struct raft_json *greeting; /* the unread keys of a first message that is none of Raft */
+    bool has_messages;                   /* of Raft */
+    bool is_lost;                        /* it has had such messages, and cannot be read any more */
+    struct raft_traffic_marks *greeting; /* of a first message that is none of Raft; or NULL */
 };
 
 /* A message that has come before the node runs. */
@@ -48,9 +46,9 @@ static struct {
     struct raft_proto *proto;
     struct raft_traffic_layouts layouts;
     struct raft_traffic_state *state; /* NULL while the node does not run */
-    struct raft_json *ports;          /* see traffic/claims.h */
-    raft_term claimed;                /* the term of the newest claim */
-    uint32_t lost_taps;               /* the state is unknown while there are any */
+    struct raft_traffic_witness *witness;
+    bool has_missed;    /* some traffic was not read before the node ran */
+    uint32_t lost_taps; /* the state is unknown while there are any */
     bool has_news;
     struct {
         uint64_t at; /* raft_clock_ns() */
@@ -63,43 +61,33 @@ static struct {
 
 /* -- messages ---------------------------------------------------------------------------------- */
 
-static uint32_t find_port_kind(const struct tap *tap)
+static struct raft_traffic_way find_way(const struct tap *tap)
 {
-    raft_id owner = tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id;
-    const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, owner);
+    struct raft_traffic_way way = {
+        .port = tap->port,
+        .port_owner = tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id,
+        .greeting = tap->greeting};
+    const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, way.port_owner);
     for (uint32_t i = 0; node != NULL && i < RAFT_SPEC_SERVER_PORTS; i++) {
         if (node->server.ports[i] == tap->port) {
-            return i + 1;
+            way.port_kind = i + 1;
         }
     }
-    return 0;
+    return way;
 }
 
-static void note_port(const struct tap *tap)
+static void miss_traffic(void)
 {
-    char node[16];
-    raft_text_format(node, sizeof node, "n%u",
-                     tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id);
-    bool is_same = raft_json_integer(traffic.ports, node, tap->port) == tap->port;
-    raft_json_add_integer(traffic.ports, node, is_same ? tap->port : 0);
-}
-
-static void claim_term(const struct tap *tap, const struct raft_traffic_reading *reading,
-                       const struct raft_traffic_message *append)
-{
-    const struct raft_traffic_claim_options options = {
-        .append = append,
-        .has_campaigned = raft_traffic_has_campaigned(traffic.state, append->meaning.term),
-        .port_kind = find_port_kind(tap),
-        .ports = traffic.ports,
-        .greeting = tap->greeting};
-    traffic.claimed = append->meaning.term;
-    traffic_note_claim(raft_traffic_claim(reading, &options));
+    traffic.has_missed = true;
+    if (traffic.state != NULL) {
+        raft_traffic_miss(traffic.state);
+    }
 }
 
 static void keep_early(const struct tap *tap, const struct raft_traffic_value *value)
 {
     if (traffic.early_count == EARLY_MAX || tap->greeting != NULL) {
+        miss_traffic();
         return;
     }
     struct early_message *early = &traffic.early[traffic.early_count++];
@@ -118,20 +106,15 @@ static void take_message(struct tap *tap, const struct raft_traffic_reading *rea
     adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
     const struct raft_traffic_message message =
         raft_traffic_state_take(traffic.state, reading, route, adapter.common.now);
+    const struct raft_traffic_way way = find_way(tap);
+    raft_traffic_witness_take(traffic.witness, reading, &message, &way, adapter.common.now);
     if (is_sent || message.meaning.type != 0) {
         traffic_note_message(reading, &message);
     }
     if (message.meaning.type == 0) {
         return;
     }
-    if (!tap->has_messages) {
-        tap->has_messages = true;
-        note_port(tap);
-    }
-    if (is_sent && message.meaning.type == RAFT_MESSAGE_APPEND &&
-        message.meaning.term > traffic.claimed) {
-        claim_term(tap, reading, &message);
-    }
+    tap->has_messages = true;
     if (raft_traffic_is_mixed(traffic.state) && traffic_note_has_verdict()) {
         raft_traffic_assume_one_group(traffic.state);
     } else if (raft_traffic_is_mixed(traffic.state)) {
@@ -156,12 +139,12 @@ static void take_value(void *context, const struct raft_traffic_value *value)
     }
     if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
         tap->greeting == NULL) {
-        tap->greeting = raft_json_object();
+        tap->greeting = raft_calloc(1, sizeof *tap->greeting);
         raft_traffic_add_unread(&reading, tap->greeting);
     }
     if (traffic.state != NULL) {
         take_message(tap, &reading);
-    } else if (has_type) {
+    } else if (has_type || traffic.early_count > 0) {
         keep_early(tap, value);
     }
 }
@@ -172,6 +155,7 @@ static void skip_bytes(void *context, const char *why, bool is_final)
     if (!traffic.is_open) {
         return;
     }
+    miss_traffic();
     tap->is_lost = is_final && tap->has_messages;
     if (tap->is_lost) {
         traffic.lost_taps++;
@@ -223,7 +207,7 @@ static void close_tap(void *state)
     if (tap->is_lost) {
         traffic.lost_taps--;
     }
-    raft_json_free(&tap->greeting);
+    free(tap->greeting);
     free(tap);
 }
 
@@ -290,7 +274,6 @@ const struct raft_relay_decoder *traffic_open(void)
     } else if (find_only_proto(spec, path)) {
         traffic.proto = raft_proto_load(path, why, sizeof why);
     }
-    traffic.ports = raft_json_object();
     traffic.is_open = true;
     traffic_note_open();
     return &decoder;
@@ -314,12 +297,17 @@ void traffic_start(void)
         return;
     }
     traffic.state = raft_traffic_state_create(&options);
+    traffic.witness = traffic_note_create_witness(traffic.state);
+    if (traffic.has_missed) {
+        raft_traffic_miss(traffic.state);
+    }
     for (uint32_t i = 0; i < traffic.early_count; i++) {
         struct early_message *early = &traffic.early[i];
         char why[128];
         if (raft_json_parse(early->body, strlen(early->body), &early->value.body, why,
                             sizeof why) == RAFT_OK) {
             take_value(&early->tap, &early->value);
+            free(early->tap.greeting);
             raft_json_free(&early->value.body);
         }
         free(early->body);
@@ -330,9 +318,8 @@ void traffic_start(void)
 void traffic_stop(void)
 {
     traffic.is_open = false;
+    raft_traffic_witness_destroy(&traffic.witness);
     raft_traffic_state_destroy(&traffic.state);
-    raft_json_free(&traffic.ports);
-    traffic_note_close();
 }
 
 bool traffic_has_news(void)

@@ -1,128 +1,199 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the note of traffic_note.h, and publishes the verdict that two nodes have led one term.
+ * Keeps the note of traffic_note.h, and publishes the findings of the witness.
  */
 #include "traffic_note.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "adapter/internal.h"
 #include "base/text.h"
 #include "live/live.h"
 #include "server.h"
-#include "traffic/claims.h"
 
 #define BIT RAFT_PROGRAM_BIT
 
 /* The number of the note with the group that all nodes show. It follows those of the nodes. */
 enum { GROUP_NOTE = RAFT_NODES_MAX };
 
-static struct raft_json *note;
-static uint32_t found;  /* mask of the fields and types that were understood */
-static uint32_t hinted; /* mask of those that have had a hint */
-static bool has_term;   /* a request with a term was seen */
+enum { TEXT_BYTES = RAFT_TRAFFIC_TEXT_BYTES + 64 };
 
-/* Writes the note, without its oldest claims if it is too long. */
-static void write_note(void)
+/* What the user may have to name in program_fields. */
+struct traffic_hints {
+    uint32_t found;       /* mask of the fields and types that were understood */
+    uint32_t hinted;      /* mask of those that have a text */
+    bool has_term;        /* a request with a term was seen */
+    uint64_t vote_layout; /* of the message that is the hint for request_vote */
+    char texts[RAFT_PROGRAM_FIELD_COUNT][RAFT_TRAFFIC_TEXT_BYTES];
+};
+
+/* An empty text is left out of the note. The first one of each kind stays. */
+static struct {
+    struct raft_traffic_record record;
+    struct traffic_hints hints;
+    char format[TEXT_BYTES];
+    char unread[TEXT_BYTES];
+    char group[TEXT_BYTES];
+    char mixed[TEXT_BYTES];
+    char doubts[RAFT_LIVE_COUNT][TEXT_BYTES]; /* why a check is not made although it could be */
+} note;
+
+static const struct {
+    const char *key;
+    char *text;
+} texts[] = {
+    {"format", note.format}, {"unread", note.unread}, {"group", note.group}, {"mixed", note.mixed}};
+
+/* Returns why the traffic cannot show that this check holds; NULL = it can. */
+static const char *explain_limit(enum raft_live_check check)
 {
-    struct raft_json *claims = raft_json_get(note, "claims");
-    char *text = raft_json_text(note);
-    while (strlen(text) + 2 * sizeof(uint64_t) > RAFT_SHM_NOTE_BYTES &&
-           raft_json_key(claims, 0) != NULL) {
-        struct raft_json *oldest = raft_json_take(claims, raft_json_key(claims, 0));
-        raft_json_free(&oldest);
-        free(text);
-        text = raft_json_text(note);
+    if (check == RAFT_LIVE_ELECTION || check == RAFT_LIVE_VOTES) {
+        return NULL;
     }
-    /* Without the note, two leaders of a term make the check "not checked". */
-    (void)raft_shm_note_write(adapter.shm, RAFT_SHM_NOTE_CHECKED, adapter.slot, text);
-    free(text);
+    if (check == RAFT_LIVE_PROMISES) {
+        return "the traffic has shown no lost term or vote; it does not show the stored log";
+    }
+    if (check == RAFT_LIVE_COMPLETENESS) {
+        return "no leader was seen to have too short a log; its entries are not read";
+    }
+    return "the traffic of a server does not prove it";
 }
 
-/* Sets a text, unless the note has one already. Returns whether it is new. */
-static bool note_once(const char *key, const char *text)
+static void add_reasons(struct raft_json *json)
 {
-    if (raft_json_get(note, key) != NULL) {
+    struct raft_json *doubts = raft_json_add_object(json, "doubts");
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        const char *reason = explain_limit(check);
+        if (note.doubts[check][0] != 0) {
+            reason = note.doubts[check];
+            raft_json_add_bool(doubts, raft_live_name(check), true);
+        }
+        if (reason != NULL) {
+            raft_json_add_string(json, raft_live_name(check), reason);
+        }
+    }
+}
+
+/* A field that was found has the hint null, which overrules the hints of other nodes. */
+static void add_hints(struct raft_json *json)
+{
+    struct raft_json *hints = raft_json_add_object(json, "hints");
+    raft_json_add_bool(json, "has_term", note.hints.has_term);
+    for (enum raft_program_field field = 0; field < RAFT_PROGRAM_FIELD_COUNT; field++) {
+        if ((note.hints.found & 1U << field) != 0) {
+            raft_json_add_null(hints, raft_program_field_name(field));
+        } else if ((note.hints.hinted & 1U << field) != 0) {
+            raft_json_add_string(hints, raft_program_field_name(field), note.hints.texts[field]);
+        }
+    }
+}
+
+static bool try_write_note(void)
+{
+    struct raft_json *json = raft_traffic_write_record(&note.record);
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        if (texts[i].text[0] != 0) {
+            raft_json_add_string(json, texts[i].key, texts[i].text);
+        }
+    }
+    add_reasons(json);
+    add_hints(json);
+    return adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, json);
+}
+
+/* Leaves out the oldest claims if the note is too long. Without the note, two leaders of a term
+ * make the check "not checked". */
+static void write_note(void)
+{
+    while (!try_write_note() && note.record.claims_count > 0) {
+        raft_traffic_drop_claim(&note.record, 0);
+    }
+}
+
+/* Sets a text of the note, unless it is set already. Returns whether it is new. */
+static bool note_once(char place[TEXT_BYTES], const char *text)
+{
+    if (place[0] != 0) {
         return false;
     }
-    raft_json_add_string(note, key, text);
+    raft_text_format(place, TEXT_BYTES, "%s", text);
     write_note();
     return true;
 }
 
-void traffic_note_open(void)
+static void note_doubt(enum raft_live_check check, const char *text)
 {
-    note = adapter_read_note(RAFT_SHM_NOTE_CHECKED, adapter.slot);
-    if (raft_json_get(note, "claims") != NULL) {
-        raft_json_add_bool(note, "restarted", true);
-    } else {
-        raft_json_free(&note);
-        note = raft_json_object();
-        (void)raft_json_add_object(note, "claims");
+    if (note_once(note.doubts[check], text)) {
+        adapter_tell(&adapter.common, 0, text);
     }
-    (void)raft_json_add_object(note, "hints");
-    raft_json_add_count(note, "node", adapter.common.id);
+}
+
+static void read_former_note(const struct raft_json *json)
+{
+    raft_traffic_read_record(json, &note.record);
+    note.record.has_restarted = true;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        raft_text_format(texts[i].text, TEXT_BYTES, "%s", raft_json_string(json, texts[i].key, ""));
+    }
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (check != RAFT_LIVE_ELECTION) {
-            raft_json_add_string(note, raft_live_name(check),
-                                 "the traffic of a server does not prove it");
+        const char *name = raft_live_name(check);
+        if (raft_json_bool(raft_json_get(json, "doubts"), name, false)) {
+            raft_text_format(note.doubts[check], TEXT_BYTES, "%s",
+                             raft_json_string(json, name, ""));
         }
     }
+}
+
+void traffic_note_open(void)
+{
+    struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_CHECKED, adapter.slot);
+    memset(&note, 0, sizeof note);
+    if (raft_json_integer(former, "node", 0) == adapter.common.id) {
+        read_former_note(former);
+    }
+    raft_json_free(&former);
+    note.record.node = adapter.common.id;
     write_note();
 }
 
-void traffic_note_close(void)
-{
-    raft_json_free(&note);
-}
+/* -- hints ------------------------------------------------------------------------------------- */
 
-/* Gives each field of the mask this message as its hint; without a message removes the hints. */
+/* Gives each field of the mask this message as its hint. */
 static void set_hints(uint32_t fields, const struct raft_traffic_reading *reading)
 {
-    struct raft_json *hints = raft_json_get(note, "hints");
-    char text[RAFT_TRAFFIC_TEXT_BYTES];
-    if (fields == 0) {
-        return;
+    for (uint32_t left = fields; left != 0; left &= left - 1) {
+        raft_traffic_quote(reading, note.hints.texts[__builtin_ctz(left)]);
     }
-    if (reading != NULL) {
-        raft_traffic_quote(reading, text);
-        hinted |= fields;
+    if (fields != 0) {
+        note.hints.hinted |= fields;
+        write_note();
     }
-    for (; fields != 0; fields &= fields - 1) {
-        raft_json_add_string(
-            hints, raft_program_field_name((enum raft_program_field)__builtin_ctz(fields)),
-            reading != NULL ? text : NULL);
-    }
-    write_note();
 }
 
-/* Once a message has had a term, those without one are not taken for requests of Raft. */
-static void drop_hints_without_term(void)
+static void set_found(uint32_t fields)
 {
-    static const enum raft_program_field types[] = {RAFT_PROGRAM_REQUEST_VOTE,
-                                                    RAFT_PROGRAM_APPEND_ENTRIES};
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-        struct raft_json *hint =
-            raft_json_take(raft_json_get(note, "hints"), raft_program_field_name(types[i]));
-        raft_json_free(&hint);
-        hinted &= ~(1U << types[i]);
+    if ((fields & ~note.hints.found) != 0) {
+        note.hints.found |= fields;
+        write_note();
     }
-    has_term = true;
 }
 
 /* An unknown request may be one for votes or an append. The first ones are mostly for votes, so the
  * hint for appends is the next one of another kind. */
 static void hint_at_types(const struct raft_traffic_reading *reading)
 {
-    static uint64_t vote_layout;
-    const uint32_t types = BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES);
+    struct traffic_hints *hints = &note.hints;
     const struct raft_traffic_layout *layout = reading->layout;
-    bool is_like_raft = layout->places[RAFT_PROGRAM_TERM] >= 0;
-    uint32_t wanted = is_like_raft == has_term ? types & ~found & ~hinted : 0;
+    bool has_term = layout->places[RAFT_PROGRAM_TERM] >= 0;
+    uint32_t wanted = (BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES)) & ~hints->found & ~hints->hinted;
+    if (has_term != hints->has_term) {
+        return;
+    }
     if ((wanted & BIT(REQUEST_VOTE)) != 0) {
-        vote_layout = layout->hash;
+        hints->vote_layout = layout->hash;
         set_hints(BIT(REQUEST_VOTE), reading);
-    } else if (layout->hash != vote_layout) {
+    } else if (layout->hash != hints->vote_layout) {
         set_hints(wanted, reading);
     }
 }
@@ -135,23 +206,25 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
                                       [RAFT_MESSAGE_APPEND] =
                                           BIT(APPEND_ENTRIES) | BIT(TERM) | BIT(LEADER_COMMIT),
                                       [RAFT_MESSAGE_APPEND_REPLY] = BIT(SUCCESS)};
+    struct traffic_hints *hints = &note.hints;
     enum raft_program_field type = reading->layout->type;
     uint32_t fields = needed[message->meaning.type];
     bool may_be_request = reading->value->part != RAFT_TRAFFIC_RETURN && reading->keys.count > 0 &&
                           !reading->layout->may_answer_any;
-    if (!has_term && may_be_request && reading->layout->places[RAFT_PROGRAM_TERM] >= 0) {
-        drop_hints_without_term();
+    if (!hints->has_term && may_be_request && reading->layout->places[RAFT_PROGRAM_TERM] >= 0) {
+        /* From now on, messages without a term are not taken for requests of Raft. */
+        hints->hinted &= ~(BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES));
+        hints->has_term = true;
     }
     if (message->meaning.type != 0) {
-        (void)note_once("format", reading->value->format);
-        set_hints(fields & ~message->missing & ~found, NULL);
-        found |= fields & ~message->missing;
+        (void)note_once(note.format, reading->value->format);
+        set_found(fields & ~message->missing);
     } else if (may_be_request && type == RAFT_TRAFFIC_NO_TYPE) {
         hint_at_types(reading);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE || type == RAFT_PROGRAM_APPEND_ENTRIES) {
         fields = BIT(TERM);
     }
-    for (uint32_t left = fields & message->missing & ~found & ~hinted; left != 0;
+    for (uint32_t left = fields & message->missing & ~hints->found & ~hints->hinted; left != 0;
          left &= left - 1) {
         enum raft_program_field field = (enum raft_program_field)__builtin_ctz(left);
         if (field == RAFT_PROGRAM_TERM || raft_traffic_may_hide(reading, field)) {
@@ -162,20 +235,22 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
 
 void traffic_note_unread(raft_id peer, const char *why, bool had_messages)
 {
-    char text[RAFT_TRAFFIC_TEXT_BYTES + 64];
+    char text[TEXT_BYTES];
     raft_text_format(text, sizeof text, "traffic between n%u and n%u is not read: %s",
                      adapter.common.id, peer, why);
-    (void)note_once("unread", text);
-    if (had_messages && note_once(raft_live_name(RAFT_LIVE_ELECTION), text)) {
-        adapter_tell(&adapter.common, 0, text);
+    (void)note_once(note.unread, text);
+    if (had_messages) {
+        note_doubt(RAFT_LIVE_ELECTION, text);
     }
 }
+
+/* -- groups ------------------------------------------------------------------------------------ */
 
 void traffic_note_mixed(void)
 {
     static const char text[] = "messages alternate between leaders or terms, as if several Raft "
                                "groups shared the traffic; meanwhile the state is not shown";
-    if (note_once("mixed", text)) {
+    if (note_once(note.mixed, text)) {
         adapter_tell(&adapter.common, 0, text);
     }
 }
@@ -188,15 +263,17 @@ bool traffic_note_has_verdict(void)
 
 bool traffic_note_shows_group(const char *group)
 {
-    if (raft_json_get(note, "group") == NULL) {
+    if (note.group[0] == 0) {
         char first[RAFT_SHM_NOTE_BYTES];
         bool is_agreed =
             raft_shm_note_write_once(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, group) &&
             raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, first) > 0;
-        (void)note_once("group", is_agreed ? first : group);
+        (void)note_once(note.group, is_agreed ? first : group);
     }
-    return strcmp(raft_json_string(note, "group", ""), group) == 0;
+    return strcmp(note.group, group) == 0;
 }
+
+/* -- the witness ------------------------------------------------------------------------------- */
 
 static bool has_any_restarted(void)
 {
@@ -209,39 +286,59 @@ static bool has_any_restarted(void)
     return has_restarted;
 }
 
-static void compare_claims(const struct raft_json *own, const struct raft_json *other, raft_id node)
+static void publish_finding(void *context, const struct raft_traffic_finding *finding)
 {
-    raft_term term = (raft_term)raft_json_integer(own, "term", 0);
-    char doubt[RAFT_LIVE_WHY_BYTES];
-    char text[RAFT_LIVE_WHY_BYTES];
-    if (raft_traffic_prove(own, other, doubt, sizeof doubt)) {
-        const char *lines[] = {raft_json_string(other, "line", ""),
-                               raft_json_string(own, "line", "")};
-        adapter_tell_two_leaders(node, term, lines, has_any_restarted());
+    char text[512] = "";
+    (void)context;
+    if (finding->doubt != NULL) {
+        raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
+        note_doubt(raft_adapter_rule(finding->rule)->check, text);
         return;
     }
-    raft_text_format(text, sizeof text, "n%u and n%u sent appends in term %llu, but %s", node,
-                     adapter.common.id, (unsigned long long)term, doubt);
-    if (note_once(raft_live_name(RAFT_LIVE_ELECTION), text)) {
-        adapter_tell(&adapter.common, 0, text);
+    bool may_have_forgotten = has_any_restarted();
+    if (finding->cause == NULL && finding->rule == RAFT_PROGRAM_RULE_ONE_LEADER &&
+        may_have_forgotten) {
+        raft_text_format(
+            text, sizeof text,
+            "a node does not store its term and vote, and uses a term again after a restart; ");
     }
+    if (finding->cause == NULL) {
+        raft_adapter_causes(finding->rule, 0, text, sizeof text);
+    }
+    const struct adapter_proof proof = {.rule = finding->rule,
+                                        .term = finding->term,
+                                        .text = finding->text,
+                                        .lines = finding->lines,
+                                        .lines_max = RAFT_TRAFFIC_LINES_MAX,
+                                        .causes = finding->cause != NULL ? finding->cause : text,
+                                        .has_one_cause = finding->cause != NULL,
+                                        .follows_restart = may_have_forgotten};
+    adapter_tell_proof(&proof);
 }
 
-/* Each node writes its note before it reads the others, so at least the later one sees both. */
-void traffic_note_claim(struct raft_json *claim)
+static void share_record(void *context)
 {
-    struct raft_json *claims = raft_json_get(note, "claims");
-    char term[24];
-    raft_text_format(term, sizeof term, "%lld", (long long)raft_json_integer(claim, "term", 0));
-    raft_json_add(claims, term, claim);
+    (void)context;
     write_note();
-    const struct raft_json *own = raft_json_get(claims, term); /* It may not have fitted. */
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX && own != NULL; slot++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot);
-        const struct raft_json *rival = raft_json_get(raft_json_get(other, "claims"), term);
-        if (slot != adapter.slot && rival != NULL) {
-            compare_claims(own, rival, (raft_id)raft_json_integer(other, "node", 0));
-        }
-        raft_json_free(&other);
-    }
+}
+
+static bool read_record(void *context, uint32_t slot, struct raft_traffic_record *other)
+{
+    struct raft_json *json =
+        slot != adapter.slot ? adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot) : NULL;
+    bool is_found = json != NULL;
+    (void)context;
+    raft_traffic_read_record(json, other);
+    raft_json_free(&json);
+    return is_found;
+}
+
+struct raft_traffic_witness *traffic_note_create_witness(struct raft_traffic_state *state)
+{
+    const struct raft_traffic_witness_options options = {.record = &note.record,
+                                                         .state = state,
+                                                         .find = publish_finding,
+                                                         .share = share_record,
+                                                         .read = read_record};
+    return raft_traffic_witness_create(&options);
 }

@@ -49,6 +49,42 @@ await_text() {
   assert_equal "$(grep -c 'n. to n.: {type: "append_entries", .* term: 1,' <<< "$output")" 2
 }
 
+@test "traffic: a leader whose votes were refused is quoted, with the cause" {
+  up_variant refusals
+  await_text 'with 1 vote, its own included' check
+  run -10 raftctl check
+  assert_line --regexp '^    n. to n.: .*vote_granted: false'
+  assert_line --partial '  cause: a candidate leads although'
+  [[ $(raftctl events) != *'votes were not read'* ]]
+}
+
+@test "traffic: a leader that lacks committed entries is found after a restart" {
+  up_variant forgets-log
+  wait_for 'converged & commit>=4'
+  raftctl kill all
+  raftctl start all
+  await_text 'with a log that ended at 0, but' check
+}
+
+@test "traffic: {all} marks a server, and encrypted traffic needs a probe" {
+  cat > "$BATS_TEST_TMPDIR/node.py" << 'END'
+import socket, sys, time
+nodes = [(text.split(":")[0], int(text.split(":")[1])) for text in sys.argv[2].split(",")]
+udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+udp.bind(nodes.pop(int(sys.argv[1])))
+while True:
+    udp.sendto(b'{"join": 1}', nodes[0])
+    udp.sendto(b"\x16\x03\x01 hello", nodes[0])
+    time.sleep(0.1)
+END
+  raftctl up 2 -d --timing fast -- python3 -S "$BATS_TEST_TMPDIR/node.py" '{index}' '{all}'
+  need_relay
+  await_text 'encrypted with TLS' status
+  run raftctl status
+  assert_output --partial 'a probe can read them'
+  refute_output --partial program_fields
+}
+
 @test "traffic: up names a missing field, and --fields adds it to the stored cluster" {
   up_variant round --timing fast
   await_text 'program_fields: term=NAME' up -d

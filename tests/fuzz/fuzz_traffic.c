@@ -13,8 +13,7 @@
 #include "base/hash.h"
 #include "base/reader.h"
 #include "checkout.h"
-#include "traffic/claims.h"
-#include "traffic/state.h"
+#include "traffic/witness.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
@@ -22,10 +21,12 @@ struct result {
     uint64_t hash;
     bool is_stopped;
     struct raft_traffic_state *states[2]; /* NULL = the values are only hashed */
+    struct raft_traffic_witness *witnesses[2];
     raft_time now;
 };
 
 static struct raft_proto *proto;
+static struct raft_traffic_record records[2];
 
 static void check_printable(const char *text)
 {
@@ -34,18 +35,33 @@ static void check_printable(const char *text)
     }
 }
 
-static void check_claim(const struct raft_traffic_reading *reading,
-                        const struct raft_traffic_message *message)
+static void check_finding(void *context, const struct raft_traffic_finding *finding)
 {
-    char text[RAFT_TRAFFIC_TEXT_BYTES];
-    const struct raft_traffic_claim_options options = {
-        .append = message, .has_campaigned = true, .port_kind = 1};
-    struct raft_json *claim = raft_traffic_claim(reading, &options);
-    ASSERT(raft_traffic_prove(claim, claim, text, sizeof text));
-    check_printable(raft_json_string(claim, "line", ""));
-    raft_traffic_find_group(reading, text);
-    check_printable(text);
-    raft_json_free(&claim);
+    (void)context;
+    check_printable(finding->text);
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
+        check_printable(finding->lines[i]);
+    }
+}
+
+static void check_record(void *context)
+{
+    const struct raft_traffic_record *record = context;
+    for (uint32_t i = 0; i < record->claims_count; i++) {
+        check_printable(record->claims[i].line);
+    }
+}
+
+/* The record of the other end takes the way through JSON. */
+static bool read_other(void *context, uint32_t slot, struct raft_traffic_record *other)
+{
+    if (slot > 1 || context == &records[slot]) {
+        return false;
+    }
+    struct raft_json *json = raft_traffic_write_record(&records[slot]);
+    raft_traffic_read_record(json, other);
+    raft_json_free(&json);
+    return true;
 }
 
 static void take(void *context, const struct raft_traffic_value *value)
@@ -62,10 +78,16 @@ static void take(void *context, const struct raft_traffic_value *value)
         return;
     }
     raft_traffic_list_keys(&reading, value, &names, &layouts);
-    (void)raft_traffic_state_take(result->states[0], &reading, route, ++result->now);
-    const struct raft_traffic_message message =
-        raft_traffic_state_take(result->states[1], &reading, route, result->now);
-    check_claim(&reading, &message);
+    result->now++;
+    for (size_t i = 0; i < 2; i++) {
+        const struct raft_traffic_message message =
+            raft_traffic_state_take(result->states[i], &reading, route, result->now);
+        raft_traffic_witness_take(result->witnesses[i], &reading, &message,
+                                  &(struct raft_traffic_way){.port_owner = 2}, result->now);
+    }
+    char group[RAFT_TRAFFIC_NAME_BYTES];
+    raft_traffic_find_group(&reading, group);
+    check_printable(group);
 }
 
 static void skip(void *context, const char *why, bool is_final)
@@ -104,10 +126,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     for (raft_id i = 0; i < 2 && has_states; i++) {
         whole.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
             .self = i + 1, .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}}});
+        raft_traffic_read_record(NULL, &records[i]);
+        records[i].node = i + 1;
+        whole.witnesses[i] = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+            &records[i], whole.states[i], check_finding, check_record, read_other, &records[i]});
     }
     feed(&whole, (struct raft_span){data, bytes}, bytes);
     feed(&parts, (struct raft_span){data, bytes}, 1 + bytes % 13);
     ASSERT(whole.is_stopped || parts.is_stopped || whole.hash == parts.hash);
+    raft_traffic_witness_destroy(&whole.witnesses[0]);
+    raft_traffic_witness_destroy(&whole.witnesses[1]);
     raft_traffic_state_destroy(&whole.states[0]);
     raft_traffic_state_destroy(&whole.states[1]);
     return 0;

@@ -4,7 +4,9 @@
   pre-vote     correct: it asks for pre-votes, in requests for votes with a flag
   groups=KEY   correct: two Raft groups share the socket, and KEY tells them apart
   round        correct: its term is called "round"
-  two-leaders  wrong: each candidate counts its own vote as a majority
+  two-leaders  wrong: each candidate leads, without asking for votes
+  refusals     wrong: all votes are refused, and each refusal counts as a vote
+  forgets-log  wrong: it starts again with an empty log
 """
 import json
 import pathlib
@@ -62,14 +64,38 @@ class Round(Node):
         super().receive({**message, "term": message["round"]})
 
 
+class Refusals(Node):
+    def on_request_vote(self, peer, message):
+        self.send(peer, "request_vote_reply", vote_granted=False)
+
+    def on_request_vote_reply(self, peer, message):
+        super().on_request_vote_reply(peer, {**message, "vote_granted": True})
+
+
+class ForgetsLog(Node):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        del self.log[1:]
+
+    def count_votes(self):
+        if self.is_majority(len(self.votes)):
+            self.log += [{"term": self.term}] * 3
+        super().count_votes()
+
+
 class TwoLeaders(Node):
+    def send(self, peer, kind, **fields):
+        if kind != "request_vote":
+            super().send(peer, kind, **fields)
+
     def is_majority(self, count):
         return True
 
 
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 udp.bind(parse_address(sys.argv[2]))
-kind = {"pre-vote": PreVote, "groups": Grouped, "round": Round, "two-leaders": TwoLeaders}[VARIANT]
+kind = {"pre-vote": PreVote, "groups": Grouped, "round": Round, "two-leaders": TwoLeaders, "refusals": Refusals,
+        "forgets-log": ForgetsLog}[VARIANT]
 nodes = [kind(udp, sys.argv[3].split(","), f"state{i}.json") for i in range(2 if KEY else 1)]
 while True:
     due = min(nodes, key=lambda node: node.deadline)

@@ -58,7 +58,7 @@ int up_read_program(struct up *up)
                                       sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
-    bool is_server = raft_recipe_count_ports(up->program) > 0; /* Its command line has {port}. */
+    bool is_server = raft_recipe_marks_server(up->program);
     if (is_server &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);

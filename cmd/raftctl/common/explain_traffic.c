@@ -97,6 +97,15 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
     return true;
 }
 
+static bool has_seen_term(const struct traffic_notes *notes)
+{
+    bool has_term = false;
+    for (uint32_t i = 0; i < notes->count; i++) {
+        has_term |= raft_json_bool(notes->list[i], "has_term", false);
+    }
+    return has_term;
+}
+
 void explain_traffic(const struct call *call)
 {
     struct traffic_notes notes = read_notes(call);
@@ -119,11 +128,14 @@ void explain_traffic(const struct call *call)
     if (unread != NULL) {
         say(call, "%s", unread);
     }
-    if (!print_hints(call, &notes) && format == NULL) {
-        if (unread != NULL) {
-            say(call, "the roles are not known; a probe can read them from a request or from the "
-                      "log (man raftctl-servers)");
-        } else if (call->view->nodes_count == 1 || notes.list[0] == NULL) {
+    /* Beside unread traffic, messages without a term are hardly those of Raft. */
+    bool is_raft_unread = format == NULL && unread != NULL;
+    bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
+    if (is_raft_unread) {
+        say(call, "the roles are not known; a probe can read them from a request or from the "
+                  "log (man raftctl-servers)");
+    } else if (!has_hints && format == NULL) {
+        if (call->view->nodes_count == 1 || notes.list[0] == NULL) {
             say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
         } else {
             say(call, "the roles are not known yet: no message between the nodes was seen "

@@ -84,7 +84,8 @@ function showVerdict(parent, check) {
   add(parent, "p", `${verdictOf(films.at(-1))[0]}: ${check.name}: ${describeProof(check)}`, "bad");
   if (check.rule) add(parent, "p", `The rule: ${check.rule}.`);
   for (const message of check.messages || []) add(parent, "pre", message);
-  if (check.causes) add(parent, "p", `Usual causes:\n${splitLines(check.causes)}`);
+  const title = check.cause_is_proved ? "Cause" : "Usual causes";
+  if (check.causes) add(parent, "p", `${title}:\n${splitLines(check.causes)}`);
   $("proof").hidden &&= !check.causes;
   $("proof").onclick = () => $("overview").scrollIntoView();
   if (now.film?.failure >= 0) return;

@@ -84,6 +84,58 @@ static void refresh_view(struct trace *trace)
     }
 }
 
+/* Adds KEY_index and KEY_term, each null if the message does not show it. */
+static void add_entry(struct raft_json *json, const char *key, struct raft_last entry)
+{
+    char name[32];
+    bool has_term = entry.term != RAFT_UNREAD;
+    snprintf(name, sizeof name, "%s_index", key);
+    raft_json_add_known(json, name, has_term || entry.index != 0, (int64_t)entry.index);
+    snprintf(name, sizeof name, "%s_term", key);
+    raft_json_add_known(json, name, has_term, (int64_t)entry.term);
+}
+
+static void add_result(struct raft_json *json, const char *key, bool is_yes,
+                       const struct raft_message *reply)
+{
+    if (reply->append_reply.hint_term == RAFT_UNREAD) {
+        raft_json_add_null(json, key);
+    } else {
+        raft_json_add_bool(json, key, is_yes);
+    }
+}
+
+/* Adds the fields that the text has. raft/known.h says how a program's message marks the unread
+ * ones. */
+static void add_fields(struct raft_json *json, const struct raft_message *message)
+{
+    const struct raft_append *append = &message->append;
+    const struct raft_append_reply *reply = &message->append_reply;
+    if (message->type == RAFT_MESSAGE_VOTE) {
+        raft_json_add_bool(json, "pre", message->vote.pre);
+        add_entry(json, "last",
+                  (struct raft_last){message->vote.last_index, message->vote.last_term});
+    } else if (message->type == RAFT_MESSAGE_VOTE_REPLY) {
+        raft_json_add_bool(json, "pre", message->vote_reply.pre);
+        add_result(json, "granted", message->vote_reply.granted, message);
+    } else if (message->type == RAFT_MESSAGE_APPEND) {
+        bool is_read = append->prev_term != RAFT_UNREAD || append->prev_index + append->count > 0;
+        raft_json_add_known(json, "entries", is_read, append->count);
+        add_entry(json, "prev", (struct raft_last){append->prev_index, append->prev_term});
+        raft_json_add_known(json, "commit", append->commit != RAFT_UNREAD, (int64_t)append->commit);
+    } else if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
+        add_result(json, "ok", reply->ok, message);
+        raft_json_add_known(json, "index", reply->hint_index != RAFT_UNREAD || reply->index != 0,
+                            (int64_t)reply->index);
+    } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
+        add_entry(json, "last",
+                  (struct raft_last){message->snapshot.index, message->snapshot.term});
+    } else if (message->type == RAFT_MESSAGE_READ_REPLY) {
+        raft_json_add_known(json, "index", !message->read_reply.refused,
+                            (int64_t)message->read_reply.index);
+    }
+}
+
 static void print_json(const struct raft_message_flow *flow, const char *text)
 {
     struct raft_json *json = new_object("raftctl.message/1", NULL);
@@ -102,6 +154,7 @@ static void print_json(const struct raft_message_flow *flow, const char *text)
     bool is_known = flow->sent != 0 && flow->received != 0;
     raft_json_add_number(json, "ms", is_known ? (double)(flow->received - flow->sent) / 1e6 : NAN);
     raft_json_add_string(json, "text", text);
+    add_fields(json, &flow->message);
     print_object(json);
 }
 

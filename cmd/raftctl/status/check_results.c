@@ -102,7 +102,9 @@ void check_print_broken(const struct raft_view_checks *checks)
         for (size_t k = 0; k < raft_json_count(messages); k++) {
             print_labelled(k == 0 ? "  messages:\n    " : "    ", raft_json_string_at(messages, k));
         }
-        print_labelled("  usual causes: ", raft_json_string(check, "causes", NULL));
+        print_labelled(raft_json_bool(check, "cause_is_proved", false) ? "  cause: "
+                                                                       : "  usual causes: ",
+                       raft_json_string(check, "causes", NULL));
     }
     printf("A failed check stays failed until raftctl down.\n");
     raft_json_free(&list);

@@ -298,7 +298,11 @@ static void add_failure_details(struct raft_json *json, const struct raft_json *
            causes != NULL ? causes : "");
     bool has_room =
         causes != NULL && strchr(causes, '\n') == strrchr(causes, '\n'); /* for a third */
-    raft_json_add_string(json, "causes", has_room ? all : causes);
+    bool is_proved = raft_json_bool(verdict, "cause_is_proved", false);
+    raft_json_add_string(json, "causes", has_room && !is_proved ? all : causes);
+    if (is_proved) {
+        raft_json_add_bool(json, "cause_is_proved", true);
+    }
 }
 
 struct raft_json *status_json_check(enum raft_live_check check,

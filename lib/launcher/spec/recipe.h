@@ -134,6 +134,10 @@ const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 /* Returns the highest N of the words {port} to {portN} in a text; 0 if it has none. */
 uint32_t raft_recipe_count_ports(const char *text);
 
+/* Returns whether a command line is that of a server: it has a port, or {all} or {peers} as an
+ * argument. Inside an argument these two may be code, as in python3 -c. */
+bool raft_recipe_marks_server(const char *program);
+
 /* Returns the name of the first word in a text that stands for a node or all nodes; NULL = none. */
 const char *raft_recipe_find_node_word(const char *text);
 

@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "base/words.h"
 #include "serializer/base64.h"
 #include "spec/paths.h"
 #include "spec/program.h"
@@ -97,6 +98,22 @@ uint32_t raft_recipe_count_ports(const char *text)
         }
     }
     return count;
+}
+
+bool raft_recipe_marks_server(const char *program)
+{
+    struct raft_words words;
+    char why[128];
+    bool is_server = raft_recipe_count_ports(program) > 0;
+    bool is_split =
+        raft_words_split(program, &(struct raft_words_rules){0}, &words, why, sizeof why);
+    for (size_t i = 0; is_split && i < words.count; i++) {
+        const char *equals = strchr(words.words[i], '=');
+        const char *value = equals != NULL ? equals + 1 : words.words[i];
+        is_server |= strcmp(value, "{all}") == 0 || strcmp(value, "{peers}") == 0;
+    }
+    raft_words_finish(&words);
+    return is_server;
 }
 
 const char *raft_recipe_find_node_word(const char *text)

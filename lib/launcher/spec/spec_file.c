@@ -183,8 +183,8 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     file->given = fields->given;
     resolve_timing(fields, root);
     struct raft_recipe *recipe = raft_calloc(1, sizeof *recipe);
-    bool is_server = (file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ||
-                     raft_recipe_count_ports(file->spec.program) > 0;
+    bool is_server =
+        (file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 || raft_recipe_marks_server(file->spec.program);
     if (is_server && !fields->failed) {
         raft_spec_take_recipe(fields, root, recipe);
     }

@@ -86,7 +86,7 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     if (options->recipe != NULL) {
         snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
     }
-    if (spec->recipe[0] == 0 && raft_recipe_count_ports(spec->program) > 0) {
+    if (spec->recipe[0] == 0 && raft_recipe_marks_server(spec->program)) {
         snprintf(spec->recipe, sizeof spec->recipe, "{}");
     }
     for (uint32_t i = 0; spec->recipe[0] != 0 && i < spec->nodes_count; i++) {

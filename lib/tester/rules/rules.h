@@ -101,6 +101,7 @@ struct raft_program_rules {
     uint64_t asked;           /* bit i = it has asked member i for a vote; others may be learners */
     bool may_inherit; /* it leads, and may not have shown a commit index from its disk yet */
     bool is_exact; /* its protocol is known: all nodes vote, and only a log that differs refuses */
+    bool hides_prev; /* the present append has a previous entry, which the facts do not get */
     bool has_unread_replication; /* unread messages may carry or acknowledge entries */
     bool has_unread_commit;      /* a message that is not understood may have told a commit index */
     char commit_doubt[240];      /* why one of these two is set, for the user */

@@ -335,7 +335,8 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
                           facts->options.self, (ull)facts->term, ID_TEXT(message->id), votes,
                           facts->options.config.count);
     } else if (rules->asked_term < facts->term && !rules->has_unread_votes &&
-               !rules->has_unread_commit && raft_facts_has_prev(message->missing)) {
+               !rules->has_unread_commit &&
+               (raft_facts_has_prev(message->missing) || rules->hides_prev)) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %s), in which it has not asked for "
                           "votes",

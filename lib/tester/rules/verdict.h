@@ -18,6 +18,10 @@
       "a server votes only for a log that is at least as up-to-date as its own (section 5.4.1)")   \
     X(LAST_ENTRY, COMPLETENESS,                                                                    \
       "a candidate sends the index and term of its last entry (figure 2)")                         \
+    X(COMPLETE_LEADER, COMPLETENESS,                                                               \
+      "a leader has every entry that was committed in an earlier term (figure 3)")                 \
+    X(PREV_ENTRY, LOG_MATCHING,                                                                    \
+      "a follower refuses entries unless its log has their previous entry (figure 2)")             \
     X(MAJORITY, ELECTION, "a candidate needs the votes of a majority in its term (section 5.2)")   \
     X(ONE_LEADER, ELECTION, "at most one leader can be elected in a term (figure 3)")              \
     X(APPEND_ONLY, APPEND_ONLY,                                                                    \

@@ -155,6 +155,21 @@ static void open_json_rpc(struct raft_traffic_value *value)
     }
 }
 
+/* Some programs encode the payload of an envelope on its own, so that it is JSON in a string. */
+static void open_strings(struct raft_json *body)
+{
+    const char *key = NULL;
+    for (size_t i = 0; i < RAFT_PROGRAM_KEYS_MAX && (key = raft_json_key(body, i)) != NULL; i++) {
+        const char *text = raft_json_string(body, key, "");
+        struct raft_json *object =
+            text[0] == '{' ? raft_traffic_decode_json((struct raft_span){text, strlen(text)})
+                           : NULL;
+        if (object != NULL) {
+            raft_json_add(body, key, object); /* The key keeps its place. */
+        }
+    }
+}
+
 void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value value)
 {
     const struct raft_traffic_sink *sink = &flow->connection->sink;
@@ -175,6 +190,7 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
         flow->header = value.body;
         return;
     }
+    open_strings(value.body);
     open_json_rpc(&value);
     sink->take(sink->context, &value);
     raft_json_free(&value.body);

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
 #include "base/text.h"
 
 #define BIT RAFT_PROGRAM_BIT
@@ -159,44 +158,58 @@ static bool is_field_of_append(const struct raft_traffic_reading *reading,
     return false;
 }
 
-static void add_hash(struct raft_json *to, const char *key, const char *text)
-{
-    uint64_t hash = raft_hash_u64(RAFT_HASH_SEED, (uint64_t)raft_json_integer(to, key, 0));
-    raft_json_add_integer(to, key, (uint32_t)raft_hash_bytes(hash, text, strlen(text)));
-}
-
 /* Keys that name the sender, and other keys that only deliver a message. */
 static const char senders[] =
     "leader leaderid leaderaddr* leadername leaderport leaderurl leaderip from fromid src "
     "srcid "
-    "source sourceid sender senderid node nodeid serverid addr address";
+    "source sourceid sender senderid node nodeid serverid addr address candidate candidateid "
+    "candidatename candidateaddr* candid";
 static const char others[] = "to toid dst dstid dest destid destination target targetid "
                              "receiver receiverid followerid peerid msgid messageid *requestid "
-                             "reqid rpcid seq timestamp";
+                             "reqid rpcid seq timestamp *transfer*";
+
+static bool is_known_key(const struct raft_traffic_reading *reading, uint32_t place)
+{
+    const struct raft_program_key *key = &reading->keys.list[place];
+    return key->is_read || (reading->layout->type_keys >> place & 1) != 0 ||
+           is_field_of_append(reading, key) || raft_program_matches(senders, key->simple) ||
+           raft_program_matches(others, key->simple) ||
+           raft_program_matches("id *host *port", key->simple);
+}
 
 bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
                            enum raft_program_field field)
 {
-    const struct raft_traffic_layout *layout = reading->layout;
     const struct raft_program_key *found = find_key(reading, field);
     if (found != NULL) {
         return found->kind != RAFT_JSON_NULL;
     }
     for (uint32_t i = 0; i < reading->keys.count; i++) {
-        const struct raft_program_key *key = &reading->keys.list[i];
-        bool is_known = key->is_read || (layout->type_keys >> i & 1) != 0 ||
-                        is_field_of_append(reading, key) ||
-                        raft_program_matches(senders, key->simple) ||
-                        raft_program_matches(others, key->simple) ||
-                        raft_program_matches("id *host *port", key->simple);
-        if (!is_known) {
+        if (!is_known_key(reading, i)) {
             return true;
         }
     }
     return false;
 }
 
-void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to)
+bool raft_traffic_may_be_pre_vote(const struct raft_traffic_reading *reading)
+{
+    for (uint32_t i = 0; i < reading->keys.count; i++) {
+        const struct raft_program_key *key = &reading->keys.list[i];
+        bool is_harmless = key == find_key(reading, RAFT_PROGRAM_VOTE_GRANTED) ||
+                           key == find_key(reading, RAFT_PROGRAM_SUCCESS) ||
+                           raft_program_matches("voter voterid protocolversion", key->simple) ||
+                           raft_traffic_is_ignored(&reading->keys, key);
+        bool is_known = is_known_key(reading, i) && strcmp(key->simple, "phase") != 0;
+        if (!is_harmless && !is_known && (reading->layout->pre_vote_keys >> i & 1) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_traffic_add_unread(const struct raft_traffic_reading *reading,
+                             struct raft_traffic_marks *to)
 {
     const struct raft_program_keys *keys = &reading->keys;
     bool names_sender = false;
@@ -211,14 +224,14 @@ void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct 
         if (!key->is_read && !is_harmless && !is_field_of_append(reading, key) &&
             !raft_traffic_is_ignored(keys, key)) {
             char *text = raft_json_text_sorted(raft_json_get(key->object, key->name));
-            add_hash(to, key->path, text);
+            raft_traffic_mark(to, key->path, text);
             free(text);
         } else if (key->is_read && !raft_traffic_is_ignored(keys, key)) {
-            add_hash(to, key->path, ""); /* Its name may be that of a group. */
+            raft_traffic_mark(to, key->path, ""); /* Its name may be that of a group. */
         }
     }
     if (!raft_program_names_has(keys->names, RAFT_PROGRAM_IGNORE, "path")) {
-        add_hash(to, "path", reading->value->path);
+        raft_traffic_mark(to, "path", reading->value->path);
     }
 }
 

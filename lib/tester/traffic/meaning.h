@@ -7,6 +7,7 @@
 #define RAFT_TRAFFIC_MEANING_H
 
 #include "traffic/layout.h"
+#include "traffic/marks.h"
 
 /* A value with its keys. It borrows from the value. */
 struct raft_traffic_reading {
@@ -23,6 +24,9 @@ struct raft_traffic_message {
     bool is_term_omitted; /* its term is 0, and was not in the bytes */
     /* An append without a previous entry, or with a result: a follower may send it. */
     bool is_vague;
+    /* state.h sets these for a reply. The request is borrowed until the next message. */
+    const struct raft_traffic_message *request;
+    bool is_paired; /* it certainly answers this request, or one of the same term and kind */
 };
 
 void raft_traffic_list_keys(struct raft_traffic_reading *reading,
@@ -38,9 +42,13 @@ struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading 
 void raft_traffic_find_group(const struct raft_traffic_reading *reading,
                              char group[RAFT_TRAFFIC_NAME_BYTES]);
 
-/* Adds a hash for each key that may tell two Raft groups apart: all but the fields of an append,
+/* Marks each key that may tell two Raft groups apart: all but the fields of a request,
  * the names of nodes, and what program_fields ignores. */
-void raft_traffic_add_unread(const struct raft_traffic_reading *reading, struct raft_json *to);
+void raft_traffic_add_unread(const struct raft_traffic_reading *reading,
+                             struct raft_traffic_marks *to);
+
+/* Whether a request for votes or its reply has an unknown key, which may mark a pre-vote. */
+bool raft_traffic_may_be_pre_vote(const struct raft_traffic_reading *reading);
 
 /* For a field that was not read: whether the message has a key that may hold it. */
 bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,

@@ -33,6 +33,7 @@ struct raft_traffic_flow {
     struct raft_json *header; /* of net/rpc, until its body comes */
     struct raft_traffic_scan scan;
     char greeting[RAFT_TRAFFIC_NAME_BYTES]; /* the bytes before its first value */
+    bool has_told_lines; /* values.c has reported that it has text without objects */
     struct raft_http_reader http;
     struct raft_traffic_gob *gob;
     struct raft_traffic_grpc *grpc;

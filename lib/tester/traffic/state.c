@@ -32,6 +32,8 @@ struct open_request {
     int64_t serial;        /* its id for the facts, which prefer rising ones */
     raft_term term_before; /* of the facts, when it came */
     bool is_answered;
+    bool may_be_pre; /* a request for votes with an unknown key */
+    bool is_unsure;  /* a reply to it may have been taken for that to another one */
 };
 
 struct raft_traffic_state {
@@ -55,6 +57,9 @@ struct raft_traffic_state {
     bool is_one_group;
     uint32_t returns;
     raft_time returned; /* the time of the last one */
+    bool has_missed;
+    bool has_verdict;
+    struct raft_program_verdict verdict;
 };
 
 static void pass_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
@@ -85,6 +90,21 @@ static void pass_trace(void *context, enum raft_trace_code code, raft_id peer, u
     NOTIFY(state, trace, code, peer, a, b);
 }
 
+/* The other rules need the order of the messages. */
+static void keep_verdict(void *context, const struct raft_program_verdict *verdict,
+                         const char *text)
+{
+    struct raft_traffic_state *state = context;
+    enum raft_program_rule rule = verdict->rule;
+    (void)text; /* It names messages by ids, which the user does not see. */
+    bool is_certain = rule == RAFT_PROGRAM_RULE_ONE_VOTE || rule == RAFT_PROGRAM_RULE_VOTE_KEPT ||
+                      rule == RAFT_PROGRAM_RULE_TERM_KEPT || rule == RAFT_PROGRAM_RULE_MAJORITY;
+    if (is_certain && (!state->has_verdict || rule == RAFT_PROGRAM_RULE_MAJORITY)) {
+        state->has_verdict = true;
+        state->verdict = *verdict;
+    }
+}
+
 struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_options *options)
 {
     struct raft_traffic_state *state = raft_calloc(1, sizeof *state);
@@ -96,10 +116,9 @@ struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_opt
                                                 .term = pass_term,
                                                 .trace = pass_trace};
     inner.observer = &state->filter;
-    inner.broken = NULL;
+    inner.broken = keep_verdict;
+    inner.context = state;
     state->facts = raft_facts_create(&inner);
-    /* A vote may be in a message that is not understood. */
-    state->facts->rules.has_unread_votes = true;
     return state;
 }
 
@@ -134,6 +153,46 @@ static bool may_answer(const struct raft_traffic_layout *layout, raft_term term,
     return !is_too_new && (is_pre || !layout->is_pre_vote);
 }
 
+static bool is_open(const struct open_request *request, struct raft_traffic_route reply)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    return !request->is_answered && asked->from == reply.to && asked->to == reply.from;
+}
+
+static bool are_alike(const struct raft_message *one, const struct raft_message *other)
+{
+    if (one->type != other->type || one->term != other->term) {
+        return false;
+    }
+    if (one->type == RAFT_MESSAGE_VOTE) {
+        return one->vote.pre == other->vote.pre;
+    }
+    return one->append.prev_index == other->append.prev_index &&
+           (one->append.count == 0) == (other->append.count == 0);
+}
+
+/* For a reply that does not name its request. Returns whether it certainly answers this one or one
+ * like it. Otherwise the replies to all requests that it may answer are uncertain too. */
+static bool is_only_request(struct raft_traffic_state *state, const struct open_request *request,
+                            const struct raft_traffic_reading *reading,
+                            struct raft_traffic_route route)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    bool is_only = !request->is_unsure;
+    for (int pass = 0; pass < 2; pass++) { /* The first one looks, the second one marks. */
+        for (uint64_t i = 0; i < MIN(state->count, REQUESTS_MAX) && (pass == 0 || !is_only); i++) {
+            struct open_request *other = &state->requests[i];
+            bool may_fit = reading->layout->type == RAFT_TRAFFIC_NO_TYPE ||
+                           other->message.meaning.type == asked->type;
+            if (is_open(other, route) && may_fit) {
+                is_only &= are_alike(&other->message.meaning, asked);
+                other->is_unsure |= pass == 1;
+            }
+        }
+    }
+    return is_only;
+}
+
 /* Returns the call of a return. Any other reply gets the newest open request that fits, if possible
  * one of its own connection. */
 static struct open_request *find_request(struct raft_traffic_state *state,
@@ -145,9 +204,8 @@ static struct open_request *find_request(struct raft_traffic_state *state,
     struct open_request *found = NULL;
     for (uint64_t i = 1; i <= MIN(state->count, REQUESTS_MAX); i++) {
         struct open_request *request = &state->requests[(state->count - i) % REQUESTS_MAX];
-        const struct raft_message *asked = &request->message.meaning;
         bool is_same_connection = request->connection == route.connection;
-        if (request->is_answered || asked->from != route.to || asked->to != route.from) {
+        if (!is_open(request, route)) {
             continue;
         }
         if (value->part == RAFT_TRAFFIC_RETURN) {
@@ -173,6 +231,7 @@ static void complete_reply(struct raft_traffic_message *reply, const struct open
     const struct raft_message *asked = &request->message.meaning;
     struct raft_message *meaning = &reply->meaning;
     meaning->id = asked->id;
+    reply->request = &request->message;
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         meaning->vote_reply = (struct raft_vote_reply){asked->vote.pre, reply->is_yes};
         return;
@@ -306,6 +365,36 @@ static void note_own_term(struct raft_traffic_state *state, const struct raft_tr
     }
 }
 
+/* The rules judge a vote only if its request and its reply have no unread_hash. */
+static void mark_unsure_vote(struct raft_facts *facts, const struct raft_traffic_message *message,
+                             const struct open_request *request,
+                             struct raft_program_message *common)
+{
+    bool is_sent = common->from == facts->options.self;
+    struct raft_program_peer *peer = raft_facts_peer(facts, common->to);
+    if (common->meaning.type == RAFT_MESSAGE_VOTE) {
+        common->unread_hash = request->may_be_pre ? 1 : 0;
+    } else if (common->meaning.type == RAFT_MESSAGE_VOTE_REPLY && is_sent && peer != NULL &&
+               !message->is_paired) {
+        struct raft_program_request *kept = raft_program_requests_find(&peer->received, common);
+        if (kept != NULL) {
+            kept->unread_hash = 1;
+        }
+    }
+}
+
+/* After the verdict that it has forgotten its term, the node is judged by its new terms. */
+static void forgive_term(struct raft_traffic_state *state, const struct raft_program_message *sent)
+{
+    if (!state->has_verdict || state->verdict.rule != RAFT_PROGRAM_RULE_TERM_KEPT) {
+        return;
+    }
+    state->facts->rules.restart_term = 0;
+    if (sent->meaning.type == RAFT_MESSAGE_VOTE) {
+        raft_rules_judge_campaign(state->facts, sent);
+    }
+}
+
 /* Gives the facts a message without what it says about the log. */
 static void tell_facts(struct raft_traffic_state *state, const struct raft_traffic_message *message,
                        const struct open_request *request, raft_time now)
@@ -324,6 +413,7 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
     if (asked->type == RAFT_MESSAGE_VOTE && asked->vote.pre) {
         if (is_sent && !is_reply) {
             take_own_pre_vote(facts, asked->term);
+            facts->rules.asked_term = MAX(facts->rules.asked_term, asked->term);
         }
         return;
     }
@@ -333,9 +423,19 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
     if ((common.missing & BIT(TERM)) != 0 && !message->is_yes && asked->term > facts->term) {
         return; /* A refusal without a term does not show that the node has taken this one. */
     }
+    mark_unsure_vote(facts, message, request, &common);
     if (is_sent) {
+        raft_term term = facts->term;
         correct_facts(state, message, request);
+        if (facts->term < term) { /* It may still win with the votes that were counted so far. */
+            facts->rules.unread_term = state->campaign;
+        }
+        if (common.meaning.type == RAFT_MESSAGE_VOTE && common.meaning.term > state->campaign) {
+            facts->rules.asked = 0; /* The voters may have changed. */
+        }
+        facts->rules.hides_prev = !message->is_vague;
         raft_facts_sent(facts, &common, now);
+        forgive_term(state, &common);
         note_own_term(state, message, request);
     } else {
         raft_facts_received(facts, &common, now);
@@ -401,12 +501,50 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
         if (shows_leader) {
             take_commit(state, &request->message);
         }
+    } else if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
+        state->facts->rules.has_unread_votes = true;
     }
     note_votes(state, meaning);
     if (is_sent) {
         state->expected = 0;
         NOTIFY(state, message, true, &shown);
     }
+}
+
+/* A message that is not understood may be a vote, or a request for one. So may a grant that the
+ * facts do not count. Then the rules must not count the votes of that term. */
+static void note_uncounted(struct raft_traffic_state *state,
+                           const struct raft_traffic_message *message)
+{
+    struct raft_program_rules *rules = &state->facts->rules;
+    const struct raft_message *meaning = &message->meaning;
+    bool is_sent = meaning->from == state->options.self;
+    bool is_unsure_yes = message->request != NULL && message->is_yes && !message->is_paired &&
+                         (meaning->type == RAFT_MESSAGE_VOTE_REPLY || meaning->term == 0 ||
+                          meaning->term >= state->campaign);
+    if (is_sent && meaning->type == 0) {
+        rules->asked_term = MAX(rules->asked_term, meaning->term);
+    } else if (!is_sent && (meaning->type == 0 || is_unsure_yes)) {
+        rules->unread_term = state->campaign;
+    }
+}
+
+/* Completes a reply, and closes its request. */
+static void pair_reply(struct raft_traffic_state *state, const struct raft_traffic_reading *reading,
+                       struct raft_traffic_route route, struct raft_traffic_message *reply,
+                       struct open_request *request)
+{
+    const struct raft_message *asked = &request->message.meaning;
+    bool is_vote = asked->type == RAFT_MESSAGE_VOTE;
+    bool has_other_term = (reply->missing & BIT(TERM)) == 0 && reply->meaning.term != asked->term;
+    reply->is_paired = reading->value->part == RAFT_TRAFFIC_RETURN ||
+                       (is_only_request(state, request, reading, route) && !has_other_term);
+    if (is_vote && route.from == state->options.self && raft_traffic_may_be_pre_vote(reading) &&
+        reading->value->part != RAFT_TRAFFIC_RETURN) {
+        reply->is_paired = false;
+    }
+    request->is_answered = true;
+    complete_reply(reply, request);
 }
 
 struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
@@ -420,7 +558,9 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
                     type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
     struct open_request *request = is_reply ? find_request(state, reading, route) : NULL;
     if (is_reply && request == NULL) {
-        return (struct raft_traffic_message){.missing = 0};
+        const struct raft_traffic_message unpaired = {.meaning = {.from = route.from}};
+        note_uncounted(state, &unpaired);
+        return unpaired;
     }
     struct raft_traffic_message message =
         raft_traffic_read(reading, is_reply ? find_reply_type(request) : type);
@@ -435,11 +575,12 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
         message.meaning.type = 0;
     }
     if (message.meaning.type == 0) {
+        note_uncounted(state, &message);
         return message;
     }
     if (is_reply) {
-        request->is_answered = true;
-        complete_reply(&message, request);
+        pair_reply(state, reading, route, &message, request);
+        note_uncounted(state, &message);
     } else { /* Both ends must give it the same id. */
         message.meaning.id =
             1 + (raft_hash_word(RAFT_HASH_SEED, route.connection) + value->number) % INT32_MAX;
@@ -449,9 +590,60 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
                                          .number = value->number,
                                          .term_before = state->facts->term,
                                          .serial = (int64_t)state->count};
+        request->may_be_pre =
+            message.meaning.type == RAFT_MESSAGE_VOTE && raft_traffic_may_be_pre_vote(reading);
     }
     apply(state, &message, request, now);
     return message;
+}
+
+/* The facts get it only for the rules: the node may come back with a lower term, and show that. */
+void raft_traffic_recall(struct raft_traffic_state *state,
+                         const struct raft_program_promise *promise)
+{
+    state->facts->promised = *promise;
+}
+
+struct raft_program_promise raft_traffic_promise(const struct raft_traffic_state *state)
+{
+    return state->facts->promised;
+}
+
+bool raft_traffic_take_verdict(struct raft_traffic_state *state,
+                               struct raft_program_verdict *verdict)
+{
+    bool has_verdict = state->has_verdict;
+    *verdict = state->verdict;
+    state->has_verdict = false;
+    return has_verdict;
+}
+
+void raft_traffic_miss(struct raft_traffic_state *state)
+{
+    state->has_missed = true;
+    state->facts->rules.has_unread_votes = true;
+}
+
+bool raft_traffic_has_missed(const struct raft_traffic_state *state)
+{
+    return state->has_missed;
+}
+
+uint32_t raft_traffic_count_votes(const struct raft_traffic_state *state)
+{
+    return (uint32_t)__builtin_popcountll(state->facts->votes);
+}
+
+raft_index raft_traffic_commit(const struct raft_traffic_state *state)
+{
+    return state->commit;
+}
+
+bool raft_traffic_leads(const struct raft_traffic_state *state, raft_term term)
+{
+    const struct raft_facts *facts = state->facts;
+    return facts->role == RAFT_ROLE_LEADER && facts->term == term &&
+           facts->rules.appends_term < term;
 }
 
 bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The state of one process of a server, as its messages show it. rules/facts.h derives role, term,
- * vote and leader, as for a program on stdin. But it gets no log, and its verdicts are not used:
- * bytes may wait in a buffer, and several connections have no order. This file pairs replies with
- * requests, and adds pre-votes and the commit index.
+ * vote and leader, as for a program on stdin. But it gets no log. This file pairs replies with
+ * requests, and adds pre-votes and the commit index. It tells the rules which votes may have been
+ * missed or paired wrongly, so that their verdicts on votes and terms are certain (witness.h).
  *
  * The facts assume that a node takes the term of a request that it accepts, and never goes back. If
  * the node itself says otherwise, and no late message explains it, its own word is shown.
@@ -35,6 +35,26 @@ void raft_traffic_state_destroy(struct raft_traffic_state **state); /* NULL is f
 struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
                                                     const struct raft_traffic_reading *reading,
                                                     struct raft_traffic_route route, raft_time now);
+
+/* Gives a new state what the former processes of the node have promised. */
+void raft_traffic_recall(struct raft_traffic_state *state,
+                         const struct raft_program_promise *promise);
+struct raft_program_promise raft_traffic_promise(const struct raft_traffic_state *state);
+
+/* Returns whether the last message has broken a rule on votes or terms, and sets the verdict. */
+bool raft_traffic_take_verdict(struct raft_traffic_state *state,
+                               struct raft_program_verdict *verdict);
+
+/* Notes that some traffic of this process is not read. Its votes are not counted from now on. */
+void raft_traffic_miss(struct raft_traffic_state *state);
+bool raft_traffic_has_missed(const struct raft_traffic_state *state);
+
+/* Returns the votes that the node has got in its term, with its own. */
+uint32_t raft_traffic_count_votes(const struct raft_traffic_state *state);
+/* Returns the highest commit index that the log of this process is seen to reach. */
+raft_index raft_traffic_commit(const struct raft_traffic_state *state);
+/* Whether it leads this term, and has received no append of a later one. */
+bool raft_traffic_leads(const struct raft_traffic_state *state, raft_term term);
 
 /* Whether the newest request for votes of this process had this term. */
 bool raft_traffic_has_campaigned(const struct raft_traffic_state *state, raft_term term);

@@ -13,6 +13,7 @@
 #include "traffic/readers.h"
 
 enum { PREFIX_MAX = 256 };
+enum { GREETING_LINES_MAX = 2 };
 
 /* A length may contain a brace, so a key must follow. */
 static bool is_json(struct raft_span first)
@@ -159,6 +160,22 @@ static void emit_value(struct raft_traffic_flow *flow, struct raft_span prefix,
     raft_traffic_emit(flow, value);
 }
 
+/* Short lines need long to fill a prefix, and the user would not learn why nothing is shown. */
+static void report_lines(struct raft_traffic_flow *flow, struct raft_span bytes)
+{
+    const char *text = bytes.data;
+    uint32_t lines = 0;
+    for (size_t i = 1; i < bytes.bytes; i++) {
+        if (text[i] == '\n' && text[i - 1] != '\n') {
+            lines++;
+        }
+    }
+    if (lines > GREETING_LINES_MAX && flow->count == 0 && !flow->has_told_lines) {
+        flow->has_told_lines = true;
+        raft_traffic_skip(flow, "it has lines of text", bytes);
+    }
+}
+
 size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
     struct raft_span rest = bytes;
@@ -168,6 +185,7 @@ size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span
             return raft_traffic_stop(flow, "its format is not known");
         }
         if (start == bytes.bytes) {
+            report_lines(flow, bytes);
             return 0;
         }
         rest = (struct raft_span){(const char *)bytes.data + start, bytes.bytes - start};

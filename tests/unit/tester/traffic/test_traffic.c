@@ -17,8 +17,7 @@
 #include "checkout.h"
 #include "gate/gate.h"
 #include "raft/known.h"
-#include "traffic/claims.h"
-#include "traffic/state.h"
+#include "traffic/witness.h"
 
 #define COUNT(list) (sizeof list / sizeof list[0])
 #define SPAN(text)                                                                                 \
@@ -36,9 +35,10 @@ static struct {
     struct raft_traffic_layouts layouts;
     struct raft_traffic_connection *connection;
     struct raft_traffic_state *states[2];
-    struct raft_json *claim; /* of the last append */
-    bool may_hide_commit;    /* the same */
-    bool omits_zeros;        /* for call() */
+    struct raft_traffic_record record; /* of n1 */
+    struct raft_traffic_witness *witness;
+    bool may_hide_commit; /* the last append */
+    bool omits_zeros;     /* for call() */
     raft_time now;
     char messages[1024]; /* as n1 shows them */
     char skipped[1024];
@@ -52,6 +52,22 @@ static void note_message(void *context, bool is_sent, const struct raft_message 
     raft_text_append(seen.messages, sizeof seen.messages, "%c %s\n", is_sent ? '>' : '<', text);
 }
 
+static void ignore_finding(void *context, const struct raft_traffic_finding *finding)
+{
+    (void)context, (void)finding;
+}
+
+static void share_nothing(void *context)
+{
+    (void)context;
+}
+
+static bool read_nothing(void *context, uint32_t slot, struct raft_traffic_record *other)
+{
+    (void)context, (void)slot, (void)other;
+    return false;
+}
+
 static void take(void *context, const struct raft_traffic_value *value)
 {
     const struct raft_traffic_route route = {.from = 1 + value->side, .to = 2 - value->side};
@@ -63,9 +79,10 @@ static void take(void *context, const struct raft_traffic_value *value)
     (void)raft_traffic_state_take(seen.states[route.to - 1], &reading, route, seen.now);
     if (message.meaning.type == RAFT_MESSAGE_APPEND) {
         seen.may_hide_commit = raft_traffic_may_hide(&reading, RAFT_PROGRAM_LEADER_COMMIT);
-        raft_json_free(&seen.claim);
-        seen.claim = raft_traffic_claim(
-            &reading, &(struct raft_traffic_claim_options){.append = &message, .port_kind = 1});
+    }
+    if (route.from == 1) {
+        raft_traffic_witness_take(seen.witness, &reading, &message,
+                                  &(struct raft_traffic_way){.port_kind = 1}, seen.now);
     }
 }
 
@@ -83,7 +100,7 @@ static int end(void **state)
     }
     raft_traffic_state_destroy(&seen.states[0]);
     raft_traffic_state_destroy(&seen.states[1]);
-    raft_json_free(&seen.claim);
+    raft_traffic_witness_destroy(&seen.witness);
     raft_proto_free(&seen.proto);
     memset(&seen, 0, sizeof seen);
     return 0;
@@ -104,6 +121,9 @@ static void begin(const char *fields, const char *proto)
             .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}},
             .observer = i == 0 ? &observer : NULL});
     }
+    seen.record.node = 1;
+    seen.witness = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+        &seen.record, seen.states[0], ignore_finding, share_nothing, read_nothing, NULL});
 }
 
 /* Sends a text byte by byte, with ' for ". Each | changes the sender; n1 is the first. */
@@ -218,6 +238,17 @@ static void what_cannot_be_read_is_reported_once(void **state)
     }
 }
 
+static void short_lines_of_text_are_reported(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk("VOTE 1 n1\n\nPING 1\n");
+    assert_string_equal(seen.skipped, "");
+    talk("PING 1\nPING 1\n");
+    assert_ptr_equal(strstr(seen.skipped, "it has lines of text; it begins with"), seen.skipped);
+    assert_string_equal(strchr(seen.skipped, '\n'), "\n");
+}
+
 static void messages_show_the_state(void **state)
 {
 #define LED APPEND("") "|" ACCEPT
@@ -235,6 +266,7 @@ static void messages_show_the_state(void **state)
         {"", "GET /vote?term=8 HTTP/1.0\n\n|HTTP/1.1 0 odd\n\n{'term':9,'granted':false}",
          "C8 F9 "},
         {"", "{'type':'request_vote','term':8}|{'type':'vote_reply','ResultVote':true}", "C8 F8 "},
+        {"", "{'type':'request_vote','content':'{\\'term\\':8}','note':'{'}", "C8 - "},
         /* A pre-vote begins no term. */
         {"", LED "{'type':'PreVote','term':8,'lastLogTerm':7}|{'term':8,'granted':true}",
          "L7/3 C7/3 "},
@@ -458,17 +490,15 @@ static void two_claims_prove_only_what_no_group_explains(void **state)
         char doubt[256] = "";
         begin(rows[i].fields, NULL);
         talk(rows[i].one);
-        struct raft_json *first = seen.claim;
-        seen.claim = NULL;
+        struct raft_traffic_claim first = seen.record.claims[0];
         begin(rows[i].fields, NULL);
         talk(rows[i].other);
-        bool is_proved = raft_traffic_prove(first, seen.claim, doubt, sizeof doubt);
+        bool is_proved = raft_traffic_prove(&first, seen.record.claims, doubt, sizeof doubt);
         if (is_proved != (rows[i].doubt[0] == 0) || strstr(doubt, rows[i].doubt) == NULL) {
             fail_msg("%s: %s", rows[i].one, doubt);
         }
-        raft_json_add_integer(first, "port", 2);
-        assert_false(raft_traffic_prove(first, seen.claim, doubt, sizeof doubt));
-        raft_json_free(&first);
+        raft_traffic_mark(&first.marks, "port", "2");
+        assert_false(raft_traffic_prove(&first, seen.record.claims, doubt, sizeof doubt));
     }
 }
 
@@ -478,6 +508,7 @@ int main(void)
         cmocka_unit_test(each_format_gives_the_same_messages),
         cmocka_unit_test(grpc_asks_for_its_names),
         cmocka_unit_test(what_cannot_be_read_is_reported_once),
+        cmocka_unit_test(short_lines_of_text_are_reported),
         cmocka_unit_test(messages_show_the_state),
         cmocka_unit_test(a_node_that_keeps_a_lower_term_shows_it),
         cmocka_unit_test(a_term_of_0_may_be_an_unused_field),

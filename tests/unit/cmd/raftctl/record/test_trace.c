@@ -59,7 +59,7 @@ static void a_trace_selects_the_messages_of_the_election(void **state)
     expect("trace -e --link n4:n2 --json",
            "{'schema':'raftctl.message/"
            "1','time':'1970-01-01T01:00:00.032Z','from':'n4','to':'n2','type':'vote_reply','term':"
-           "3,'lost':null,'ms':null,'text':'term 3, refused'}\n");
+           "3,'lost':null,'ms':null,'text':'term 3, refused','pre':false,'granted':false}\n");
     expect("trace -e --type heartbeat",
            "01:00:00.014  n6>n4    1.00 ms  append        term 2, 0 after 0^0, commit 0\n");
     expect("trace -e --link n2:n6",
@@ -69,13 +69,16 @@ static void a_trace_selects_the_messages_of_the_election(void **state)
     expect("trace -e --type vote --json",
            "{'schema':'raftctl.message/"
            "1','time':'1970-01-01T01:00:00.008Z','from':'n2','to':'n4','type':'vote','term':3,'"
-           "lost':false,'ms':3.0,'text':'term 3, log ends with 0^0'}\n"
+           "lost':false,'ms':3.0,'text':'term 3, log ends with "
+           "0^0','pre':false,'last_index':0,'last_term':0}\n"
            "{'schema':'raftctl.message/"
            "1','time':'1970-01-01T01:00:00.012Z','from':'n2','to':'n4','type':'vote','term':3,'"
-           "lost':false,'ms':null,'text':'term 3, log ends with 0^0'}\n"
+           "lost':false,'ms':null,'text':'term 3, log ends with "
+           "0^0','pre':false,'last_index':0,'last_term':0}\n"
            "{'schema':'raftctl.message/"
            "1','time':'1970-01-01T01:00:00.013Z','from':'n4','to':'n6','type':'vote','term':3,'"
-           "lost':true,'ms':null,'text':'term 3, log ends with 0^0'}\n");
+           "lost':true,'ms':null,'text':'term 3, log ends with "
+           "0^0','pre':false,'last_index':0,'last_term':0}\n");
 }
 
 static const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 2, .to = 4, .term = 3};

@@ -1,0 +1,562 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the messages that a verdict may need, and words the findings (witness.h). Begin with
+ * raft_traffic_witness_take() at the end.
+ *
+ * A program may count the end of its log one higher or lower, so indexes must differ by two.
+ */
+#include "traffic/witness.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/text.h"
+
+#define BIT        RAFT_PROGRAM_BIT
+#define RULE(name) RAFT_PROGRAM_RULE_##name
+
+typedef unsigned long long ull;
+
+enum { ANSWERS_MAX = RAFT_TRAFFIC_LINES_MAX - 2 };
+enum { SHARE_US = 100000 }; /* A commit index changes often, so it is shared at most so often. */
+
+/* The newest election of this process. */
+struct own_campaign {
+    raft_term term;
+    bool has_last;
+    raft_index last; /* of its log, as its requests say */
+    char line[RAFT_TRAFFIC_LINE_BYTES];
+    char answers[ANSWERS_MAX][RAFT_TRAFFIC_LINE_BYTES];
+    uint32_t answers_count;
+    bool has_refusal;
+};
+
+/* Entries that the node has written as a leader, and that no later append can have replaced. */
+struct own_entries {
+    raft_term term;
+    raft_index first, last; /* none if last < first */
+    char line[RAFT_TRAFFIC_LINE_BYTES];
+    raft_index
+        suspect; /* the previous index of a received append that contradicts them; 0 = none */
+    char suspect_line[RAFT_TRAFFIC_LINE_BYTES];
+};
+
+struct raft_traffic_witness {
+    struct raft_traffic_witness_options options;
+    struct raft_traffic_record *record;
+    struct raft_traffic_record other; /* of the node that was read last */
+    struct own_campaign campaign;
+    struct own_entries entries;
+    struct raft_traffic_ports ports;
+    bool has_led;       /* in this process */
+    raft_term led;      /* the newest such term */
+    uint64_t sampled;   /* hash of the origin of the last append whose marks were compared */
+    raft_time share_at; /* when a commit index may be shared again */
+    bool is_changed;    /* the record, since it was shared */
+    /* Of the present message. */
+    const struct raft_traffic_reading *reading;
+    const struct raft_traffic_message *message;
+    const struct raft_traffic_way *way;
+    char line[RAFT_TRAFFIC_LINE_BYTES]; /* "" = it has not been quoted yet */
+};
+
+struct raft_traffic_witness *
+raft_traffic_witness_create(const struct raft_traffic_witness_options *options)
+{
+    struct raft_traffic_witness *witness = raft_calloc(1, sizeof *witness);
+    const struct raft_program_promise promise = {.term = options->record->promise.term,
+                                                 .vote = options->record->promise.vote};
+    witness->options = *options;
+    witness->record = options->record;
+    witness->entries.first = 1;
+    raft_traffic_recall(options->state, &promise);
+    return witness;
+}
+
+void raft_traffic_witness_destroy(struct raft_traffic_witness **witness)
+{
+    free(*witness);
+    *witness = NULL;
+}
+
+/* Returns the line of the present message. */
+static const char *quote(struct raft_traffic_witness *witness)
+{
+    const struct raft_message *meaning = &witness->message->meaning;
+    char text[RAFT_TRAFFIC_TEXT_BYTES];
+    if (witness->line[0] == 0) {
+        raft_traffic_quote(witness->reading, text);
+        raft_text_format(witness->line, sizeof witness->line, "n%u to n%u: %s", meaning->from,
+                         meaning->to, text);
+    }
+    return witness->line;
+}
+
+static void keep_line(struct raft_traffic_witness *witness, char line[RAFT_TRAFFIC_LINE_BYTES])
+{
+    memcpy(line, quote(witness), RAFT_TRAFFIC_LINE_BYTES);
+}
+
+static void share(struct raft_traffic_witness *witness)
+{
+    witness->is_changed = false;
+    witness->options.share(witness->options.context);
+}
+
+static void report(const struct raft_traffic_witness *witness, struct raft_traffic_finding *finding)
+{
+    if (finding->doubt == NULL && witness->record->group_doubt[0] != 0) {
+        finding->doubt = witness->record->group_doubt;
+    }
+    witness->options.find(witness->options.context, finding);
+}
+
+/* -- groups ------------------------------------------------------------------------------------ */
+
+static bool ignores_ports(const struct raft_traffic_witness *witness)
+{
+    return raft_program_names_has(witness->reading->keys.names, RAFT_PROGRAM_IGNORE, "port");
+}
+
+static void find_marks(const struct raft_traffic_witness *witness, struct raft_traffic_marks *marks)
+{
+    const struct raft_traffic_way *way = witness->way;
+    char kind[16];
+    marks->count = 0;
+    if (way->greeting != NULL) {
+        *marks = *way->greeting;
+    }
+    raft_traffic_add_unread(witness->reading, marks);
+    if (!ignores_ports(witness)) {
+        raft_text_format(kind, sizeof kind, "%u", way->port_kind);
+        raft_traffic_mark(marks, "port", kind);
+    }
+}
+
+static void doubt_groups(struct raft_traffic_witness *witness, const char *names)
+{
+    char *doubt = witness->record->group_doubt;
+    if (doubt[0] == 0 && names[0] != 0) {
+        raft_traffic_doubt_groups(names, doubt, RAFT_TRAFFIC_DOUBT_BYTES);
+        witness->is_changed = true;
+    }
+}
+
+static void note_port(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_way *way = witness->way;
+    struct raft_traffic_ports *ports = &witness->ports;
+    struct raft_traffic_port *known = ports->list;
+    if (way->port_kind != 0 || ignores_ports(witness)) {
+        return;
+    }
+    while (known < ports->list + ports->count && known->node != way->port_owner) {
+        known++;
+    }
+    if (known == ports->list + RAFT_NODES_MAX) {
+        return;
+    }
+    if (known == ports->list + ports->count) {
+        *known = (struct raft_traffic_port){.node = way->port_owner, .port = way->port};
+        ports->count++;
+    } else if (known->port != way->port) {
+        known->has_several = true;
+        doubt_groups(witness, ",port");
+    }
+}
+
+static void compare_with_sample(struct raft_traffic_witness *witness,
+                                struct raft_traffic_sample *sample)
+{
+    struct raft_traffic_marks marks;
+    char names[64] = "";
+    find_marks(witness, &marks);
+    if (sample->is_taken) {
+        raft_traffic_compare_marks(&sample->marks, &marks, names, sizeof names);
+        doubt_groups(witness, names);
+    } else {
+        *sample = (struct raft_traffic_sample){.is_taken = true, .marks = marks};
+        witness->is_changed = true;
+    }
+}
+
+/* Appends are many. Those of another group show when its term or leader differs. */
+static void look_for_groups(struct raft_traffic_witness *witness)
+{
+    const struct raft_message *meaning = &witness->message->meaning;
+    uint64_t origin = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, meaning->term), meaning->from);
+    note_port(witness);
+    if (meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
+        compare_with_sample(witness, &witness->record->votes);
+    } else if (meaning->type == RAFT_MESSAGE_APPEND && !witness->message->is_vague &&
+               origin != witness->sampled) {
+        witness->sampled = origin;
+        compare_with_sample(witness, &witness->record->appends);
+    }
+}
+
+/* -- the verdicts of the rules ----------------------------------------------------------------- */
+
+static void report_forgotten_term(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_record *record = witness->record;
+    const struct raft_traffic_message *message = witness->message;
+    bool asks = message->meaning.type == RAFT_MESSAGE_VOTE;
+    struct raft_traffic_finding finding = {
+        .rule = RULE(TERM_KEPT),
+        .term = record->promise.term,
+        .lines = {record->promise.line, quote(witness)},
+        .cause = "the term is not stored before it is used, or is not read at the start"};
+    if ((message->missing & BIT(TERM)) != 0) {
+        finding.cause = NULL; /* It may know its term, and not compare it. */
+    }
+    raft_text_format(finding.text, sizeof finding.text,
+                     "n%u had reached term %llu, but after a restart it %s in term %llu",
+                     record->node, (ull)record->promise.term, asks ? "asks for votes" : "votes",
+                     (ull)(asks ? message->meaning.term : message->request->meaning.term));
+    report(witness, &finding);
+}
+
+static void report_second_vote(struct raft_traffic_witness *witness,
+                               const struct raft_program_verdict *verdict)
+{
+    const struct raft_traffic_record *record = witness->record;
+    bool has_restarted = verdict->rule == RULE(VOTE_KEPT);
+    struct raft_traffic_finding finding = {
+        .rule = verdict->rule,
+        .term = verdict->term,
+        .lines = {record->promise.line, quote(witness)},
+        .cause = has_restarted ? "the vote is not kept across a restart, or is not checked"
+                               : "the vote that it has given in this term is not kept or checked"};
+    if (record->promise.term != verdict->term || record->promise.vote != verdict->proofs[0].from) {
+        return; /* The first vote cannot be quoted any more. */
+    }
+    raft_text_format(finding.text, sizeof finding.text,
+                     "n%u voted twice in term %llu: for n%u, and %sfor n%u", record->node,
+                     (ull)verdict->term, verdict->proofs[0].from,
+                     has_restarted ? "after a restart " : "", verdict->proofs[1].from);
+    report(witness, &finding);
+}
+
+static const char *explain_missing_election(bool has_led)
+{
+    return has_led ? "a former leader takes a higher term, and still sends an append: it must "
+                     "read its role and its term together"
+                   : "a node becomes leader without an election";
+}
+
+static void report_missing_votes(struct raft_traffic_witness *witness, raft_term term)
+{
+    const struct own_campaign *campaign = &witness->campaign;
+    struct raft_traffic_finding finding = {.rule = RULE(MAJORITY), .term = term};
+    uint32_t count = 0;
+    finding.lines[count++] = campaign->line;
+    if (campaign->term != term) {
+        raft_text_format(finding.text, sizeof finding.text,
+                         "n%u sends an append in term %llu, but it last asked for votes in term "
+                         "%llu",
+                         witness->record->node, (ull)term, (ull)campaign->term);
+        finding.cause =
+            explain_missing_election(witness->has_led && witness->led == campaign->term);
+    } else {
+        uint32_t votes = raft_traffic_count_votes(witness->options.state);
+        raft_text_format(finding.text, sizeof finding.text,
+                         "n%u leads term %llu with %u vote%s, its own included",
+                         witness->record->node, (ull)term, votes, votes == 1 ? "" : "s");
+        finding.cause = campaign->has_refusal
+                            ? "a candidate leads although too few votes were granted: a refusal "
+                              "must not count"
+                            : "a candidate leads before a majority has granted its vote";
+        for (uint32_t i = 0; i < campaign->answers_count; i++) {
+            finding.lines[count++] = campaign->answers[i];
+        }
+    }
+    finding.lines[count] = quote(witness);
+    report(witness, &finding);
+}
+
+static void report_verdict(struct raft_traffic_witness *witness)
+{
+    struct raft_program_verdict verdict;
+    if (!raft_traffic_take_verdict(witness->options.state, &verdict)) {
+        return;
+    }
+    if (verdict.rule == RULE(TERM_KEPT)) {
+        report_forgotten_term(witness);
+    } else if (verdict.rule == RULE(MAJORITY)) {
+        report_missing_votes(witness, verdict.term);
+    } else {
+        report_second_vote(witness, &verdict);
+    }
+}
+
+static void note_promise(struct raft_traffic_witness *witness)
+{
+    struct raft_traffic_record *record = witness->record;
+    const struct raft_program_promise promise = raft_traffic_promise(witness->options.state);
+    bool is_same_term = promise.term == record->promise.term;
+    if (is_same_term && promise.vote == record->promise.vote) {
+        return;
+    }
+    if (!is_same_term || promise.vote != 0) { /* A vote can be withdrawn (rules/rules.c). */
+        keep_line(witness, record->promise.line);
+    }
+    record->promise.term = promise.term;
+    record->promise.vote = promise.vote;
+    witness->is_changed = true;
+}
+
+static void note_campaign(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_message *request = witness->message;
+    struct own_campaign *campaign = &witness->campaign;
+    if (request->meaning.vote.pre || request->meaning.term < campaign->term) {
+        return;
+    }
+    if (request->meaning.term > campaign->term || campaign->line[0] == 0) {
+        *campaign = (struct own_campaign){.term = request->meaning.term};
+    } else if (request->meaning.vote.last_index <= campaign->last) {
+        return;
+    }
+    campaign->has_last = (request->missing & BIT(LAST_LOG_INDEX)) == 0;
+    campaign->last = request->meaning.vote.last_index;
+    keep_line(witness, campaign->line);
+}
+
+static void note_answer(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_message *reply = witness->message;
+    const struct raft_message *asked = &reply->request->meaning;
+    struct own_campaign *campaign = &witness->campaign;
+    if (!asked->vote.pre && asked->term == campaign->term &&
+        campaign->answers_count < ANSWERS_MAX) {
+        keep_line(witness, campaign->answers[campaign->answers_count++]);
+        campaign->has_refusal |= !reply->is_yes;
+    }
+}
+
+/* -- a new leader and the other nodes ---------------------------------------------------------- */
+
+static void compare_claims(struct raft_traffic_witness *witness,
+                           const struct raft_traffic_claim *own)
+{
+    const struct raft_traffic_record *other = &witness->other;
+    const struct raft_traffic_claim *rival = raft_traffic_find_claim(other, own->term);
+    char doubt[RAFT_TRAFFIC_DOUBT_BYTES];
+    if (rival == NULL) {
+        return;
+    }
+    struct raft_traffic_finding finding = {
+        .rule = RULE(ONE_LEADER), .term = own->term, .lines = {rival->line, own->line}};
+    bool is_proved = raft_traffic_prove(own, rival, doubt, sizeof doubt);
+    raft_text_format(finding.text, sizeof finding.text,
+                     is_proved ? "n%u and n%u both lead term %llu"
+                               : "n%u and n%u sent appends in term %llu",
+                     other->node, witness->record->node, (ull)own->term);
+    finding.doubt = is_proved ? NULL : doubt;
+    /* A request for votes can be read, so one of them has sent none. */
+    if (own->has_campaigned != rival->has_campaigned) {
+        const struct raft_traffic_record *record = own->has_campaigned ? other : witness->record;
+        finding.cause = explain_missing_election(record->claims_count > 1);
+    }
+    witness->options.find(witness->options.context, &finding);
+}
+
+/* `source` is the record of any node, also of this one. */
+static void compare_with_commit(struct raft_traffic_witness *witness,
+                                const struct raft_traffic_record *source)
+{
+    const struct own_campaign *campaign = &witness->campaign;
+    raft_term term = witness->message->meaning.term;
+    if (campaign->term != term || !campaign->has_last || source->commit.term >= term ||
+        source->commit.index <= campaign->last + 1) {
+        return;
+    }
+    struct raft_traffic_finding finding = {
+        .rule = RULE(COMPLETE_LEADER),
+        .term = term,
+        .lines = {source->commit.line, campaign->line, quote(witness)},
+        .cause = "a voter has granted its vote to a shorter log than the one that it had "
+                 "acknowledged",
+        .doubt = source->group_doubt[0] != 0 ? source->group_doubt : NULL};
+    if (witness->record->had > campaign->last + 1) {
+        finding.cause = "the node had these entries itself: it does not store its log, or "
+                        "reports a wrong end of it";
+    }
+    raft_text_format(finding.text, sizeof finding.text,
+                     "n%u leads term %llu with a log that ended at %llu, but n%u had committed "
+                     "entry %llu in term %llu",
+                     witness->record->node, (ull)term, (ull)campaign->last, source->node,
+                     (ull)source->commit.index, (ull)source->commit.term);
+    report(witness, &finding);
+}
+
+static void read_leader_name(const struct raft_program_keys *keys, struct raft_traffic_claim *claim)
+{
+    for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        if (raft_program_matches("leader leaderid leaderaddr* leadername", key->simple)) {
+            char *text = raft_json_text(raft_json_get(key->object, key->name));
+            raft_text_escape((struct raft_span){text, strlen(text)}, claim->leader,
+                             sizeof claim->leader);
+            free(text);
+        }
+    }
+}
+
+/* Each node shares its claim before it reads the others, so at least the later one sees both. */
+static void claim_term(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_witness_options *options = &witness->options;
+    raft_term term = witness->message->meaning.term;
+    struct raft_traffic_claim claim = {
+        .term = term,
+        .has_campaigned = raft_traffic_has_campaigned(options->state, term),
+        .has_free_port = witness->way->port_kind == 0 && !ignores_ports(witness),
+        .ports = witness->ports};
+    claim.is_vague = witness->message->is_vague && !claim.has_campaigned;
+    keep_line(witness, claim.line);
+    read_leader_name(&witness->reading->keys, &claim);
+    find_marks(witness, &claim.marks);
+    *raft_traffic_add_claim(witness->record, term) = claim;
+    witness->has_led = true;
+    witness->led = term;
+    share(witness);
+    compare_with_commit(witness, witness->record);
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (options->read(options->context, slot, &witness->other)) {
+            compare_claims(witness, &claim);
+            compare_with_commit(witness, &witness->other);
+        }
+    }
+}
+
+static void note_commit(struct raft_traffic_witness *witness, bool is_sent, raft_time now)
+{
+    struct raft_traffic_record *record = witness->record;
+    const struct raft_message *meaning = &witness->message->meaning;
+    raft_index had = raft_traffic_commit(witness->options.state);
+    bool is_higher =
+        is_sent && !witness->message->is_vague && meaning->append.commit > record->commit.index;
+    if (now < witness->share_at || (!is_higher && had <= record->had)) {
+        return;
+    }
+    if (is_higher) {
+        record->commit.term = meaning->term;
+        record->commit.index = meaning->append.commit;
+        keep_line(witness, record->commit.line);
+    }
+    record->had = MAX(record->had, had);
+    witness->share_at = now + SHARE_US;
+    witness->is_changed = true;
+}
+
+/* -- the entries of a former leader ------------------------------------------------------------ */
+
+static bool has_entries_and_place(const struct raft_traffic_message *append)
+{
+    uint32_t needed = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(ENTRIES);
+    return (append->missing & needed) == 0 && append->meaning.append.count > 0;
+}
+
+static void note_sent_entries(struct raft_traffic_witness *witness)
+{
+    const struct raft_message *meaning = &witness->message->meaning;
+    const struct own_campaign *campaign = &witness->campaign;
+    struct own_entries *entries = &witness->entries;
+    raft_index last = meaning->append.prev_index + meaning->append.count;
+    if (!has_entries_and_place(witness->message) || campaign->term != meaning->term ||
+        !campaign->has_last || !raft_traffic_leads(witness->options.state, meaning->term)) {
+        return;
+    }
+    if (entries->term != meaning->term) {
+        *entries = (struct own_entries){.term = meaning->term, .first = campaign->last + 2};
+    }
+    if (last > entries->last && witness->entries.suspect == 0) {
+        entries->last = last;
+        keep_line(witness, entries->line);
+    }
+}
+
+/* The node may accept any append that it gets, and then loses what follows its previous entry. */
+static void note_received_entries(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_message *append = witness->message;
+    struct own_entries *entries = &witness->entries;
+    raft_index prev = append->meaning.append.prev_index;
+    if (append->meaning.term <= entries->term || append->is_vague) {
+        return;
+    }
+    if (has_entries_and_place(append) && prev >= entries->first && prev <= entries->last &&
+        append->meaning.append.prev_term != entries->term && prev != entries->suspect) {
+        keep_line(witness, entries->suspect_line);
+        entries->suspect = prev;
+    }
+    entries->last = MIN(entries->last, prev);
+}
+
+static void judge_acceptance(struct raft_traffic_witness *witness)
+{
+    const struct raft_traffic_message *reply = witness->message;
+    const struct raft_message *asked = &reply->request->meaning;
+    const struct own_entries *entries = &witness->entries;
+    if (!reply->is_yes || !reply->is_paired || !has_entries_and_place(reply->request) ||
+        entries->suspect == 0 || entries->suspect != asked->append.prev_index ||
+        entries->suspect > entries->last || asked->term <= entries->term ||
+        asked->append.prev_term == entries->term || reply->meaning.term > asked->term) {
+        return;
+    }
+    struct raft_traffic_finding finding = {
+        .rule = RULE(PREV_ENTRY),
+        .term = asked->term,
+        .lines = {entries->line, entries->suspect_line, quote(witness)},
+        .cause = "append_entries does not compare the term of the previous entry"};
+    raft_text_format(finding.text, sizeof finding.text,
+                     "n%u wrote entry %llu in term %llu, but accepts entries that follow one of "
+                     "term %llu there",
+                     witness->record->node, (ull)entries->suspect, (ull)entries->term,
+                     (ull)asked->append.prev_term);
+    report(witness, &finding);
+}
+
+void raft_traffic_witness_take(struct raft_traffic_witness *witness,
+                               const struct raft_traffic_reading *reading,
+                               const struct raft_traffic_message *message,
+                               const struct raft_traffic_way *way, raft_time now)
+{
+    enum raft_message_type type = message->meaning.type;
+    bool is_sent = message->meaning.from == witness->record->node;
+    witness->reading = reading;
+    witness->message = message;
+    witness->way = way;
+    witness->line[0] = 0;
+    if ((type == 0 && !is_sent) || raft_traffic_has_missed(witness->options.state)) {
+        witness->entries.last = 0; /* That may have been a snapshot. */
+    }
+    if (type == RAFT_MESSAGE_VOTE || type == RAFT_MESSAGE_APPEND) {
+        look_for_groups(witness);
+    }
+    report_verdict(witness);
+    note_promise(witness);
+    if (type == RAFT_MESSAGE_VOTE && is_sent) {
+        note_campaign(witness);
+    } else if (type == RAFT_MESSAGE_VOTE_REPLY && !is_sent) {
+        note_answer(witness);
+    } else if (type == RAFT_MESSAGE_APPEND_REPLY && is_sent) {
+        judge_acceptance(witness);
+    } else if (type == RAFT_MESSAGE_APPEND && is_sent) {
+        if (message->meaning.term > witness->led) {
+            claim_term(witness);
+        }
+        note_sent_entries(witness);
+        note_commit(witness, true, now);
+    } else if (type == RAFT_MESSAGE_APPEND) {
+        note_received_entries(witness);
+        note_commit(witness, false, now);
+    }
+    if (witness->is_changed) {
+        share(witness);
+    }
+}

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * From the datagrams of three servers to findings. Each wrong exchange has correct ones like it.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "traffic/witness.h"
+
+enum { NODES = 3 };
+
+/* A step is "1>2 MESSAGE;". "1-2" is lost on its way, "1 restarts;" and "1 misses;" have none. */
+#define ASK(term, last, more)                                                                      \
+    " {'type':'request_vote','term':" #term ",'last_log_index':" #last ",'last_log_term':0" more   \
+    "};"
+#define VOTE(term, yes) " {'type':'request_vote_reply','term':" #term ",'vote_granted':" #yes "};"
+#define LOG(term, prev, prev_term, entries, commit, more)                                          \
+    " {'type':'append_entries','term':" #term ",'prev_log_index':" #prev                           \
+    ",'prev_log_term':" #prev_term ",'entries':[" entries "],'leader_commit':" #commit more "};"
+#define BEAT(term)     LOG(term, 0, 0, "", 0, "")
+#define ACK(term, yes) " {'type':'append_entries_reply','term':" #term ",'success':" #yes "};"
+#define WINS(a, b, term, last)                                                                     \
+#a ">" #b ASK(term, last, "") #b ">" #a VOTE(term, true) #a ">" #b BEAT(term) #b               \
+        ">" #a ACK(term, true)
+
+static struct node {
+    struct raft_traffic_record record;
+    struct raft_traffic_state *state;
+    struct raft_traffic_witness *witness;
+    struct raft_json *shared;
+} nodes[NODES];
+
+static char found[4096];
+static raft_time now;
+
+static void note_finding(void *context, const struct raft_traffic_finding *finding)
+{
+    (void)context;
+    raft_text_append(found, sizeof found, "%s%s (", finding->doubt != NULL ? "doubt: " : "",
+                     finding->text);
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
+        raft_text_append(found, sizeof found, "%.8s,", finding->lines[i]);
+    }
+    raft_text_append(found, sizeof found, ") %s\n", finding->cause != NULL ? finding->cause : "-");
+}
+
+static void share(void *context)
+{
+    struct node *node = context;
+    raft_json_free(&node->shared);
+    node->shared = raft_traffic_write_record(&node->record);
+}
+
+static bool read_other(void *context, uint32_t slot, struct raft_traffic_record *other)
+{
+    if (slot >= NODES || &nodes[slot] == context || nodes[slot].shared == NULL) {
+        return false;
+    }
+    raft_traffic_read_record(nodes[slot].shared, other);
+    return true;
+}
+
+static void stop(struct node *node)
+{
+    raft_traffic_witness_destroy(&node->witness);
+    raft_traffic_state_destroy(&node->state);
+}
+
+static void start(struct node *node)
+{
+    raft_id id = (raft_id)(node - nodes) + 1;
+    stop(node);
+    raft_traffic_read_record(node->shared, &node->record);
+    node->record.node = id;
+    node->state = raft_traffic_state_create(&(struct raft_facts_options){
+        .self = id, .config = {.count = NODES, .members = {{1, 1}, {2, 1}, {3, 1}}}});
+    node->witness = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+        &node->record, node->state, note_finding, share, read_other, node});
+}
+
+static void pass(struct raft_traffic_route route, bool arrives, const char *text)
+{
+    static const struct raft_program_names names;
+    static struct raft_traffic_layouts layouts;
+    struct raft_traffic_value value = {.path = ""};
+    struct raft_traffic_reading reading;
+    const raft_id ends[] = {route.from, route.to};
+    char why[128];
+    assert_int_equal(raft_json_parse(text, strlen(text), &value.body, why, sizeof why), RAFT_OK);
+    raft_traffic_list_keys(&reading, &value, &names, &layouts);
+    now += 200000;
+    for (size_t i = 0; i < (arrives ? 2 : 1); i++) {
+        const struct node *node = &nodes[ends[i] - 1];
+        const struct raft_traffic_message message =
+            raft_traffic_state_take(node->state, &reading, route, now);
+        raft_traffic_witness_take(node->witness, &reading, &message,
+                                  &(struct raft_traffic_way){.port_kind = 1}, now);
+    }
+    raft_json_free(&value.body);
+}
+
+static void play(const char *steps)
+{
+    char copy[4096];
+    raft_text_format(copy, sizeof copy, "%s", steps);
+    for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+    found[0] = 0;
+    for (struct node *node = nodes; node < nodes + NODES; node++) {
+        start(node);
+    }
+    for (char *rest = copy, *step; *(step = strsep(&rest, ";")) != 0;) {
+        struct node *node = &nodes[step[0] - '1'];
+        if (strcmp(step + 1, " restarts") == 0) {
+            start(node);
+        } else if (strcmp(step + 1, " misses") == 0) {
+            raft_traffic_miss(node->state);
+        } else {
+            pass((struct raft_traffic_route){(raft_id)(step[0] - '0'), (raft_id)(step[2] - '0'),
+                                             now},
+                 step[1] == '>', step + 4);
+        }
+    }
+    for (struct node *node = nodes; node < nodes + NODES; node++) {
+        stop(node);
+        raft_json_free(&node->shared);
+    }
+}
+
+struct row {
+    const char *steps;
+    const char *found; /* its beginning; "" = nothing */
+};
+
+static void check(const struct row *rows, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        play(rows[i].steps);
+        size_t bytes = rows[i].found[0] != 0 ? strlen(rows[i].found) : 1;
+        if (strncmp(found, rows[i].found, bytes) != 0) {
+            fail_msg("row %zu: %s", i, found);
+        }
+    }
+}
+#define CHECK(rows) check(rows, sizeof rows / sizeof rows[0])
+
+/* clang-format off */
+static void a_term_goes_back(void **state)
+{
+    static const struct row rows[] = {
+        {WINS(1, 2, 5, 0) "2 restarts;" "2>3" ASK(1, 0, ""),
+         "n2 had reached term 5, but after a restart it asks for votes in term 1 (n2 to n1,n2 to n3,) the term is not stored"},
+        {WINS(1, 2, 5, 0) "2 restarts;" "3>2" ASK(2, 0, "") "2>3" VOTE(2, true),
+         "n2 had reached term 5, but after a restart it votes in term 2"},
+        {WINS(1, 2, 5, 0) "2 restarts;" "2>3" ASK(6, 0, ""), ""},
+        {WINS(1, 2, 5, 0) "2 restarts;" "3>2" ASK(2, 0, "") "2>3" VOTE(5, false), ""},
+        {WINS(1, 2, 5, 0) "2 restarts;" "2>3" ASK(5, 0, ",'pre_vote':true"), ""},
+        /* A candidate may ask before it has stored its term. */
+        {"2>3" ASK(5, 0, "") "2 restarts;" "2>3" ASK(5, 0, ""), ""},
+        /* Two groups. */
+        {"1>2" ASK(5, 0, ",'g':1") "2>1" VOTE(5, true) "1>2" LOG(5, 0, 0, "", 0, ",'g':1") "2>1" ACK(5, true)
+         "2 restarts;" "2>3" ASK(1, 0, ",'g':2"), "doubt: n2 had reached"}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void a_node_votes_twice(void **state)
+{
+#define FIRST "1>2" ASK(5, 0, "") "2>1" VOTE(5, true)
+    static const struct row rows[] = {
+        {FIRST "3>2" ASK(5, 0, "") "2>3" VOTE(5, true),
+         "n2 voted twice in term 5: for n1, and for n3 (n2 to n1,n2 to n3,)"},
+        {FIRST "2 restarts;" "3>2" ASK(5, 0, "") "2>3" VOTE(5, true),
+         "n2 voted twice in term 5: for n1, and after a restart for n3"},
+        {FIRST FIRST "3>2" ASK(5, 0, "") "2>3" VOTE(5, false), ""},
+        {FIRST "3>2" ASK(5, 0, ",'phase':1") "2>3" VOTE(5, true), ""},
+        /* A paused node answers three requests that have waited. */
+        {"1>2" ASK(5, 0, "") "3>2" ASK(6, 0, "") "1>2" ASK(6, 0, "")
+         "2>1" VOTE(5, true) "2>3" VOTE(6, true) "2>1" VOTE(6, false), ""},
+        /* The same with grants that carry the former term. */
+        {"1>2" ASK(5, 0, "") "3>2" ASK(6, 0, "") "1>2" ASK(6, 0, "")
+         "2>1" VOTE(4, true) "2>3" VOTE(5, true), ""},
+        {"1>2" ASK(5, 0, ",'pre_vote':true") "1>2" ASK(5, 0, "") "3>2" ASK(5, 0, "")
+         "2>3" VOTE(5, true) "2>1" VOTE(5, true) "2>1" VOTE(5, false), ""}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void a_leader_lacks_its_votes(void **state)
+{
+#define ASKS "1>2" ASK(5, 0, "") "1>3" ASK(5, 0, "")
+    static const struct row rows[] = {
+        {ASKS "2>1" VOTE(5, false) "1>2" BEAT(5),
+         "n1 leads term 5 with 1 vote, its own included (n1 to n2,n2 to n1,n1 to n2,) a candidate leads although"},
+        {ASKS "1>2" BEAT(5), "n1 leads term 5 with 1 vote, its own included (n1 to n2,n1 to n2,) a candidate leads before"},
+        {ASKS "2>1" VOTE(5, true) "1>2" BEAT(5), ""},
+        {ASKS "2>1" VOTE(4, true) "1>2" BEAT(5), ""},
+        {ASKS "2>1 {'type':'yes'};" "1>2" BEAT(5), ""},
+        {ASKS "1 misses;" "1>2" BEAT(5), ""},
+        /* A late refusal of a pre-vote is taken for the reply to the real request. */
+        {"1>2" ASK(5, 0, ",'pre_vote':true") ASKS "2>1" VOTE(5, false) "2>1" VOTE(5, true) "1>2" BEAT(5), ""},
+        {WINS(1, 2, 5, 0) "1>2" BEAT(6),
+         "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to n2,) a former leader"},
+        {WINS(1, 2, 5, 0) "1>2 {'type':'take_over','term':6};" "1>2" BEAT(6), ""},
+        {WINS(1, 2, 5, 0) "1>2" ASK(6, 0, ",'urgent':true") "1>2" BEAT(6), ""},
+        {"1>2" BEAT(1) "1>2" BEAT(2), ""}, /* a fixed leader */
+        {WINS(1, 2, 5, 0) "3>2" BEAT(5), "n1 and n3 both lead term 5 (n1 to n2,n3 to n2,) a node becomes leader without"}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void a_leader_lacks_committed_entries(void **state)
+{
+#define COMMITS WINS(1, 2, 5, 0) "1>2" LOG(5, 4, 5, "", 4, "") "2>1" ACK(5, true)
+    static const struct row rows[] = {
+        {COMMITS WINS(3, 2, 6, 2),
+         "n3 leads term 6 with a log that ended at 2, but n1 had committed entry 4 in term 5 (n1 to n2,n3 to n2,n3 to n2,) a voter"},
+        {COMMITS "1 restarts;" WINS(1, 2, 6, 0),
+         "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 to n2,n1 to n2,n1 to n2,) the node had"},
+        {COMMITS WINS(3, 2, 6, 3), ""}, /* The commit index may be a length. */
+        {COMMITS "3>2" ASK(6, 0, "") "2>3" VOTE(6, false), ""},
+        /* The first append of an earlier leader has waited in a buffer. */
+        {"3>2" ASK(4, 0, "") "2>3" VOTE(4, true) COMMITS "3-2" BEAT(4), ""}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void a_former_leader_accepts_what_does_not_fit(void **state)
+{
+#define WRITES WINS(1, 2, 5, 0) "1-2" LOG(5, 0, 0, "1,2,3,4", 0, "") WINS(3, 2, 6, 0)
+#define MISFIT "3>1" LOG(6, 3, 6, "4", 0, "")
+    static const struct row rows[] = {
+        {WRITES MISFIT "1>3" ACK(6, true),
+         "n1 wrote entry 3 in term 5, but accepts entries that follow one of term 6 there (n1 to n2,n3 to n1,n1 to n3,)"},
+        {WRITES MISFIT "1>3" ACK(6, false) "3>1" LOG(6, 0, 0, "1,2,3", 0, "") "1>3" ACK(6, true)
+         MISFIT "1>3" ACK(6, true), ""},
+        {WRITES "3>1" LOG(6, 0, 0, "1,2,3", 0, "") MISFIT "1>3" ACK(6, true) "1>3" ACK(6, true), ""},
+        {WRITES "3>1 {'type':'snapshot'};" MISFIT "1>3" ACK(6, true), ""},
+        {WRITES "3>1" LOG(6, 3, 5, "4", 0, "") "1>3" ACK(6, true), ""},
+        {WRITES "3>1" LOG(6, 3, 6, "", 0, "") "1>3" ACK(6, true), ""}};
+    (void)state;
+    CHECK(rows);
+}
+/* clang-format on */
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_term_goes_back),
+        cmocka_unit_test(a_node_votes_twice),
+        cmocka_unit_test(a_leader_lacks_its_votes),
+        cmocka_unit_test(a_leader_lacks_committed_entries),
+        cmocka_unit_test(a_former_leader_accepts_what_does_not_fit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
