@@ -30,7 +30,7 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line --regexp '^  default +1 +over +- +over +over$'
   assert_line --regexp '^  --by +kill +partition +partition$'
   assert_line 'next write with result: not compared with a,<b>: each needs 6 rounds'
-  assert_line --regexp '^default: 1 kill, 1 over 0.001 s, '
+  assert_line --regexp '^default: 1 kill, NO RECOVERY within 0.001 s in any round, '
   grep -q 'a,&#60;b&#62; (1 round)</text>' page.html
   grep -q "UTC &middot; $(raftctl version)" page.html
 }
@@ -68,6 +68,11 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   echo '{}' > other.json
   run -2 raftctl bench failover --compare other.json
   run -2 raftctl bench failover --times 0
+  for name in times.md times.CSV; do run -2 raftctl bench failover --report $name; done
+  run -2 raftctl report run.json
+  run -2 raftctl sim --seed 1 --report run.svg
+  assert_output --partial 'run.svg: a report cannot have this format: use .html'
+  assert [ ! -e times.md ]
   raftctl down --wipe --yes
   cluster_up 3
   raftctl kill follower
@@ -105,14 +110,75 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   RAFTCTL_TIMING=wan run -0 raftctl bench failover --vary pre_vote=true,false --times 1 --report both.json
   assert_line '  3 nodes, election timeout 200-300 ms, heartbeat 20 ms, no pre-vote'
   assert_line --regexp '^  pre_vote +true +false$'
+  assert_line 'next write with pre_vote=false: not compared with pre_vote=true: each needs 6 rounds'
   assert_equal "$(json '["differing_settings"]' < both.json)" "['pre_vote']"
   run -0 raftctl bench failover --times 0 --compare both.json --compare ./both.json
-  assert_line --regexp '^false #4: 1 kill, .*no acknowledged write was lost$'
-  for values in nodes nodes=3,x 'nodes=3,' nods=3 like=nothing; do run -2 raftctl bench failover --vary "$values"; done
+  assert_line --regexp '^false in ./both: 1 kill, .*no acknowledged write was lost$'
+  for values in nodes nodes=3,x 'nodes=3,' nods=3 like=nothing by=kill,x; do run -2 raftctl bench failover --vary "$values"; done
   run -5 raftctl bench failover --vary nodes=3,2
   assert_equal "$(ls "$RAFTCTL_HOME/data")" default
   run -0 raftctl events --type command
   refute_output --partial kill
+}
+
+@test "bench failover --vary by compares faults, each also with the first" {
+  run -0 raftctl bench failover --vary by=kill,pause,partition --times 1 --report all.json -f - <<< 'timing: fast'
+  assert_line --regexp '^  --by +kill +pause +partition$'
+  assert_line --regexp '^pause: 1 pause, '
+  assert_line 'next write with by=partition: not compared with by=kill: each needs 6 rounds'
+  assert_equal "$(json '["comparisons"][1]["base"], value["comparisons_with_first"][1]["base"]' < all.json)" "('pause', 'kill')"
+  run -2 raftctl bench failover --vary by=kill,pause --by stop
+}
+
+@test "bench failover --compare names results by their folders, and warns of one that was timed in the old way" {
+  mkdir before after
+  cp "$BATS_TEST_DIRNAME/../compat/data/0.5/failover.json" before/result.json
+  raftctl up 3 -d -- python3 "$BATS_TEST_DIRNAME/../../clusters/own/socket_raft.py" '{host}:{port}' '{peers}'
+  raftctl wait leader
+  raftctl bench failover --times 1 --json > after/result.json
+  run -0 raftctl bench failover --times 0 --compare before/result.json --compare after/result.json
+  assert_line --partial 'before/result: it was timed by version 0.5'
+  refute_line --partial 'after/result: it was timed'
+  assert_line 'new leader with after/result: not compared with before/result: each needs 6 rounds'
+  run -0 raftctl bench failover --times 0 --compare before/result.json --compare before/result.json
+  refute_output --partial 'was timed'
+}
+
+@test "bench failover times the outage of a command, and says which client it has measured" {
+  cluster_up 3
+  # shellcheck disable=SC2016 # This client needs a second after the fault.
+  raftctl bench failover --times 1 --json -- sh -c \
+    '"$0" assert "up all" || { [ -e slept ] || sleep 1; touch slept; }; "$0" put a 1' "$RAFTCTL_BIN" > result.json
+  holds 'r["command_outage_ms"] > 1000 and not r["over"]'
+  assert_equal "$(json '["clients"]' < result.json)" "{'next_write': 'raftctl', 'command_outage': 'sh'}"
+  run -0 raftctl bench failover --times 1 --timeout 2 -- "$RAFTCTL_BIN" assert 'up all'
+  assert_line --regexp '^command outage +over '
+  assert_line "client: raftctl; for the next write raftctl's own, which is told who leads"
+  assert_line --partial 'in 1 the command did NOT recover within 2 s'
+  run -5 raftctl bench failover -- sh -c 'echo first; echo wrong address >&2; exit 7'
+  assert_output --partial 'the command fails before the fault: exit code 7: wrong address'
+  run -2 raftctl bench failover -- no-such-client
+  run -2 raftctl bench failover curl
+}
+
+@test "bench failover --vary tells a command its cluster, and refuses one that does not ask" {
+  cluster_up 3 --timing fast
+  run -0 raftctl bench failover --vary nodes=3,5 --times 1 -- "$RAFTCTL_BIN" put a 1
+  assert_line 'command outage with nodes=5: not compared with nodes=3: each needs 6 rounds'
+  run -1 raftctl get a
+  run -2 raftctl bench failover --vary nodes=3,5 -- "$RAFTCTL_BIN" -c default put a 1
+  assert_output --partial 'succeeds without a scratch cluster'
+}
+
+@test "bench failover ends all processes of a command, also after kill -9" {
+  cluster_up 3
+  mkfifo held
+  "$RAFTCTL_BIN" bench failover -- sh -c '(echo runs; sleep 600) > held & wait' 3>&- &
+  exec 8< held
+  read -r -u 8
+  kill -KILL $!
+  cat <&8 # It ends with the last writer.
+  cluster_await_guards
 }
 
 @test "bench failover --vary removes its clusters after a signal, also after kill -9" {

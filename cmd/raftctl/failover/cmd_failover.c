@@ -9,22 +9,10 @@
 
 #include "failover/plot.h"
 #include "failover/vary.h"
+#include "record/report.h"
+#include "spec/program.h"
 
 enum { TIMES = 20, TIMEOUT_MS = 30000 };
-
-#define FAULT_NAMES "kill|stop|pause|partition|disk"
-
-static const struct failover_fault faults[] = {
-    {.name = "kill", .command = "kill", .ends_process = true},
-    {.name = "stop", .command = "stop", .ends_process = true, .may_hand_over = true},
-    {.name = "pause", .command = "pause"},
-    {.name = "partition", .command = "partition --add isolate"},
-    {.name = "disk",
-     .command = "disk",
-     .argument = "hold",
-     .may_hand_over = true,
-     .holds_disk = true},
-};
 
 static int run_failover(struct call *call);
 
@@ -34,8 +22,8 @@ static const struct option_row failover_options[] = {
     {.kind = OPTION_TEXT,
      .name = "by",
      .metavar = "FAULT",
-     .help = FAULT_NAMES " (kill)",
-     .choices = FAULT_NAMES},
+     .help = FAILOVER_FAULT_NAMES " (kill)",
+     .choices = FAILOVER_FAULT_NAMES},
     TIMEOUT_OPTION("a longer round counts as \"over\" (30)"),
     ONCE_OPTION(0, "report", "FILE", "files",
                 "write a page; FILE.svg is the plot alone, FILE.json the JSON"),
@@ -60,12 +48,14 @@ static const struct option_row failover_options[] = {
 const struct command command_failover = {
     .name = "bench failover",
     .summary = "measure how long it takes to replace the leader",
-    .usage = "",
+    .usage = "[-- COMMAND..]",
     .details = "Hits the leader at a random moment while a client writes, repairs it, waits\n"
                "until all nodes follow, and repeats. The times count from the fault:\n"
                "  first timeout   a follower's election timer ends\n"
                "  new leader      another node shows that it leads\n"
                "  next write      another node has acknowledged a write\n"
+               "  command outage  the longest time in which the repeated COMMAND did not exit\n"
+               "                  with 0; RAFTCTL_CLUSTER tells it the cluster\n"
                "\"-\" means that the nodes do not show it. A split vote is a term without a\n"
                "leader. A program that stores nothing is paused, not killed.\n"
                "\n"
@@ -73,6 +63,7 @@ const struct command command_failover = {
                "takes their rounds in turn, and says whether a difference was seen:\n"
                "  raftctl bench failover --vary nodes=3,5,7 --times 40 --report nodes.html\n"
                "  raftctl bench failover --vary like=raftctl,etcd\n"
+               "  raftctl bench failover --vary by=kill,pause,partition\n"
                "\n"
                "The client writes keys above 2000000000 and reads them back at the end. After\n"
                "^C the result so far is printed and the cluster is repaired.\n"
@@ -80,17 +71,9 @@ const struct command command_failover = {
                "lost, 12 the cluster does not settle.",
     .options = failover_options,
     .flags = COMMAND_HIDDEN,
+    .args_max = -1,
     .run = run_failover,
 };
-
-static const struct failover_fault *find_fault(const char *name)
-{
-    const struct failover_fault *fault = faults;
-    while (strcmp(fault->name, name) != 0) {
-        fault++;
-    }
-    return fault;
-}
 
 /* Adds the files of --compare. The options join them with commas, so a name goes on after a comma
  * until such a file exists. */
@@ -115,7 +98,7 @@ static void read_earlier(const struct call *call, struct failover_comparison *al
 static int measure_current(struct call *call, const struct failover_plan *plan,
                            struct failover_result *result)
 {
-    struct failover_subject subject = {.call = call, .result = result};
+    struct failover_subject subject = {.call = call, .result = result, .by = plan->by};
     struct script_child child = {.shown = NULL};
     must(failover_subject_open(&subject, plan));
     script_child_open(call, &child);
@@ -145,6 +128,7 @@ static void check_report(const struct call *call, const char *path)
     if (strcmp(path, "-") == 0) {
         fatal(call, EXIT_USAGE, "--report: the table goes to standard output: give a file");
     }
+    report_check_name(call, path, ".svg .json");
     FILE *file = fopen(path, is_new ? "wxe" : "ae");
     if (file == NULL || fclose(file) != 0 || (is_new && unlink(path) != 0)) {
         end_program(refuse_report(call, path));
@@ -181,9 +165,35 @@ static void check_options(const struct call *call, const struct failover_plan *p
     if (plan->timeout_ms == 0) {
         fatal(call, EXIT_USAGE, "--timeout: 0 would end at once: give a time (500ms, 30s)");
     }
+    if (plan->times == 0 && plan->command != NULL) {
+        fatal(call, EXIT_USAGE, "--times 0 measures nothing: leave out the command");
+    }
     if (!varies && options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--file needs --vary, such as --vary nodes=3,5");
     }
+}
+
+/* Returns the words after "--", ended by NULL; NULL = there are none. */
+static const char *const *read_command(const struct call *call)
+{
+    static const char *words[RAFT_WORDS_MAX + 1];
+    if (call->options.plain > 0) {
+        fatal(call, EXIT_USAGE, "unexpected '%s': a client's command comes after --",
+              call->argv[0]);
+    }
+    if (call->argc == 0) {
+        return NULL;
+    }
+    if (call->argc > RAFT_WORDS_MAX) {
+        fatal(call, EXIT_USAGE, "the command has more than %d words", RAFT_WORDS_MAX);
+    }
+    const char *name = call->argv[0];
+    if (strchr(name, '/') != NULL ? access(name, X_OK) != 0
+                                  : !raft_spec_program_is_installed(name)) {
+        fatal(call, EXIT_USAGE, "cannot run '%s': there is no such executable program", name);
+    }
+    memcpy(words, call->argv, (size_t)call->argc * sizeof *words);
+    return words;
 }
 
 static int run_failover(struct call *call)
@@ -191,10 +201,11 @@ static int run_failover(struct call *call)
     static struct failover_comparison all;
     static struct failover_variants variants;
     const char *report = options_text(&call->options, "report", NULL);
-    struct failover_plan plan = {.by = find_fault(options_text(&call->options, "by", "kill")),
-                                 .by_without_files = find_fault("pause"),
-                                 .times = (uint32_t)options_number(&call->options, "times", TIMES),
-                                 .timeout_ms = call_timeout(call, TIMEOUT_MS)};
+    struct failover_plan plan = {
+        .by = failover_find_fault(options_text(&call->options, "by", "kill")),
+        .command = read_command(call),
+        .times = (uint32_t)options_number(&call->options, "times", TIMES),
+        .timeout_ms = call_timeout(call, TIMEOUT_MS)};
     check_options(call, &plan);
     if (options_given(&call->options, "vary")) {
         failover_vary_read(call, &plan, &variants, &all);
@@ -215,6 +226,11 @@ static int run_failover(struct call *call)
     bool prints_without_rounds = code == EXIT_DONE || (code >= EXIT_SIGNAL && variants.count == 0);
     if (all.results[0].count == 0 && !prints_without_rounds) {
         return code;
+    }
+    for (uint32_t i = 0; i < all.count; i++) {
+        if (failover_may_be_late(&all, i)) {
+            call_warn(call, "%s: " FAILOVER_MAY_BE_LATE, all.results[i].name);
+        }
     }
     if (call->json) {
         print_object(render_json(call, &all));

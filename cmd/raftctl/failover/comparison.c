@@ -5,31 +5,35 @@
 #include <math.h>
 #include <string.h>
 
-static bool is_name_taken(const struct failover_comparison *all, uint32_t i)
+/* Returns the results that share their name with another one, as bits. */
+static uint32_t find_taken_names(const struct failover_comparison *all)
 {
-    for (uint32_t k = 0; k < all->count; k++) {
-        if (k != i && strcmp(all->results[i].name, all->results[k].name) == 0) {
-            return true;
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (strcmp(all->results[i].name, all->results[k].name) == 0) {
+                taken |= 1U << i | 1U << k;
+            }
         }
     }
-    return false;
+    return taken;
 }
 
-/* It repeats, because a numbered name may be that of a result from a file. */
+/* It repeats, because a new name may be that of another result. */
 void failover_make_names_differ(struct failover_comparison *all)
 {
-    for (bool has_changed = true; has_changed;) {
-        bool is_taken[FAILOVER_RESULTS_MAX] = {false};
-        has_changed = false;
-        for (uint32_t i = 0; i < all->count; i++) {
-            is_taken[i] = is_name_taken(all, i);
+    uint32_t taken = find_taken_names(all);
+    for (uint32_t i = 0; i < all->count; i++) {
+        if ((taken & 1U << i) != 0 && all->results[i].long_name[0] != 0) {
+            memcpy(all->results[i].name, all->results[i].long_name, FAILOVER_NAME);
         }
+    }
+    while ((taken = find_taken_names(all)) != 0) {
         for (uint32_t i = 0; i < all->count; i++) {
             char name[FAILOVER_NAME - sizeof " #8"];
-            if (is_taken[i]) {
+            if ((taken & 1U << i) != 0) {
                 raft_text_format(name, sizeof name, "%s", all->results[i].name);
                 raft_text_format(all->results[i].name, FAILOVER_NAME, "%s #%u", name, i + 1);
-                has_changed = true;
             }
         }
     }
@@ -48,26 +52,51 @@ uint32_t failover_count_showing(const struct failover_comparison *all, enum fail
 
 enum failover_phase failover_compared_phase(const struct failover_comparison *all)
 {
-    uint32_t with_leader = failover_count_showing(all, FAILOVER_LEADER);
-    uint32_t with_write = failover_count_showing(all, FAILOVER_WRITE);
-    return with_leader > with_write ? FAILOVER_LEADER : FAILOVER_WRITE;
+    enum failover_phase best = FAILOVER_WRITE;
+    if (failover_count_showing(all, FAILOVER_LEADER) > failover_count_showing(all, best)) {
+        best = FAILOVER_LEADER;
+    }
+    uint32_t with_outage = failover_count_showing(all, FAILOVER_OUTAGE);
+    if (with_outage > 0 && with_outage >= failover_count_showing(all, best)) {
+        best = FAILOVER_OUTAGE;
+    }
+    return best;
 }
 
-struct failover_difference failover_compare(const struct failover_comparison *all, uint32_t i)
+struct failover_difference failover_compare(const struct failover_comparison *all,
+                                            struct failover_pair pair)
 {
     double ms[2][FAILOVER_ROUNDS_MAX];
     enum failover_phase phase = failover_compared_phase(all);
-    struct failover_sample sample = failover_sort(&all->results[i], phase, ms[0]);
-    struct failover_sample base = failover_sort(&all->results[i - 1], phase, ms[1]);
-    return failover_difference(&sample, &base);
+    struct failover_sample sample = failover_sort(&all->results[pair.index], phase, ms[0]);
+    struct failover_sample base = failover_sort(&all->results[pair.base], phase, ms[1]);
+    return failover_difference(&sample, &base, pair.tests);
 }
 
-static bool is_same_in_all(const struct failover_result *results, uint32_t results_count,
-                           const char *name, const char *value)
+/* Such a result does not tell where its roles came from, but raftctl's nodes report them. */
+bool failover_may_be_late(const struct failover_comparison *all, uint32_t i)
 {
-    for (uint32_t i = 0; i < results_count; i++) {
-        const struct raft_json *settings = results[i].settings;
-        if (settings != NULL && strcmp(raft_json_string(settings, name, ""), value) != 0) {
+    const struct failover_result *old = &all->results[i];
+    bool has_own_nodes = strcmp(raft_json_string(old->settings, "program", ""), "raftctl") == 0;
+    if (old->method != FAILOVER_UNTOLD || has_own_nodes) {
+        return false;
+    }
+    for (uint32_t k = 0; k < all->count; k++) {
+        if (all->results[k].method == FAILOVER_FROM_VOTE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `chosen` has a bit for each result that counts. */
+static bool is_same_in_all(const struct failover_comparison *all, uint32_t chosen, const char *name,
+                           const char *value)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct raft_json *settings = all->results[i].settings;
+        if ((chosen & 1U << i) != 0 && settings != NULL &&
+            strcmp(raft_json_string(settings, name, ""), value) != 0) {
             return false;
         }
     }
@@ -84,17 +113,17 @@ static bool is_listed(const char *const *names, uint32_t count, const char *name
     return false;
 }
 
-static uint32_t find_differing(const struct failover_result *results, uint32_t results_count,
+static uint32_t find_differing(const struct failover_comparison *all, uint32_t chosen,
                                const char *names[FAILOVER_SETTINGS_MAX])
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < results_count; i++) {
-        const struct raft_json *settings = results[i].settings;
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct raft_json *settings =
+            (chosen & 1U << i) != 0 ? all->results[i].settings : NULL;
         for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
             const char *name = raft_json_key(settings, k);
             if (count < FAILOVER_SETTINGS_MAX && !is_listed(names, count, name) &&
-                !is_same_in_all(results, results_count, name,
-                                raft_json_string(settings, name, ""))) {
+                !is_same_in_all(all, chosen, name, raft_json_string(settings, name, ""))) {
                 names[count++] = name;
             }
         }
@@ -105,14 +134,15 @@ static uint32_t find_differing(const struct failover_result *results, uint32_t r
 uint32_t failover_find_differing(const struct failover_comparison *all,
                                  const char *names[FAILOVER_SETTINGS_MAX])
 {
-    return find_differing(all->results, all->count, names);
+    return find_differing(all, UINT32_MAX, names);
 }
 
 /* A reader would otherwise attribute the difference to the one setting in the results' names. */
-static void add_causes(const struct failover_result pair[2], char text[FAILOVER_TEXT])
+static void add_causes(const struct failover_comparison *all, struct failover_pair pair,
+                       char text[FAILOVER_TEXT])
 {
     const char *names[FAILOVER_SETTINGS_MAX];
-    uint32_t count = find_differing(pair, 2, names);
+    uint32_t count = find_differing(all, 1U << pair.index | 1U << pair.base, names);
     if (count > 1) {
         raft_text_append(text, FAILOVER_TEXT, "; %u settings differ, and each may be the cause",
                          count);
@@ -140,33 +170,49 @@ static void describe_seen(const char *word, const char *base, double ms,
     }
 }
 
-const char *failover_compare_text(const struct failover_comparison *all, uint32_t i,
+/* `words` are those for less and for more time. */
+static void append_end(double ms, const char *const words[2], char text[FAILOVER_TEXT])
+{
+    char size[FAILOVER_TEXT];
+    append(text, FAILOVER_TEXT, "%s %s", failover_time_text(fabs(ms), size),
+           ms < 0 ? words[0] : words[1]);
+}
+
+const char *failover_compare_text(const struct failover_comparison *all, struct failover_pair pair,
                                   char text[FAILOVER_TEXT])
 {
-    const char *base = all->results[i - 1].name;
-    struct failover_difference difference = failover_compare(all, i);
+    static const char *const of_moments[] = {"sooner", "later"};
+    static const char *const of_outages[] = {"shorter", "longer"};
+    const char *const *words =
+        failover_compared_phase(all) == FAILOVER_OUTAGE ? of_outages : of_moments;
+    char base[FAILOVER_TEXT];
+    struct failover_difference difference = failover_compare(all, pair);
     struct failover_interval interval = difference.interval;
-    char range[FAILOVER_TEXT] = "many were over";
+    failover_label(&all->results[pair.base], base);
     switch (difference.finding) {
     case FAILOVER_TOO_FEW:
         raft_text_format(text, FAILOVER_TEXT, "not compared with %s: each needs %d rounds", base,
                          FAILOVER_SAMPLE_MIN);
         break;
     case FAILOVER_NOT_SEEN:
+        raft_text_format(text, FAILOVER_TEXT, "no difference from %s was seen (", base);
         if (isfinite(interval.low) && isfinite(interval.high)) {
-            failover_interval_text(interval, range);
-            raft_text_append(range, sizeof range, " ms");
+            append_end(interval.low, words, text);
+            append(text, FAILOVER_TEXT, " to ");
+            append_end(interval.high, words, text);
+        } else {
+            append(text, FAILOVER_TEXT, "many were over");
         }
-        raft_text_format(text, FAILOVER_TEXT, "no difference from %s was seen (%s)", base, range);
+        append(text, FAILOVER_TEXT, ")");
         break;
     case FAILOVER_SOONER:
-        describe_seen("sooner", base, fabs(difference.ms),
+        describe_seen(words[0], base, fabs(difference.ms),
                       (struct failover_interval){0 - interval.high, 0 - interval.low}, text);
-        add_causes(&all->results[i - 1], text);
+        add_causes(all, pair, text);
         break;
     case FAILOVER_LATER:
-        describe_seen("later", base, difference.ms, interval, text);
-        add_causes(&all->results[i - 1], text);
+        describe_seen(words[1], base, difference.ms, interval, text);
+        add_causes(all, pair, text);
         break;
     }
     return text;

@@ -2,8 +2,8 @@
  *
  * The results that one `raftctl bench failover` shows, and what differs between them.
  *
- * Each result is compared with the one before it, and in one phase only: every further test would
- * be another chance to take noise for a difference.
+ * Each result is compared with the one before it and with the first. Only one phase is compared:
+ * every further test would be another chance to take noise for a difference.
  */
 #ifndef RAFTCTL_FAILOVER_COMPARISON_H
 #define RAFTCTL_FAILOVER_COMPARISON_H
@@ -13,24 +13,49 @@
 enum { FAILOVER_RESULTS_MAX = 8, FAILOVER_SETTINGS_MAX = 64 };
 
 struct failover_comparison {
-    char field[64]; /* of --vary; "" = none */
+    char field[FAILOVER_NAME]; /* of --vary; "" = none */
     uint32_t count;
     struct failover_result results[FAILOVER_RESULTS_MAX];
 };
 
-/* Numbers the results that have the same name: "3 #1", "3 #2". */
+/* Gives results that have the same name their long names, and then numbers: "3 #1", "3 #2". */
 void failover_make_names_differ(struct failover_comparison *all);
 
 /* Returns the number of results that have times for a phase. */
 uint32_t failover_count_showing(const struct failover_comparison *all, enum failover_phase phase);
 
-/* Returns the next write, unless more results show the new leader. */
+/* Returns the phase from the new leader on that most results show; among equals the last. */
 enum failover_phase failover_compared_phase(const struct failover_comparison *all);
 
-/* Compare result i with the one before it. The text is "31 ms sooner than 3 (12 to 52)". */
-struct failover_difference failover_compare(const struct failover_comparison *all, uint32_t i);
-const char *failover_compare_text(const struct failover_comparison *all, uint32_t i,
+/* A result and the one that it is compared with, as indexes. */
+struct failover_pair {
+    uint32_t index;
+    uint32_t base;
+    uint32_t tests; /* that are corrected together */
+};
+
+static inline struct failover_pair failover_with_previous(uint32_t index)
+{
+    return (struct failover_pair){.index = index, .base = index - 1, .tests = 1};
+}
+
+static inline struct failover_pair failover_with_first(const struct failover_comparison *all,
+                                                       uint32_t index)
+{
+    return (struct failover_pair){.index = index, .base = 0, .tests = all->count - 1};
+}
+
+/* The text is "31 ms sooner than nodes=3 (12 to 52)". */
+struct failover_difference failover_compare(const struct failover_comparison *all,
+                                            struct failover_pair pair);
+const char *failover_compare_text(const struct failover_comparison *all, struct failover_pair pair,
                                   char text[FAILOVER_TEXT]);
+
+/* Whether result i may count a leader from its first append, and another one from its vote. */
+bool failover_may_be_late(const struct failover_comparison *all, uint32_t i);
+#define FAILOVER_MAY_BE_LATE                                                                       \
+    "it was timed by version 0.5: if its roles came from messages, a leader counts only from "  \
+    "its first append, up to a heartbeat after the deciding vote"
 
 /* Lists the names of the settings that differ, and returns their number. Results without a list of
  * settings are left out. */

@@ -2,6 +2,7 @@
 /* Runs the rounds of `bench failover`, and looks for lost writes at the end. */
 #include "failover/experiment.h"
 
+#include <errno.h>
 #include <math.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "chaos/chaos_restore.h"
 #include "common/explain.h"
 #include "failover/election.h"
+#include "failover/repeater.h"
 #include "failover/writer.h"
 
 enum {
@@ -25,10 +27,24 @@ enum {
     TIE_TIMEOUTS = 5,      /* without a leader, before break_tie() */
     FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
     WRITES_BEFORE = 3,     /* in each round, before the fault */
+    SUCCESSES_BEFORE = 2,  /* the same for the user's command */
     SPOILED_MAX = 10,      /* rounds in a row */
     READS_MAX = 3,         /* of one key without an answer */
     STALE_MS = 2000,       /* a stale read may miss a write for so long */
     AFTER_SIGNAL_MS = 2000 /* for reading the keys back */
+};
+enum { MS_NS = 1000000 };
+
+static const struct failover_fault faults[] = {
+    {.name = "kill", .command = "kill", .ends_process = true},
+    {.name = "stop", .command = "stop", .ends_process = true, .may_hand_over = true},
+    {.name = "pause", .command = "pause"},
+    {.name = "partition", .command = "partition --add isolate"},
+    {.name = "disk",
+     .command = "disk",
+     .argument = "hold",
+     .may_hand_over = true,
+     .holds_disk = true},
 };
 
 /* The state for one cluster. */
@@ -42,6 +58,7 @@ struct experiment {
     struct raft_process guard;
     struct script_child *child; /* shared by all clusters */
     struct failover_writer writer;
+    struct failover_repeater repeater;
     int code; /* of the first error or signal; then no more rounds begin */
     uint32_t spoiled;
     bool needs_repair;
@@ -51,6 +68,16 @@ struct experiment {
         uint64_t since_ms;
     } followed; /* by all nodes */
 };
+
+const struct failover_fault *failover_find_fault(const char *name)
+{
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        if (strcmp(faults[i].name, name) == 0) {
+            return &faults[i];
+        }
+    }
+    return NULL;
+}
 
 /* On a terminal each text replaces the last one, and "" removes it. */
 static void show_progress(struct experiment *run, const char *text)
@@ -89,6 +116,7 @@ static bool look_after(struct experiment *run, uint64_t us)
         run->child->signal = (int)info.ssi_signo;
     }
     call_refresh(run->call);
+    failover_repeater_read(&run->repeater);
     const struct raft_view *view = run->call->view;
     if (run->child->signal != 0) {
         run->code = EXIT_SIGNAL + run->child->signal;
@@ -274,14 +302,85 @@ static bool begin_writes(struct experiment *run)
     return true;
 }
 
+static bool start_command(struct experiment *run, const char *cluster)
+{
+    return failover_repeater_start(&run->repeater, run->plan.command, cluster, run->call->shm) ||
+           fail(run, exit_of_errno(errno), strerror(errno));
+}
+
+/* A command with fixed addresses would show no outage of a scratch cluster. */
+static void check_command(struct experiment *run)
+{
+    uint64_t end_ms = raft_clock_ms() + patience_ms(run);
+    if (start_command(run, "scratch-none")) {
+        while (run->repeater.count == 0 && raft_clock_ms() < end_ms && look(run)) {
+        }
+    }
+    if (run->repeater.successes > 0) {
+        run->code = complain(run->call, EXIT_USAGE,
+                             "the command succeeds without a scratch cluster: let it ask for the "
+                             "addresses, as in sh -c 'etcdctl --endpoints $(raftctl port) ..'");
+    }
+    failover_repeater_stop(&run->repeater);
+}
+
+/* Starts the user's client, and waits until it works. */
+static bool begin_command(struct experiment *run)
+{
+    const struct failover_repeater *repeater = &run->repeater;
+    uint64_t end_ms = raft_clock_ms() + patience_ms(run);
+    uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
+    bool is_first = run->result->count == 0;
+    char why[FAILOVER_TEXT];
+    if (!start_command(run, run->call->paths.name)) {
+        return false;
+    }
+    while (look(run) && raft_clock_ms() < end_ms) {
+        if (repeater->successes >= SUCCESSES_BEFORE) {
+            return true;
+        }
+        if (is_first && raft_clock_ms() > first_ms && repeater->count - repeater->successes > 2) {
+            break;
+        }
+    }
+    const char *reason = "it does not end";
+    for (size_t i = 0; i < repeater->count; i++) {
+        if (!repeater->runs[i].has_succeeded) {
+            reason = repeater->runs[i].why;
+        }
+    }
+    raft_text_format(why, sizeof why, "the command fails before the fault: %s", reason);
+    return run->code == EXIT_DONE && fail(run, is_first ? EXIT_REFUSED : EXIT_NOT_LIVE, why);
+}
+
+/* Call it when the cluster has recovered or the round is over. The outage has ended when a run that
+ * began afterwards succeeds. NAN: the experiment must end. */
+static double measure_outage(struct experiment *run, uint64_t fault_at)
+{
+    const struct failover_repeater *repeater = &run->repeater;
+    uint64_t recovered_at = raft_shm_wall(run->call->shm);
+    uint64_t limit = run->plan.timeout_ms * MS_NS;
+    while (look(run)) {
+        uint64_t now = raft_shm_wall(run->call->shm);
+        struct failover_outage outage =
+            failover_find_outage(repeater->runs, repeater->count, fault_at, now);
+        if (outage.last_seen > recovered_at || now > fault_at + limit) {
+            /* A command that only reads may succeed without a leader. */
+            bool works = outage.last_seen > MIN(recovered_at, now - limit / 4);
+            return works && outage.longest <= limit ? (double)outage.longest / MS_NS : INFINITY;
+        }
+    }
+    return NAN;
+}
+
 /* Raft does not survive a restart without a disk. */
 static void choose_fault(struct experiment *run)
 {
-    if (run->plan.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
+    if (run->subject.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
         show_progress(run, "");
         call_warn(run->call, "%sthe nodes have stored nothing, so the leader is paused instead",
                   run->label);
-        run->plan.by = run->plan.by_without_files;
+        run->subject.by = failover_find_fault("pause");
     }
 }
 
@@ -289,8 +388,8 @@ static void choose_fault(struct experiment *run)
 static bool hit_leader(struct experiment *run, struct failover_election *election)
 {
     char line[FAILOVER_TEXT];
-    snprintf(line, sizeof line, "-q %s n%u %s", run->plan.by->command, election->hit,
-             run->plan.by->argument != NULL ? run->plan.by->argument : "");
+    snprintf(line, sizeof line, "-q %s n%u %s", run->subject.by->command, election->hit,
+             run->subject.by->argument != NULL ? run->subject.by->argument : "");
     run->code = chaos_command(run->call, run->child, line);
     const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
@@ -317,18 +416,16 @@ static void add_round(struct experiment *run, const struct failover_election *el
                       struct writes_seen writes, bool has_late_roles)
 {
     const struct raft_view *view = run->call->view;
-    char text[FAILOVER_TEXT];
-    char times[2][FAILOVER_TEXT];
     bool may_lack_timeout =
         (election->timeout_at == 0 && (election->leader != 0 || run->subject.may_hide_followers)) ||
-        (run->plan.by->may_hand_over && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT));
+        (run->subject.by->may_hand_over && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT));
     struct failover_round *round = &run->result->rounds[run->result->count++];
     *round = (struct failover_round){.seq = election->hit_seq,
                                      .hit = election->hit,
                                      .leader = election->leader,
                                      .split_votes = -1,
                                      .has_kept_writing = writes.went_on,
-                                     .ms = {NAN, NAN, NAN}};
+                                     .ms = {NAN, NAN, NAN, NAN}};
     if (!has_late_roles) {
         round->split_votes = failover_election_split_votes(election, view->term, view->leader != 0);
     }
@@ -342,10 +439,19 @@ static void add_round(struct experiment *run, const struct failover_election *el
         round->ms[FAILOVER_WRITE] = phase_ms(run, election, writes.next_at);
     }
     round->is_over = isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE]);
-    raft_text_format(text, sizeof text, "%u/%u  %s%s n%u  new leader %s  next write %s",
-                     run->result->count, run->plan.times, run->label, run->plan.by->name,
-                     round->hit, failover_time_text(round->ms[FAILOVER_LEADER], times[0]),
-                     failover_time_text(round->ms[FAILOVER_WRITE], times[1]));
+}
+
+static void show_round(struct experiment *run, const struct failover_round *round)
+{
+    char text[FAILOVER_TEXT];
+    char time[FAILOVER_TEXT];
+    enum failover_phase last = run->plan.command != NULL ? FAILOVER_OUTAGE : FAILOVER_WRITE;
+    raft_text_format(text, sizeof text, "%u/%u  %s%s n%u", run->result->count, run->plan.times,
+                     run->label, run->subject.by->name, round->hit);
+    for (enum failover_phase phase = FAILOVER_LEADER; phase <= last; phase++) {
+        append(text, sizeof text, "  %s %s", failover_phase_names[phase],
+               failover_time_text(round->ms[phase], time));
+    }
     show_progress(run, text);
 }
 
@@ -372,7 +478,7 @@ static void measure(struct experiment *run, struct failover_election *election,
             run->spoiled = 0;
             /* After other faults, an answer of another node proves a leader that was not seen. */
             bool may_still_lead =
-                election->leader == 0 && (written_at == 0 || run->plan.by->holds_disk);
+                election->leader == 0 && (written_at == 0 || run->subject.by->holds_disk);
             uint64_t last_quarter = now - (now - after.begun) / 4;
             bool went_on = may_still_lead && failover_writer_last(&run->writer) > last_quarter;
             add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
@@ -408,6 +514,10 @@ static void play_round(struct experiment *run)
     /* Other nodes than ours choose their own heartbeat; it is shorter than their timeout. */
     raft_time period = election.reports_timeouts ? view->cluster.heartbeat_interval
                                                  : view->cluster.election_timeout;
+    uint32_t count = run->result->count;
+    if (run->plan.command != NULL && !begin_command(run)) {
+        return;
+    }
     if (run->subject.can_write && !begin_writes(run)) {
         return;
     }
@@ -418,8 +528,15 @@ static void play_round(struct experiment *run)
         choose_fault(run);
     }
     if (look_after(run, raft_random_system() % (period + 1)) && hit_leader(run, &election)) {
-        run->writer.is_disk_held = run->plan.by->holds_disk;
+        run->writer.is_disk_held = run->subject.by->holds_disk;
         measure(run, &election, &cursor, has_late_roles);
+    }
+    if (run->result->count > count) {
+        struct failover_round *round = &run->result->rounds[count];
+        if (run->plan.command != NULL) {
+            round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
+        }
+        show_round(run, round);
     }
 }
 
@@ -491,6 +608,7 @@ static int take_turn(struct experiment *run)
     while (settle(run) && run->result->count == count) {
         play_round(run);
         failover_writer_stop(&run->writer);
+        failover_repeater_stop(&run->repeater);
         int code = chaos_restore(run->call, run->child, &run->before);
         run->needs_repair = code != EXIT_DONE || run->child->signal != 0;
         run->followed.leader = 0;
@@ -519,7 +637,7 @@ static void finish(struct experiment *run)
         check_writes(run);
     }
     show_progress(run, "");
-    snprintf(result->by, sizeof result->by, "%s", run->plan.by->name);
+    snprintf(result->by, sizeof result->by, "%s", run->subject.by->name);
     raft_json_add_string(result->settings, "--by", result->by);
     result->acknowledged = run->writer.acked.count;
     failover_writer_close(&run->writer);
@@ -537,6 +655,10 @@ int failover_run(const struct failover_plan *plan, const struct failover_subject
                                       .result = subjects[i].result,
                                       .child = child};
         begin(&runs[i]);
+    }
+    if (plan->command != NULL && subjects[0].scratch_guard != NULL) {
+        check_command(&runs[0]);
+        code = runs[0].code;
     }
     for (uint32_t round = 0; round < plan->times; round++) {
         for (uint32_t i = 0; i < count && code == EXIT_DONE; i++) {

@@ -27,17 +27,23 @@ struct failover_fault {
     bool holds_disk;
 };
 
+#define FAILOVER_FAULT_NAMES "kill|stop|pause|partition|disk"
+
+/* Returns NULL if there is none with this name. */
+const struct failover_fault *failover_find_fault(const char *name);
+
 struct failover_plan {
-    const struct failover_fault *by;
-    const struct failover_fault *by_without_files; /* for nodes that store nothing */
+    const struct failover_fault *by; /* unless --vary gives it */
+    const char *const *command;      /* the user's client, ended by NULL; NULL = none */
     uint32_t times;
     uint64_t timeout_ms;
 };
 
-/* A cluster that is measured. The caller sets the first three fields. */
+/* A cluster that is measured. The caller sets the first four fields. */
 struct failover_subject {
     struct call *call;
     struct failover_result *result;
+    const struct failover_fault *by;
     const struct raft_process *scratch_guard; /* NULL = it is a cluster of the user */
     bool can_write;
     bool can_read;

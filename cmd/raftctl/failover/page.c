@@ -44,12 +44,12 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
 {
     char text[FAILOVER_TEXT];
     enum failover_phase phase = failover_compared_phase(all);
-    fprintf(file, "<p class=dim>From the fault of the leader until the %s</p>\n",
-            failover_phase_names[phase]);
+    fprintf(file, "<p class=dim>%s, after a fault of the leader</p>\n",
+            failover_phase_titles[phase]);
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
         struct failover_figures figures = failover_figures(result, phase);
-        write_between(file, "<p><span class=figure>", result->name, ": ");
+        write_between(file, "<p><span class=figure>", failover_label(result, text), ": ");
         failover_time_text(figures.median, text);
         if (isinf(figures.median)) {
             append(text, sizeof text, " %g s", (double)result->timeout_ms / 1000);
@@ -57,12 +57,28 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
         fprintf(file, "median %s</span> in %u round%s", text, figures.count,
                 figures.count == 1 ? "" : "s");
         if (i > 0) {
-            write_between(file, "; ", failover_compare_text(all, i, text), "");
+            write_between(file, "; ", failover_compare_text(all, failover_with_previous(i), text),
+                          "");
         }
         if (result->lost > 0) {
             fputs("; <b class=bad>acknowledged writes were lost</b>", file);
         }
+        if (failover_may_be_late(all, i)) {
+            fputs("; <b class=bad>" FAILOVER_MAY_BE_LATE "</b>", file);
+        }
         fputs("</p>\n", file);
+    }
+}
+
+static void write_with_first(FILE *file, const struct failover_comparison *all)
+{
+    char text[FAILOVER_TEXT];
+    fprintf(file, "<p class=dim>With the first, corrected for %u comparisons</p>\n",
+            all->count - 1);
+    for (uint32_t i = 1; i < all->count; i++) {
+        write_between(file, "<p>", failover_label(&all->results[i], text), ": ");
+        write_between(file, "", failover_compare_text(all, failover_with_first(all, i), text),
+                      "</p>\n");
     }
 }
 
@@ -92,6 +108,9 @@ static void write_times(FILE *file, const struct failover_comparison *all)
     char text[FAILOVER_TEXT];
     fputs("<h2>Times since the fault</h2>\n<div class=scroll><table>\n", file);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
+        if (phase == FAILOVER_OUTAGE && failover_count_showing(all, phase) == 0) {
+            continue;
+        }
         write_between(file, "<tbody><tr><th>", failover_phase_names[phase],
                       "<th class=number>rounds<th class=number>median<th class=number>95&nbsp;%"
                       "<th class=number>p90<th class=number>worst\n");
@@ -122,6 +141,7 @@ static void write_run(FILE *file, const struct failover_result *result)
     char text[FAILOVER_TEXT];
     write_between(file, result->lost > 0 ? "<p class=bad><b>" : "<p><b>", result->name, "</b>: ");
     write_between(file, "", failover_verdict(result, text), "</p>\n");
+    write_between(file, "<p class=dim>", failover_clients(result, text), "</p>\n");
     write_origin(file, result);
     if (result->settings == NULL) {
         return;
@@ -138,9 +158,12 @@ static void write_run(FILE *file, const struct failover_result *result)
 void failover_write_page(FILE *file, const struct failover_comparison *all)
 {
     char title[FAILOVER_TEXT] = "Failover times";
-    if (all->field[0] != 0) {
-        append(title, sizeof title, " by %s",
-               strcmp(all->field, "like") == 0 ? "server" : all->field);
+    if (strcmp(all->field, "like") == 0) {
+        append(title, sizeof title, " by server");
+    } else if (strcmp(all->field, "by") == 0) {
+        append(title, sizeof title, " by fault");
+    } else if (all->field[0] != 0) {
+        append(title, sizeof title, " by %s", all->field);
     }
     fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
           "<meta name=viewport content='width=device-width, initial-scale=1'>\n"
@@ -151,9 +174,15 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
     fprintf(file, "<style>\n%s%s</style>\n", (const char *)common_style, style);
     write_between(file, "<main class=report><h1>", title, "</h1>\n");
     write_findings(file, all);
+    if (all->count > 2) {
+        write_with_first(file, all);
+    }
     fputs("<div class=charts>\n", file);
     failover_write_plot(file, all, FAILOVER_LEADER, PLOT_WIDTH);
     failover_write_plot(file, all, FAILOVER_WRITE, PLOT_WIDTH);
+    if (failover_count_showing(all, FAILOVER_OUTAGE) > 0) {
+        failover_write_plot(file, all, FAILOVER_OUTAGE, PLOT_WIDTH);
+    }
     fputs("</div>\n", file);
     write_differing(file, all);
     fputs("<h2>What ran</h2>\n", file);

@@ -144,11 +144,11 @@ void failover_write_plot(FILE *file, const struct failover_comparison *all,
     fprintf(file,
             "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %u' role='img' "
             "font-family='sans-serif' font-size='13' fill='#222'>\n"
-            "<title>Time until the %s</title>"
+            "<title>%s</title>"
             "<rect class='paper' width='100%%' height='100%%' fill='#fff'/>\n"
-            "<text x='4' y='20' font-size='14' font-weight='bold'>Time until the %s: %s</text>\n",
-            width, has_times ? LEGEND + ROW * all->count : TOP, failover_phase_names[phase],
-            failover_phase_names[phase], has_times ? "share of the rounds" : "no round has one");
+            "<text x='4' y='20' font-size='14' font-weight='bold'>%s: %s</text>\n",
+            width, has_times ? LEGEND + ROW * all->count : TOP, failover_phase_titles[phase],
+            failover_phase_titles[phase], has_times ? "share of the rounds" : "no round has one");
     if (has_times) {
         write_grid(file, &axis);
     }
@@ -161,6 +161,9 @@ void failover_write_plot(FILE *file, const struct failover_comparison *all,
 void failover_write_picture(FILE *file, const struct failover_comparison *all)
 {
     bool all_show_leaders = failover_count_showing(all, FAILOVER_LEADER) == all->count;
-    failover_write_plot(file, all, all_show_leaders ? FAILOVER_LEADER : FAILOVER_WRITE,
-                        PICTURE_WIDTH);
+    enum failover_phase phase = all_show_leaders ? FAILOVER_LEADER : FAILOVER_WRITE;
+    if (failover_compared_phase(all) == FAILOVER_OUTAGE) {
+        phase = FAILOVER_OUTAGE;
+    }
+    failover_write_plot(file, all, phase, PICTURE_WIDTH);
 }

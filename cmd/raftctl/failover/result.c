@@ -7,7 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *const failover_phase_names[] = {"first timeout", "new leader", "next write"};
+const char *const failover_phase_names[] = {"first timeout", "new leader", "next write",
+                                            "command outage"};
+const char *const failover_phase_titles[] = {"Time until the first timeout",
+                                             "Time until the new leader",
+                                             "Time until the next write", "Outage of the command"};
 
 static int compare_times(const void *one, const void *other)
 {
@@ -80,6 +84,29 @@ const char *failover_setting(const struct failover_result *result, const char *n
     return text;
 }
 
+const char *failover_label(const struct failover_result *result, char text[FAILOVER_TEXT])
+{
+    raft_text_format(text, FAILOVER_TEXT, "%s%s%s", result->field, result->field[0] != 0 ? "=" : "",
+                     result->name);
+    return text;
+}
+
+const char *failover_clients(const struct failover_result *result, char text[FAILOVER_TEXT])
+{
+    bool has_writes = result->acknowledged > 0;
+    raft_text_format(text, FAILOVER_TEXT, "client: ");
+    if (result->command[0] != 0) {
+        append(text, FAILOVER_TEXT, "%s%s", result->command,
+               has_writes ? "; for the next write " : "");
+    } else if (!has_writes) {
+        append(text, FAILOVER_TEXT, "none");
+    }
+    if (has_writes) {
+        append(text, FAILOVER_TEXT, "raftctl's own, which is told who leads");
+    }
+    return text;
+}
+
 static void describe_writes(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     if (result->lost > 0) {
@@ -101,12 +128,16 @@ static void describe_writes(const struct failover_result *result, char text[FAIL
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     uint32_t over = 0;
+    uint32_t command_over = 0;
     uint32_t kept_writing = 0;
     uint64_t split_votes = 0;
     bool knows_votes = result->count > 0;
     for (uint32_t i = 0; i < result->count; i++) {
         if (result->rounds[i].is_over) {
             over++;
+        }
+        if (isinf(result->rounds[i].ms[FAILOVER_OUTAGE])) {
+            command_over++;
         }
         if (result->rounds[i].has_kept_writing) {
             kept_writing++;
@@ -117,8 +148,15 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
     snprintf(text, FAILOVER_TEXT, "%u %s%s", result->count,
              strcmp(result->by, "disk") == 0 ? "disk fault" : result->by,
              result->count == 1 ? "" : "s");
-    if (over > 0) {
-        append(text, FAILOVER_TEXT, ", %u over %g s", over, (double)result->timeout_ms / 1000);
+    double limit_s = (double)result->timeout_ms / 1000;
+    if (over > 0 && over == result->count && kept_writing == 0) {
+        append(text, FAILOVER_TEXT, ", NO RECOVERY within %g s in any round", limit_s);
+    } else if (over > 0) {
+        append(text, FAILOVER_TEXT, ", %u over %g s", over, limit_s);
+    }
+    if (command_over > 0) {
+        append(text, FAILOVER_TEXT, ", in %u the command did NOT recover within %g s", command_over,
+               limit_s);
     }
     if (kept_writing > 0) {
         append(text, FAILOVER_TEXT, ", in %u the writes went on without a new leader",

@@ -4,6 +4,7 @@
  *
  * A round has one time for each phase, in milliseconds since the leader was hit. It is NAN if the
  * nodes do not show that phase, and INFINITY if the round was "over" its time limit before.
+ * The outage of the user's command is kept like a phase, but it is the length of a gap.
  */
 #ifndef RAFTCTL_FAILOVER_RESULT_H
 #define RAFTCTL_FAILOVER_RESULT_H
@@ -13,9 +14,24 @@
 
 enum { FAILOVER_ROUNDS_MAX = 5000, FAILOVER_NAME = 64, FAILOVER_TEXT = 256 };
 
-enum failover_phase { FAILOVER_TIMEOUT, FAILOVER_LEADER, FAILOVER_WRITE, FAILOVER_PHASES };
+enum failover_phase {
+    FAILOVER_TIMEOUT,
+    FAILOVER_LEADER,
+    FAILOVER_WRITE,
+    FAILOVER_OUTAGE,
+    FAILOVER_PHASES
+};
 
 extern const char *const failover_phase_names[FAILOVER_PHASES];
+extern const char *const failover_phase_titles[FAILOVER_PHASES];
+
+/* From when a node counts as the new leader. A result of version 0.5 does not tell. */
+enum failover_method {
+    FAILOVER_UNTOLD,
+    FAILOVER_FROM_ROLE,
+    FAILOVER_FROM_VOTE, /* the deciding one, as read from messages */
+    FAILOVER_METHODS
+};
 
 struct failover_round {
     uint64_t seq; /* of the command that hit the leader */
@@ -28,12 +44,16 @@ struct failover_round {
 };
 
 struct failover_result {
-    char name[FAILOVER_NAME]; /* the cluster, the value of --vary, or the file that was read */
+    char name[FAILOVER_NAME];      /* the cluster, the value of --vary, or the file that was read */
+    char long_name[FAILOVER_NAME]; /* with the path of its file; "" = it has none */
+    char field[FAILOVER_NAME];     /* of --vary, if the name is its value; else "" */
     char cluster[FAILOVER_NAME];
     char began[32];              /* as print_timestamp() writes it; "" = not known */
     struct raft_json *settings;  /* an object of texts; NULL = its file has none */
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
     char by[32];
+    char command[FAILOVER_NAME]; /* the program of the user's client; "" = none */
+    enum failover_method method;
     uint64_t timeout_ms;
     uint64_t acknowledged; /* writes */
     uint64_t checked;      /* of those: they were read back */
@@ -64,6 +84,12 @@ const char *failover_interval_text(struct failover_interval interval, char text[
 /* Writes a setting: "-" if the nodes do not have it, "?" if it is not known. Returns text. */
 const char *failover_setting(const struct failover_result *result, const char *name,
                              char text[FAILOVER_TEXT]);
+
+/* Writes the name for a sentence: "nodes=5". Returns text. */
+const char *failover_label(const struct failover_result *result, char text[FAILOVER_TEXT]);
+
+/* Says which clients were measured. Returns text. */
+const char *failover_clients(const struct failover_result *result, char text[FAILOVER_TEXT]);
 
 /* Writes "20 kills, 1 split vote; no acknowledged write was lost". Returns text. */
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT]);

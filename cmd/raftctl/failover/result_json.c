@@ -18,7 +18,17 @@ static const struct {
     const char *time;
 } keys[FAILOVER_PHASES] = {{"first_timeout", "first_timeout_ms"},
                            {"new_leader", "new_leader_ms"},
-                           {"next_write", "next_write_ms"}};
+                           {"next_write", "next_write_ms"},
+                           {"command_outage", "command_outage_ms"}};
+
+static const char *const methods[FAILOVER_METHODS] = {
+    [FAILOVER_FROM_ROLE] = "role", [FAILOVER_FROM_VOTE] = "deciding_vote"};
+
+/* "" becomes null. */
+static void add_text(struct raft_json *json, const char *key, const char *text)
+{
+    raft_json_add_string(json, key, text[0] != 0 ? text : NULL);
+}
 
 static void add_round(struct raft_json *json, const struct failover_round *round)
 {
@@ -73,7 +83,8 @@ static struct raft_json *render_result(const struct failover_result *result)
 {
     struct raft_json *json = new_object(SCHEMA, result->cluster);
     raft_json_add_string(json, "name", result->name);
-    raft_json_add_string(json, "began", result->began[0] != 0 ? result->began : NULL);
+    add_text(json, "field", result->field);
+    add_text(json, "began", result->began);
     if (result->settings != NULL) {
         raft_json_add(json, "settings", copy_settings(result->settings));
     } else {
@@ -81,6 +92,10 @@ static struct raft_json *render_result(const struct failover_result *result)
     }
     raft_json_add_string(json, "setting", result->setting);
     raft_json_add_string(json, "by", result->by);
+    raft_json_add_string(json, "leader_counts_from", methods[result->method]);
+    struct raft_json *clients = raft_json_add_object(json, "clients");
+    add_text(clients, keys[FAILOVER_WRITE].name, result->acknowledged > 0 ? "raftctl" : "");
+    add_text(clients, keys[FAILOVER_OUTAGE].name, result->command);
     raft_json_add_count(json, "timeout_ms", result->timeout_ms);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         add_figures(raft_json_add_object(json, keys[phase].time), failover_figures(result, phase));
@@ -96,28 +111,37 @@ static struct raft_json *render_result(const struct failover_result *result)
     return json;
 }
 
-static void add_comparisons(struct raft_json *json, const struct failover_comparison *all)
+static void add_comparison(struct raft_json *list, const struct failover_comparison *all,
+                           struct failover_pair pair)
 {
     static const char *const findings[] = {[FAILOVER_TOO_FEW] = "too_few_rounds",
                                            [FAILOVER_NOT_SEEN] = "no_difference_seen",
                                            [FAILOVER_SOONER] = "sooner",
                                            [FAILOVER_LATER] = "later"};
+    struct failover_difference difference = failover_compare(all, pair);
+    struct raft_json *one = raft_json_add_object(list, NULL);
+    raft_json_add_string(one, "name", all->results[pair.index].name);
+    raft_json_add_string(one, "base", all->results[pair.base].name);
+    raft_json_add_string(one, "phase", keys[failover_compared_phase(all)].name);
+    raft_json_add_string(one, "finding", findings[difference.finding]);
+    raft_json_add_number(one, "difference_ms", difference.ms);
+    add_interval(one, "interval_ms", difference.interval);
+    raft_json_add_count(one, "corrected_for", pair.tests);
+}
+
+static void add_comparisons(struct raft_json *json, const struct failover_comparison *all)
+{
     const char *names[FAILOVER_SETTINGS_MAX];
     uint32_t count = failover_find_differing(all, names);
     struct raft_json *differing = raft_json_add_array(json, "differing_settings");
     for (uint32_t i = 0; i < count; i++) {
         raft_json_add_string(differing, NULL, names[i]);
     }
-    struct raft_json *list = raft_json_add_array(json, "comparisons");
+    struct raft_json *with_previous = raft_json_add_array(json, "comparisons");
+    struct raft_json *with_first = raft_json_add_array(json, "comparisons_with_first");
     for (uint32_t i = 1; i < all->count; i++) {
-        struct failover_difference difference = failover_compare(all, i);
-        struct raft_json *one = raft_json_add_object(list, NULL);
-        raft_json_add_string(one, "name", all->results[i].name);
-        raft_json_add_string(one, "base", all->results[i - 1].name);
-        raft_json_add_string(one, "phase", keys[failover_compared_phase(all)].name);
-        raft_json_add_string(one, "finding", findings[difference.finding]);
-        raft_json_add_number(one, "difference_ms", difference.ms);
-        add_interval(one, "interval_ms", difference.interval);
+        add_comparison(with_previous, all, failover_with_previous(i));
+        add_comparison(with_first, all, failover_with_first(all, i));
     }
 }
 
@@ -131,7 +155,7 @@ struct raft_json *failover_json_of_first(const struct failover_comparison *all)
 struct raft_json *failover_json_of_all(const struct failover_comparison *all)
 {
     struct raft_json *json = new_object(SCHEMA_OF_ALL, NULL);
-    raft_json_add_string(json, "field", all->field[0] != 0 ? all->field : NULL);
+    add_text(json, "field", all->field);
     add_comparisons(json, all);
     struct raft_json *results = raft_json_add_array(json, "results");
     for (uint32_t i = 0; i < all->count; i++) {
@@ -158,7 +182,7 @@ static bool read_time(const struct raft_json *round, enum failover_phase phase, 
             *ms = INFINITY;
         }
     }
-    return kind == RAFT_JSON_NULL;
+    return kind == RAFT_JSON_NULL || (value == NULL && phase == FAILOVER_OUTAGE);
 }
 
 static void read_text(const struct raft_json *json, const char *key, char *text, size_t bytes)
@@ -180,6 +204,13 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     result->settings = copy_settings(raft_json_get(json, "settings"));
     read_text(json, "setting", result->setting, sizeof result->setting);
     read_text(json, "by", result->by, sizeof result->by);
+    read_text(raft_json_get(json, "clients"), keys[FAILOVER_OUTAGE].name, result->command,
+              sizeof result->command);
+    for (enum failover_method method = FAILOVER_FROM_ROLE; method < FAILOVER_METHODS; method++) {
+        if (strcmp(raft_json_string(json, "leader_counts_from", ""), methods[method]) == 0) {
+            result->method = method;
+        }
+    }
     result->timeout_ms = (uint64_t)raft_json_integer(json, "timeout_ms", 0);
     is_valid &= result->timeout_ms <= UINT32_MAX;
     result->acknowledged = (uint64_t)raft_json_integer(writes, "acknowledged", 0);
@@ -209,12 +240,15 @@ static struct failover_result *add_result(const struct call *call, struct failov
     return &all->results[all->count++];
 }
 
-static void name_after_file(const char *path, struct failover_result *result)
+/* Writes a path without ".json". A long one loses its first folders. */
+static void shorten_path(const char *path, char *text, size_t room)
 {
-    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-    const char *dot = strrchr(name, '.');
-    size_t bytes = dot != NULL && strcmp(dot, ".json") == 0 ? (size_t)(dot - name) : strlen(name);
-    raft_text_escape((struct raft_span){name, bytes}, result->name, sizeof result->name);
+    const char *dot = strrchr(path, '.');
+    const char *end = dot != NULL && strcmp(dot, ".json") == 0 ? dot : path + strlen(path);
+    while ((size_t)(end - path) >= room && strchr(path, '/') != NULL) {
+        path = strchr(path, '/') + 1;
+    }
+    raft_text_escape((struct raft_span){path, (size_t)(end - path)}, text, room);
 }
 
 static bool read_results(const struct call *call, const char *path, const struct raft_json *json,
@@ -222,18 +256,28 @@ static bool read_results(const struct call *call, const char *path, const struct
 {
     if (strcmp(raft_json_string(json, "schema", ""), SCHEMA_OF_ALL) != 0) {
         struct failover_result *result = add_result(call, all);
+        const char *slash = strrchr(path, '/');
         bool is_valid = read_result(json, result);
-        name_after_file(path, result);
+        shorten_path(slash != NULL ? slash + 1 : path, result->name, sizeof result->name);
+        shorten_path(path, result->long_name, sizeof result->long_name);
         return is_valid;
     }
     const struct raft_json *results = raft_json_get(json, "results");
+    char file[FAILOVER_NAME / 2];
+    shorten_path(path, file, sizeof file);
     if (all->count == 0) {
         read_text(json, "field", all->field, sizeof all->field);
     }
     for (size_t i = 0; i < raft_json_count(results); i++) {
-        if (!read_result(raft_json_at(results, i), add_result(call, all))) {
+        const struct raft_json *one = raft_json_at(results, i);
+        struct failover_result *result = add_result(call, all);
+        if (!read_result(one, result)) {
             return false;
         }
+        /* Version 0.5 names the field only for the whole file. */
+        read_text(raft_json_get(one, "field") != NULL ? one : json, "field", result->field,
+                  sizeof result->field);
+        raft_text_format(result->long_name, FAILOVER_NAME, "%s in %s", result->name, file);
     }
     return raft_json_count(results) > 0;
 }

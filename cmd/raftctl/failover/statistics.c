@@ -5,8 +5,7 @@
 #include <math.h>
 #include <stdbool.h>
 
-#define TAIL     0.025    /* the probability beyond each end of an interval */
-#define TAIL_Z   1.959964 /* where that tail of the normal distribution begins */
+#define TAIL     0.025 /* the probability beyond each end of an interval */
 #define NEVER_US (INT64_C(1) << 50)
 
 struct failover_interval failover_median_interval(const struct failover_sample *sample)
@@ -50,6 +49,22 @@ static uint32_t count_equal(const struct failover_sample *sample, uint32_t first
     return end - first;
 }
 
+/* Returns where a tail of the normal distribution with this probability begins. */
+static double find_z(double tail)
+{
+    double low = 0;
+    double high = 10;
+    while (high - low > 1e-7) {
+        double middle = (low + high) / 2;
+        if (erfc(middle / sqrt(2)) / 2 > tail) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    return high;
+}
+
 struct rank_test {
     double later;    /* Mann-Whitney's U: the pairs in which the sample is later; a tie is half */
     double critical; /* so few pairs on one side, or fewer, show a difference */
@@ -58,7 +73,7 @@ struct rank_test {
 /* Uses the normal approximation, corrected for ties and continuity. Rounds above the shorter time
  * limit are ties. */
 static struct rank_test test_ranks(const struct failover_sample *sample,
-                                   const struct failover_sample *base)
+                                   const struct failover_sample *base, double tail)
 {
     double limit_ms = fmin(known_until(sample), known_until(base));
     double pairs = (double)sample->count * base->count;
@@ -76,7 +91,7 @@ static struct rank_test test_ranks(const struct failover_sample *sample,
         k += in_base;
     }
     double variance = pairs / 12 * fmax(total + 1 - ties / (total * (total - 1)), 0);
-    return (struct rank_test){later, pairs / 2 - 0.5 - TAIL_Z * sqrt(variance)};
+    return (struct rank_test){later, pairs / 2 - 0.5 - find_z(tail) * sqrt(variance)};
 }
 
 static int64_t time_us(const struct failover_sample *sample, uint32_t i, int64_t if_over)
@@ -118,13 +133,13 @@ static double least_median(const struct failover_sample *a, const struct failove
 }
 
 struct failover_difference failover_difference(const struct failover_sample *sample,
-                                               const struct failover_sample *base)
+                                               const struct failover_sample *base, uint32_t tests)
 {
     struct failover_difference difference = {FAILOVER_TOO_FEW, NAN, {NAN, NAN}};
     if (sample->count < FAILOVER_SAMPLE_MIN || base->count < FAILOVER_SAMPLE_MIN) {
         return difference;
     }
-    struct rank_test test = test_ranks(sample, base);
+    struct rank_test test = test_ranks(sample, base, TAIL / tests);
     if (test.later <= test.critical) {
         difference.finding = FAILOVER_SOONER;
     } else if ((double)sample->count * base->count - test.later <= test.critical) {

@@ -36,7 +36,8 @@ struct failover_difference {
     struct failover_interval interval;
 };
 
+/* `tests` is the number of comparisons that share the 5 % (Bonferroni's correction). */
 struct failover_difference failover_difference(const struct failover_sample *sample,
-                                               const struct failover_sample *base);
+                                               const struct failover_sample *base, uint32_t tests);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "common/disk_faults.h"
 #include "common/print.h"
 #include "failover/experiment.h"
@@ -67,7 +68,7 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
     }
     if (raft_view_reads_traffic(view)) {
-        append(text, FAILOVER_TEXT, "; a leader counts from its first append");
+        append(text, FAILOVER_TEXT, "; a leader counts from its deciding vote");
     }
 }
 
@@ -105,6 +106,22 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     snprintf(text, sizeof text, "%g s", (double)result->timeout_ms / 1000);
     raft_json_add_string(result->settings, "--timeout", text);
     raft_json_add_string(result->settings, "version", RAFTCTL_VERSION);
+}
+
+/* Its arguments may be secrets, so only their digest is kept. */
+static void note_command(const char *const *words, struct failover_result *result)
+{
+    char text[RAFT_SUMMARY_TEXT];
+    uint64_t digest = RAFT_HASH_SEED;
+    size_t count = 0;
+    for (; words[count] != NULL; count++) {
+        digest = raft_hash_bytes(digest, words[count], strlen(words[count]) + 1);
+    }
+    raft_summary_program(words, count, text);
+    raft_text_escape((struct raft_span){text, strlen(text)}, result->command,
+                     sizeof result->command);
+    raft_text_format(text, sizeof text, "%s, digest %08x", result->command, (uint32_t)digest);
+    raft_json_add_string(result->settings, "command", text);
 }
 
 static const struct raft_recipe_step *find_probe(const struct raft_recipe *recipe,
@@ -149,7 +166,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
         return code;
     }
     must(call_spec(call, &spec));
-    if (plan->by->holds_disk) {
+    if (subject->by->holds_disk) {
         disk_faults_require(call);
     }
     subject->can_write = true;
@@ -159,6 +176,13 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
         read_recipe(&recipe, subject);
     }
     subject->result->timeout_ms = plan->timeout_ms;
+    bool is_program = spec.program[0] != 0 && spec.recipe[0] == 0;
+    bool reads_messages =
+        is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);
+    subject->result->method = reads_messages ? FAILOVER_FROM_VOTE : FAILOVER_FROM_ROLE;
     note_settings(call, &spec, subject->result);
+    if (plan->command != NULL) {
+        note_command(plan->command, subject->result);
+    }
     return EXIT_DONE;
 }

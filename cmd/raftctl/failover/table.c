@@ -11,6 +11,9 @@ static void print_one(const struct call *call, const struct failover_result *res
     table.right = ~UINT64_C(1);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         struct failover_figures figures = failover_figures(result, phase);
+        if (phase == FAILOVER_OUTAGE && result->command[0] == 0) {
+            continue;
+        }
         table_add(&table, PLAIN, "%s", failover_phase_names[phase]);
         table_add(&table, PLAIN, "%s", failover_time_text(figures.median, text));
         table_add(&table, PLAIN, "%s", failover_time_text(figures.p90, text));
@@ -18,6 +21,7 @@ static void print_one(const struct call *call, const struct failover_result *res
         table_add(&table, PLAIN, "%u", figures.count);
     }
     table_print(&table, stdout, call->colour);
+    puts(failover_clients(result, text));
     puts(failover_verdict(result, text));
 }
 
@@ -88,6 +92,15 @@ static void print_settings(const struct call *call, const struct failover_compar
     }
 }
 
+static void print_finding(const struct failover_comparison *all, struct failover_pair pair)
+{
+    char label[FAILOVER_TEXT];
+    char text[FAILOVER_TEXT];
+    printf("%s with %s: %s\n", failover_phase_names[failover_compared_phase(all)],
+           failover_label(&all->results[pair.index], label),
+           failover_compare_text(all, pair, text));
+}
+
 void failover_print(const struct call *call, const struct failover_comparison *all)
 {
     char text[FAILOVER_TEXT];
@@ -98,6 +111,7 @@ void failover_print(const struct call *call, const struct failover_comparison *a
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
         printf("%s: %s\n  %s\n", result->name, failover_verdict(result, text), result->setting);
+        printf("  %s\n", failover_clients(result, text));
     }
     putchar('\n');
     print_settings(call, all);
@@ -105,7 +119,12 @@ void failover_print(const struct call *call, const struct failover_comparison *a
     print_times(call, all);
     putchar('\n');
     for (uint32_t i = 1; i < all->count; i++) {
-        printf("%s with %s: %s\n", failover_phase_names[failover_compared_phase(all)],
-               all->results[i].name, failover_compare_text(all, i, text));
+        print_finding(all, failover_with_previous(i));
+    }
+    if (all->count > 2) {
+        printf("\nwith the first, corrected for %u comparisons:\n", all->count - 1);
+        for (uint32_t i = 1; i < all->count; i++) {
+            print_finding(all, failover_with_first(all, i));
+        }
     }
 }

@@ -61,13 +61,14 @@ static void set_value(const struct call *call, const char *field, const char *va
     static struct raft_spec made;
     char why[2048] = "";
     enum raft_error error = RAFT_OK;
-    if (strcmp(field, "like") != 0) {
-        error = raft_variant_set(variant, field, value, why, sizeof why);
-    } else if (strcmp(value, "raftctl") == 0) {
+    bool is_like = strcmp(field, "like") == 0;
+    if (is_like && strcmp(value, "raftctl") == 0) {
         raft_variant_set_server(variant, NULL);
-    } else {
+    } else if (is_like) {
         const char *path = cluster_file_recipe(call, value);
         raft_variant_set_server(variant, &cluster_file_read(call, path, false)->spec);
+    } else if (strcmp(field, "by") != 0) {
+        error = raft_variant_set(variant, field, value, why, sizeof why);
     }
     if (error == RAFT_OK) {
         error = raft_variant_make(variant, call->paths.name, &made, why, sizeof why);
@@ -84,6 +85,17 @@ static void set_value(const struct call *call, const char *field, const char *va
     }
 }
 
+static const struct failover_fault *read_fault(const struct call *call, const char *value)
+{
+    if (options_given(&call->options, "by")) {
+        fatal(call, EXIT_USAGE, "--vary by names the faults: leave out --by");
+    }
+    if (failover_find_fault(value) == NULL) {
+        fatal(call, EXIT_USAGE, "--vary by=%s: expected " FAILOVER_FAULT_NAMES, value);
+    }
+    return failover_find_fault(value);
+}
+
 void failover_vary_read(const struct call *call, const struct failover_plan *plan,
                         struct failover_variants *variants, struct failover_comparison *all)
 {
@@ -98,9 +110,6 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
     raft_text_format(all->field, sizeof all->field, "%.*s", (int)(at - text), text);
     read_original(call, &original);
     raft_variant_begin(&original);
-    if (plan->by->holds_disk) {
-        original.disk_faults = true;
-    }
     while (*at != 0) {
         at += 1 + strspn(at + 1, " ");
         size_t bytes = measure_value(at);
@@ -116,11 +125,16 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
             fatal(call, EXIT_USAGE, "--vary: at most %d values fit", FAILOVER_RESULTS_MAX);
         }
         snprintf(value, sizeof value, "%.*s", (int)bytes, at);
-        struct raft_spec *variant = &variants->specs[variants->count++];
+        const struct failover_fault *by =
+            strcmp(all->field, "by") == 0 ? read_fault(call, value) : plan->by;
+        struct raft_spec *variant = &variants->specs[variants->count];
+        struct failover_result *result = &all->results[all->count++];
+        variants->faults[variants->count++] = by;
         *variant = original;
+        variant->disk_faults |= by->holds_disk;
         set_value(call, all->field, value, variant);
-        raft_text_escape((struct raft_span){value, bytes}, all->results[all->count++].name,
-                         FAILOVER_NAME);
+        raft_text_escape((struct raft_span){value, bytes}, result->name, sizeof result->name);
+        memcpy(result->field, all->field, sizeof result->field);
         at += bytes;
     }
 }
@@ -136,6 +150,7 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
     for (uint32_t i = 0; i < variants->count && code == EXIT_DONE; i++) {
         subjects[i] = (struct failover_subject){.call = &scratches[i].call,
                                                 .result = &all->results[i],
+                                                .by = variants->faults[i],
                                                 .scratch_guard = &scratches[i].guard};
         say(call, "starting a scratch cluster with %s=%s", all->field, all->results[i].name);
         code = scratch_start(call, &variants->specs[i], &child, &scratches[i]);

@@ -11,6 +11,7 @@
 struct failover_variants {
     uint32_t count;
     struct raft_spec specs[FAILOVER_RESULTS_MAX];
+    const struct failover_fault *faults[FAILOVER_RESULTS_MAX];
 };
 
 /* Reads and checks all values, and begins `all` with an empty result for each. It starts nothing.

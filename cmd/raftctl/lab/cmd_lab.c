@@ -363,6 +363,7 @@ static int run_lab(struct call *call)
     int modes = options_given(options, "check") + options_given(options, "answers") +
                 options_given(options, "text");
     bool has_number = call->argc > 0;
+    report_check_name(call, options_text(options, "page", ""), "");
     if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
         return complain(call, EXIT_USAGE,
                         "usage: lab N [--check | --answers | --text], or lab --page FILE");

@@ -129,6 +129,19 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     return list;
 }
 
+void report_check_name(const struct call *call, const char *path, const char *others)
+{
+    static const char *const formats[] = {".csv", ".jpg", ".json", ".jsonl", ".md",  ".pdf", ".png",
+                                          ".svg", ".tsv", ".txt",  ".xml",   ".yml", ".yaml"};
+    const char *dot = strrchr(path, '.');
+    for (size_t i = 0; dot != NULL && i < sizeof formats / sizeof formats[0]; i++) {
+        if (strcasecmp(dot, formats[i]) == 0 && strstr(others, formats[i]) == NULL) {
+            fatal(call, EXIT_USAGE, "%s: a report cannot have this format: use .html%s%s", path,
+                  others[0] != 0 ? " " : "", others);
+        }
+    }
+}
+
 /* Ends the program if the file cannot be written, so that a long watch is not wasted. */
 static void require_writable(const struct call *call, const char *path)
 {
@@ -147,6 +160,7 @@ static int run_report(struct call *call)
     if (options_given(&call->options, "previous")) {
         call_warn_ignored(call, "--previous", "for");
     }
+    report_check_name(call, call->argv[0], "");
     const struct raft_archive_source source = run_open(call);
     if (strcmp(call->argv[0], "-") != 0) { /* "-" is stdout. */
         require_writable(call, call->argv[0]);

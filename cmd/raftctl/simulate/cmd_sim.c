@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "check/audit.h"
 #include "common/command.h"
+#include "record/report.h"
 #include "sim/minimise.h"
 #include "sim/sim.h"
 #include "simulate/sim_open.h"
@@ -174,6 +175,7 @@ static int run_sim(struct call *call)
     const char *from = options_text(options, "from", NULL);
     bool is_shown = sim_is_opened(call); /* --top, --svg or --report */
     bool is_search = sim_is_search(call);
+    report_check_name(call, options_text(options, "report", ""), "");
     /* Outside a search, the arguments are stories. A single one after "--" is played, unless
      * --story or --report is given. Otherwise they go into a report. */
     if (call->argc == 1 && options->plain == 0 && !is_search && story == NULL &&

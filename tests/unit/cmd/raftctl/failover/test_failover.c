@@ -5,12 +5,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "failover/comparison.h"
 #include "failover/election.h"
+#include "failover/repeater.h"
 
 static void change_role(struct failover_election *election, uint64_t seq, raft_id node,
                         enum raft_role role)
@@ -72,9 +74,9 @@ static void rounds_that_are_over_count_as_the_longest_also_after_json(void **sta
     FILE *file = tmpfile();
     (void)state;
     made->rounds[0] =
-        (struct failover_round){.split_votes = 6, .is_over = true, .ms = {NAN, INFINITY, NAN}};
+        (struct failover_round){.split_votes = 6, .is_over = true, .ms = {NAN, INFINITY, NAN, NAN}};
     for (uint32_t i = 1; i < made->count; i++) {
-        made->rounds[i] = (struct failover_round){.ms = {NAN, 1000.25 - 100 * i, NAN}};
+        made->rounds[i] = (struct failover_round){.ms = {NAN, 1000.25 - 100 * i, NAN, NAN}};
     }
     struct raft_json *json = failover_json_of_first(&all);
     raft_json_print(json, file, false);
@@ -95,6 +97,25 @@ static void rounds_that_are_over_count_as_the_longest_also_after_json(void **sta
         "10 kills, 1 over 1 s, 6 split votes; only 4 of 5 acknowledged writes were read back");
     snprintf(read->by, sizeof read->by, "disk");
     assert_memory_equal(failover_verdict(read, text), "10 disk faults,", 15);
+    read->count = 1;
+    assert_non_null(strstr(failover_verdict(read, text), "NO RECOVERY within 1 s in any round"));
+}
+
+static void an_outage_is_the_longest_time_without_a_success(void **state)
+{
+    static const struct failover_attempt runs[] = {
+        {10, 90, true, ""},
+        {95, 105, true, ""}, /* answered before the fault at 100 */
+        {110, 120, false, ""},
+        {130, 700, true, ""},
+        {710, 720, true, ""}};
+    (void)state;
+    struct failover_outage outage = failover_find_outage(runs, 5, 100, 730);
+    assert_true(outage.longest == 595 && outage.last_seen == 710);
+    outage = failover_find_outage(runs, 3, 100, 400);
+    assert_true(outage.longest == 295 && outage.last_seen == 95);
+    outage = failover_find_outage(runs, 1, 100, 400);
+    assert_true(outage.longest == 300 && outage.last_seen == 0);
 }
 
 int main(void)
@@ -104,6 +125,7 @@ int main(void)
         cmocka_unit_test(an_election_before_the_fault_spoils_the_round),
         cmocka_unit_test(the_last_term_is_a_split_vote_if_it_has_no_leader),
         cmocka_unit_test(rounds_that_are_over_count_as_the_longest_also_after_json),
+        cmocka_unit_test(an_outage_is_the_longest_time_without_a_success),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

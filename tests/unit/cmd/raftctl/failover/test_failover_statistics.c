@@ -33,8 +33,8 @@ static struct failover_result *begin_result(uint32_t i, uint64_t limit_ms)
 
 static void add_round(struct failover_result *result, double ms)
 {
-    result->rounds[result->count++] =
-        (struct failover_round){.ms = {NAN, NAN, ms <= (double)result->timeout_ms ? ms : INFINITY}};
+    result->rounds[result->count++] = (struct failover_round){
+        .ms = {NAN, NAN, ms <= (double)result->timeout_ms ? ms : INFINITY, NAN}};
 }
 
 /* An election takes 500 to 750 ms, and one in five is repeated. */
@@ -68,13 +68,54 @@ static void equal_distributions_seldom_differ(void **state)
         for (uint32_t i = 0; i < COMPARISONS; i++) {
             draw(&random, 0, pairs[k][0]);
             draw(&random, 1, pairs[k][1]);
-            if (failover_compare(&all, 1).finding != FAILOVER_NOT_SEEN) {
+            if (failover_compare(&all, failover_with_previous(1)).finding != FAILOVER_NOT_SEEN) {
                 claims++;
             }
         }
         print_message("pair %zu: %u of %d claim a difference\n", k, claims, COMPARISONS);
         assert_in_range(claims, 1, WRONG_MAX);
     }
+}
+
+/* Without the correction, about one run in four would claim a difference from the first. */
+static void comparisons_with_the_first_share_their_chance_of_error(void **state)
+{
+    struct raft_random random;
+    uint32_t wrong_runs = 0;
+    (void)state;
+    raft_random_seed(&random, 3);
+    for (uint32_t run = 0; run < COMPARISONS; run++) {
+        bool claims = false;
+        for (uint32_t i = 0; i < FAILOVER_RESULTS_MAX; i++) {
+            draw(&random, i, (struct source){12, NO_LIMIT, 1, 0});
+        }
+        for (uint32_t i = 1; i < all.count; i++) {
+            claims |=
+                failover_compare(&all, failover_with_first(&all, i)).finding != FAILOVER_NOT_SEEN;
+        }
+        if (claims) {
+            wrong_runs++;
+        }
+    }
+    print_message("%u of %d runs claim a difference\n", wrong_runs, COMPARISONS);
+    assert_in_range(wrong_runs, 1, WRONG_MAX);
+}
+
+static void small_steps_add_up_to_a_difference_from_the_first(void **state)
+{
+    char text[FAILOVER_TEXT];
+    (void)state;
+    for (uint32_t i = 0; i < FAILOVER_RESULTS_MAX; i++) {
+        struct failover_result *result = begin_result(i, NO_LIMIT);
+        while (result->count < FAILOVER_SAMPLE_MIN) {
+            add_round(result, 15 * i + 10 * result->count);
+        }
+    }
+    snprintf(all.results[0].field, FAILOVER_NAME, "nodes");
+    assert_int_equal(failover_compare(&all, failover_with_previous(7)).finding, FAILOVER_NOT_SEEN);
+    assert_string_equal(failover_compare_text(&all, failover_with_first(&all, 7), text),
+                        "105 ms later than nodes=a (55 to 155)");
+    all.results[0].field[0] = 0;
 }
 
 static bool misses(struct failover_interval interval, double ms)
@@ -96,7 +137,7 @@ static void intervals_contain_the_true_values(void **state)
                    500 + 250 * 0.5 / 0.8)) {
             missed_medians++;
         }
-        if (misses(failover_compare(&all, 1).interval, 80)) {
+        if (misses(failover_compare(&all, failover_with_previous(1)).interval, 80)) {
             missed_shifts++;
         }
     }
@@ -116,7 +157,7 @@ static void the_words_claim_only_what_the_rounds_show(void **state)
         {5, 1000, {100, 900}, "not compared with a: each needs 6 rounds"},
         {6, 1000, {100, 300}, "200 ms later than a (170 to 230)"},
         {6, 1000, {300, 100}, "200 ms sooner than a (170 to 230)"},
-        {6, 1000, {100, 105}, "no difference from a was seen (-25 to 35 ms)"},
+        {6, 1000, {100, 105}, "no difference from a was seen (25 ms sooner to 35 ms later)"},
         {6, 1000, {2000, 100}, "at least 860 ms sooner than a"},
         {6, 1000, {2000, 3000}, "no difference from a was seen (many were over)"},
         {20, 1000, {910, 2000}, "later than a (too many were over to say how much)"},
@@ -131,7 +172,8 @@ static void the_words_claim_only_what_the_rounds_show(void **state)
                 add_round(result, rows[k].first_ms[i] + 10 * result->count);
             }
         }
-        assert_string_equal(failover_compare_text(&all, 1, text), rows[k].text);
+        assert_string_equal(failover_compare_text(&all, failover_with_previous(1), text),
+                            rows[k].text);
     }
 }
 
@@ -151,9 +193,10 @@ static void a_finding_says_if_several_settings_differ(void **state)
         }
     }
     assert_string_equal(
-        failover_compare_text(&all, 1, text),
+        failover_compare_text(&all, failover_with_previous(1), text),
         "200 ms later than a (170 to 230); 2 settings differ, and each may be the cause");
-    assert_string_equal(failover_compare_text(&all, 2, text), "200 ms later than b (170 to 230)");
+    assert_string_equal(failover_compare_text(&all, failover_with_previous(2), text),
+                        "200 ms later than b (170 to 230)");
     for (uint32_t i = 0; i < all.count; i++) {
         raft_json_free(&all.results[i].settings);
     }
@@ -163,6 +206,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(equal_distributions_seldom_differ),
+        cmocka_unit_test(comparisons_with_the_first_share_their_chance_of_error),
+        cmocka_unit_test(small_steps_add_up_to_a_difference_from_the_first),
         cmocka_unit_test(intervals_contain_the_true_values),
         cmocka_unit_test(the_words_claim_only_what_the_rounds_show),
         cmocka_unit_test(a_finding_says_if_several_settings_differ),
