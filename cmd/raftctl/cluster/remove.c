@@ -23,9 +23,10 @@ static const char *skip_node_name(const char *name)
  * followed by one of `endings`. */
 static bool is_raftctl_file(const char *name)
 {
-    static const char *const names[] = {
-        "cluster.json",   "unchecked", "start.json", "key", "clients",       "place",  "lock",
-        "supervisor.log", "running",   "ctl",        "lab", "learnt-fields", "record", "origin"};
+    static const char *const names[] = {"cluster.json", "unchecked", "start.json", "key",
+                                        "clients",      "place",     "lock",       "supervisor.log",
+                                        "running",      "ctl",       "lab",        "learnt-fields",
+                                        "record",       "origin",    "client-keys"};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
     const char *ending = skip_node_name(name);
