@@ -2,7 +2,7 @@
 # Each folder lib/<group>/<name> is a library raft_<name>, each cmd/<name> a program; new files need no edit
 # here. Inside another project (add_subdirectory, FetchContent) only the library raftctl::raftctl is built.
 cmake_minimum_required(VERSION 3.21)
-project(raftctl VERSION 0.5.0 DESCRIPTION "Runs a real Raft cluster on one machine" LANGUAGES C)
+project(raftctl VERSION 0.6.0 DESCRIPTION "Runs a real Raft cluster on one machine" LANGUAGES C)
 
 option(RAFT_TESTS "Offer the tests as targets; `all` never builds them" ${PROJECT_IS_TOP_LEVEL})
 
@@ -212,13 +212,14 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_SIZEOF_VOID_P EQUAL 8
     add_dependencies(raftctl raftshim)
 endif()
 
-# `up --lab`, `up --like` and `lab` find their files in the build folder as they do when they are installed.
+# `up --lab`, `up --like`, `lab` and `help` find their files in the build folder as they do when they are installed.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/raftctl)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/own/labrpc ${PROJECT_BINARY_DIR}/share/raftctl/lab SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/testing/raftctl.bash ${PROJECT_BINARY_DIR}/share/raftctl/raftctl.bash SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/testing/load.bash ${PROJECT_BINARY_DIR}/share/raftctl/load.bash SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/recipes ${PROJECT_BINARY_DIR}/share/raftctl/recipes SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/clusters/exercises ${PROJECT_BINARY_DIR}/share/raftctl/exercises SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/man ${PROJECT_BINARY_DIR}/share/raftctl/manual SYMBOLIC)
 
 # The pages for the browser, as arrays of C.
 include(cmd/raftctl/page/page.cmake)

@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/quote.h"
 #include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
+#include "failover/scratch.h"
 #include "spec/program.h"
+#include "top/keys.h"
 
 static int run_help(struct call *call);
 
@@ -19,9 +20,10 @@ const struct command command_help = {
     .name = "help",
     .group = GROUP_NONE, /* mentioned in the usage line instead */
     .summary = "explain a command",
-    .usage = "[COMMAND]",
-    .details = "help options, help targets and help exit-codes explain what all commands share;\n"
-               "help time how to stop a cluster and go on message by message.\n"
+    .usage = "[COMMAND|TOPIC]",
+    .details = "help all lists all commands. The topics are keys (of the dashboard), conditions,\n"
+               "targets, options, time and exit-codes.\n"
+               "help guide, or help raftctl-faults, prints a page of the manual without man.\n"
                "help bats prints a first test for bats, help bats-library the file it loads.",
     .completes = "commands",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
@@ -30,6 +32,7 @@ const struct command command_help = {
 };
 
 enum { OPTION_COLUMNS = 26 }; /* the width of "  -x, --name VALUE", before the option's help */
+enum { MANY_OPTIONS = 15, COMMON_OPTIONS = 5 }; /* Of many options, the first few stand apart. */
 
 static const struct {
     int code;
@@ -52,7 +55,14 @@ const char *exit_text(int code)
 
 static void print_options(const struct option_row *rows)
 {
-    for (; rows != NULL && rows->kind != OPTION_END; rows++) {
+    int count = 0;
+    while (rows[count].kind != OPTION_END) {
+        count++;
+    }
+    for (int i = 0; i < count; i++, rows++) {
+        if (count >= MANY_OPTIONS && i == COMMON_OPTIONS) {
+            printf("\nmore options:\n");
+        }
         char name[OPTION_COLUMNS];
         char help[300];
         const char *metavar = rows->metavar != NULL ? rows->metavar : "";
@@ -85,55 +95,83 @@ static void print_command(const struct command *command)
     }
 }
 
-/* The overview has two columns. With its five other lines it fits a terminal of 24 lines. */
-enum { COLUMN_LINES = 19, COLUMN_BYTES = 40 };
+/* With the names of the other commands it fits a terminal of 24 lines. */
+static const char overview[] =
+    "usage: raftctl [-c NAME] COMMAND [ARGUMENT..]\n"
+    "\n"
+    "  up 5                 start five nodes, and open the dashboard\n"
+    "  top                  open it again; there K kills the leader, and q leaves\n"
+    "  kill leader --wait   kill the leader, and time the election of the next one\n"
+    "  start down           start the nodes that are down\n"
+    "  timeline             show who led when, and each failover\n"
+    "  help bats            print a first test: save it, and run it with bats\n"
+    "  status               show one line per node\n"
+    "  put KEY VALUE        write a value; get KEY reads it\n"
+    "  partition n1         cut n1 off; heal removes all faults\n"
+    "  wait new-leader      wait for a condition, in a test or script\n"
+    "  bench failover       measure many failovers, or compare settings\n"
+    "  chaos                inject faults and check Raft, also yours (help up)\n"
+    "  sim -- PROGRAM       search your own Raft for bugs, in virtual time\n"
+    "  down                 stop the cluster\n"
+    "\n";
 
-struct help_column {
-    uint32_t count;
-    char lines[COLUMN_LINES][COLUMN_BYTES];
-};
-
-/* Adds the heading of a group and its commands. */
-static void add_group(struct help_column *column, const char *heading, enum command_group group)
+static bool is_in_overview(const struct command *command)
 {
-    snprintf(column->lines[column->count++], COLUMN_BYTES, "%s", heading);
-    for (uint32_t i = 0; i < commands_count; i++) {
-        if (commands[i]->group == group && (commands[i]->flags & COMMAND_HIDDEN) == 0) {
-            ASSERT(column->count < COLUMN_LINES);
-            snprintf(column->lines[column->count++], COLUMN_BYTES, "  %-10s %s", commands[i]->name,
-                     commands[i]->summary);
-        }
-    }
-}
-
-static void print_group_in_one_line(const char *heading, enum command_group group, const char *page)
-{
-    printf("%s", heading);
-    for (uint32_t i = 0; i < commands_count; i++) {
-        if (commands[i]->group == group) {
-            printf("  %s", commands[i]->name);
-        }
-    }
-    printf("  %s\n", page);
+    char line[32];
+    snprintf(line, sizeof line, "\n  %s ", command->name);
+    return strstr(overview, line) != NULL;
 }
 
 static void print_overview(void)
 {
-    struct help_column left = {0};
-    struct help_column right = {0};
-    add_group(&left, "Clusters", GROUP_CLUSTERS);
-    add_group(&left, "Status and history", GROUP_WATCH);
-    add_group(&right, "Time (man 7 raftctl-time)", GROUP_TIME);
-    add_group(&right, "Faults (man 7 raftctl-faults)", GROUP_FAULTS);
-    printf("usage: raftctl [-c NAME] COMMAND .. help COMMAND|options|targets|time|exit-codes\n");
-    printf("Learn these first: up, status, put, kill, freeze, step, thaw, down\n");
-    for (uint32_t i = 0; i < COLUMN_LINES; i++) {
-        int left_width = right.lines[i][0] != 0 ? COLUMN_BYTES : 0; /* no blanks at the end */
-        printf("%-*s%s\n", left_width, left.lines[i], right.lines[i]);
+    char names[1024] = "Also:";
+    for (uint32_t i = 0; i < commands_count; i++) {
+        if ((commands[i]->flags & COMMAND_HIDDEN) == 0 && !is_in_overview(commands[i])) {
+            append(names, sizeof names, " %s", commands[i]->name);
+        }
     }
-    print_group_in_one_line("Nodes", GROUP_NODES, "man raftctl");
-    print_group_in_one_line("Data ", GROUP_DATA, "bench failover");
-    print_group_in_one_line("Tools", GROUP_TOOLS, "help bats");
+    fputs(overview, stdout);
+    print_wrapped(names, (int)strlen("Also: "));
+    printf("More: help COMMAND|all|guide|keys|conditions|targets|options|time|exit-codes\n");
+}
+
+static void print_all(void)
+{
+    static const struct {
+        enum command_group group;
+        const char *heading;
+    } groups[] = {{GROUP_CLUSTERS, "Clusters"}, {GROUP_WATCH, "Status and history"},
+                  {GROUP_NODES, "Nodes"},       {GROUP_FAULTS, "Faults (help raftctl-faults)"},
+                  {GROUP_DATA, "Data"},         {GROUP_TIME, "Time (help time)"},
+                  {GROUP_TOOLS, "Tools"}};
+    for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++) {
+        printf("%s\n", groups[g].heading);
+        for (uint32_t i = 0; i < commands_count; i++) {
+            bool is_listed = (commands[i]->flags & COMMAND_HIDDEN) == 0;
+            if (commands[i]->group == groups[g].group && is_listed) {
+                printf("  %-15s %s\n", commands[i]->name, commands[i]->summary);
+            }
+            if (commands[i] == &command_bench && commands[i]->group == groups[g].group) {
+                printf("  %-15s %s\n", command_failover.name, command_failover.summary);
+            }
+        }
+    }
+    printf("  %-15s %s\n", command_version.name, command_version.summary);
+    printf("  %-15s %s\n", command_help.name, command_help.summary);
+}
+
+static void print_keys(void)
+{
+    size_t count = 0;
+    const struct top_key *keys = top_keys(&count);
+    for (const struct top_key *key = keys; key < keys + count; key++) {
+        char letter[2];
+        if (key->section != NULL) {
+            printf("%s\n", key->section);
+        }
+        printf("  %-6s %s%s\n", top_key_label(key->key, letter), key->help,
+               key->simulated ? " (sim --top)" : "");
+    }
 }
 
 static const char targets_help[] =
@@ -161,7 +199,7 @@ static const char time_help[] =
     "  raftctl continue                go on until the next stop\n\n"
     "  raftctl put colour blue &       requests wait too: run them in the background\n"
     "  raftctl web                     the same with buttons, in a browser\n\n"
-    "man 7 raftctl-time plays Figures 7 and 8 of the Raft paper in this way.\n";
+    "help raftctl-time plays Figures 7 and 8 of the Raft paper in this way.\n";
 
 static const char bats_example[] = "setup() { cluster_up 3; }\n"
                                    "teardown() { cluster_down --fail-on-crash; }\n\n"
@@ -195,6 +233,30 @@ static void print_bats(const struct call *call)
     printf("load \"$(\"${RAFTCTL_BIN:-raftctl}\" help bats-library)\"\n\n%s", bats_example);
 }
 
+/* Prints the Markdown of a page such as "guide" or "raftctl-guide". False: there is none. */
+static bool print_page(const char *topic)
+{
+    char folder[PATH_MAX];
+    char path[PATH_MAX + 160];
+    if (!find_node_program("../share/raftctl/manual", folder, sizeof folder)) {
+        return false;
+    }
+    const char *prefix = strncmp(topic, "raft", strlen("raft")) == 0 ? "" : "raftctl-";
+    FILE *file = NULL;
+    for (int section = 1; section <= 8 && file == NULL && strchr(topic, '/') == NULL; section++) {
+        snprintf(path, sizeof path, "%s/%s%s.%d.md", folder, prefix, topic, section);
+        file = fopen(path, "re");
+    }
+    if (file == NULL) {
+        return false;
+    }
+    for (int byte; (byte = getc(file)) != EOF;) {
+        putchar(byte);
+    }
+    fclose(file);
+    return true;
+}
+
 static int run_help(struct call *call)
 {
     char topic[128] = "";
@@ -204,6 +266,12 @@ static int run_help(struct call *call)
     const struct command *command = command_find(topic);
     if (call->argc == 0) {
         print_overview();
+    } else if (strcmp(topic, "all") == 0) {
+        print_all();
+    } else if (strcmp(topic, "keys") == 0) {
+        print_keys();
+    } else if (strcmp(topic, "conditions") == 0) {
+        printf("%s\n", command_wait.details);
     } else if (strcmp(topic, "exit-codes") == 0) {
         for (size_t i = 0; i < sizeof exits / sizeof exits[0]; i++) {
             printf("%4d  %s\n", exits[i].code, exits[i].text);
@@ -223,7 +291,7 @@ static int run_help(struct call *call)
     } else if (command != NULL &&
                ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != NULL)) {
         print_command(command);
-    } else {
+    } else if (!print_page(topic)) {
         char advice[64];
         command_describe_unknown(topic, advice, sizeof advice);
         return complain(call, EXIT_USAGE, "no command %s%s", topic, advice);

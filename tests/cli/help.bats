@@ -3,21 +3,32 @@
 # bats file_tags=cmd
 load cli.bash
 
-@test "help lists every command on one screen" {
-  run -0 raftctl help
-  assert [ "${#lines[@]}" -le 24 ]
-  assert_equal "$(awk 'length > 80' <<< "$output")" ""
-  refute_output --partial supervise
-  assert_output --regexp "bench failover.*help bats"
-  for command in $(raftctl names commands | grep -vxE 'exit-codes|options|targets|time|help|version'); do
-    assert_output --regexp "  $command +[a-z]"
+@test "help begins with the main uses and names every command on one screen; help all explains each" {
+  run -0 --keep-empty-lines raftctl help
+  assert [ "$(raftctl help | wc -l)" -le 23 ]
+  assert_output --regexp "  up 5 .*  top .*  kill leader --wait .*  start .*  timeline .*  help bats "
+  assert_equal "$(raftctl --help)" "$(raftctl help)"
+  all=$(raftctl help all)
+  refute grep supervise <<< "$output$all"
+  for command in $(raftctl names commands | grep -vxE 'exit-codes|options|targets|time') "bench failover"; do
+    grep -qw "$command" <<< "$output"
+    assert_equal "$command $(grep -cE "^  $command  +[a-z]" <<< "$all")" "$command 1"
   done
-  assert_equal "$(raftctl --help)" "$output"
-  first=$(sed -n 's/^Learn these first: //p' <<< "$output" | tr -d ,)
-  assert_equal "$(wc -w <<< "$first")" 8
-  for command in $first; do
-    assert_output --regexp "  $command +[a-z]"
-  done
+}
+
+@test "help up puts its common options first" {
+  assert_equal "$(raftctl help up | sed -n '/^options:/,/^more options:/p' | grep -oE '^  .{4}--[a-z]+' | cut -c 7- | xargs)" \
+    "--detach --file --like --timing --fresh"
+}
+
+@test "help prints the keys, the conditions and the pages of the manual" {
+  run -0 raftctl help keys
+  assert_line --regexp '^  K +kill the leader'
+  run -0 raftctl help conditions
+  assert_line --partial new-leader
+  assert_equal "$(raftctl help guide)" "$(cat "$BATS_TEST_DIRNAME/../../man/raftctl-guide.7.md")"
+  run -0 raftctl help raftctl-faults
+  assert_line --index 0 "# raftctl-faults(7)"
 }
 
 @test "help COMMAND explains it" {
@@ -30,10 +41,10 @@ load cli.bash
 }
 
 @test "each help page fits 80 columns and has no double or final empty line" {
-  pages=$(raftctl names commands)
+  pages=$(raftctl names commands; printf "%s\n" all keys conditions)
   assert [ "$(wc -l <<< "$pages")" -ge 30 ]
-  for page in $pages; do
-    raftctl help "$page" > "$BATS_TEST_TMPDIR/page"
+  for page in $pages ""; do
+    raftctl help ${page:+"$page"} > "$BATS_TEST_TMPDIR/page"
     run -0 awk 'length > 80 || NF == 0 && was == 0 { print FNR } { was = NF } END { if (NF == 0) print "end" }' was=1 "$BATS_TEST_TMPDIR/page"
     assert_equal "$page:$output" "$page:"
   done

@@ -47,6 +47,7 @@ usr/share/raftctl/grafana.json 644
 $(printf 'usr/share/raftctl/lab/%s 644\n' build.sh disk.go fields.go labrpc.go store.go)
 usr/lib/bats/raftctl/load.bash 644
 usr/share/raftctl/load.bash 644
+$(cd "$BATS_TEST_DIRNAME/../../man" && printf 'usr/share/raftctl/manual/%s 644\n' *.[1-8].md)
 usr/share/raftctl/raftctl.bash 644
 usr/share/raftctl/raftctl_pytest.py 644
 usr/share/zsh/site-functions/_raftctl 644

@@ -25,20 +25,15 @@
 
 static int run_up(struct call *call);
 
+/* The help shows the first five apart. */
 static const struct option_row up_options[] = {
-    FILE_OPTION("a cluster file (without N: ./raftctl.yaml)"),
     {.kind = OPTION_FLAG,
      .letter = 'd',
      .name = "detach",
      .also = "d", /* This abbreviation is older than --disk-faults. */
      .help = "do not open the dashboard"},
-    COUNT_OPTION('n', "nodes", "N", 1, RAFT_NODES_MAX, "the number of nodes, like the argument N"),
-    {.kind = OPTION_TEXT,
-     .name = "app",
-     .metavar = "NAME",
-     .help = "kv (default), bank or queue",
-     .env = "RAFTCTL_APP",
-     .completes = "apps"},
+    FILE_OPTION("a cluster file (without N: ./raftctl.yaml)"),
+    LIKE_OPTION,
     {.kind = OPTION_TEXT,
      .name = "timing",
      .metavar = "NAME",
@@ -46,6 +41,19 @@ static const struct option_row up_options[] = {
              "heartbeat 150-155/75",
      .env = "RAFTCTL_TIMING",
      .completes = "fast|lan|wan"},
+    FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
+    {.kind = OPTION_FLAG,
+     .name = "force",
+     .since = 6,
+     .help = "with --fresh: stop the cluster first if it runs"},
+    YES_OPTION,
+    COUNT_OPTION('n', "nodes", "N", 1, RAFT_NODES_MAX, "the number of nodes, like the argument N"),
+    {.kind = OPTION_TEXT,
+     .name = "app",
+     .metavar = "NAME",
+     .help = "kv (default), bank or queue",
+     .env = "RAFTCTL_APP",
+     .completes = "apps"},
     {.kind = OPTION_TEXT,
      .name = "transport",
      .metavar = "NAME",
@@ -74,13 +82,7 @@ static const struct option_row up_options[] = {
      .since = 5,
      .help = "the .proto file of a server with gRPC (the only one beside it)",
      .completes = "files"},
-    LIKE_OPTION,
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and run the solution of MIT's Raft lab in DIR"),
-    FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
-    {.kind = OPTION_FLAG,
-     .name = "force",
-     .since = 6,
-     .help = "with --fresh: stop the cluster first if it runs"},
     {.kind = OPTION_COUNT,
      .name = "base-port",
      .metavar = "P",
@@ -115,7 +117,6 @@ static const struct option_row up_options[] = {
     FLAG_OPTION(0, "disk-faults", "allow kill --power and disk; the nodes get slower"),
     FLAG_OPTION(0, "frozen", "freeze the cluster before its nodes run, see raftctl-time(7)"),
     TIMEOUT_OPTION("how long to wait for a leader (30)"),
-    YES_OPTION,
     {.kind = OPTION_END},
 };
 
@@ -126,15 +127,12 @@ const struct command command_up = {
     .usage = "[N] [-- PROGRAM [ARG]..]",
     .details = "Starts N nodes (default 3) and waits for a leader. On a terminal it then opens\n"
                "the dashboard; q leaves it, and the cluster keeps running.\n"
-               "With a PROGRAM each node runs it: your own Raft in any language, which reads and\n"
-               "writes JSON lines (man raftctl-own-nodes). To find its mistakes:\n"
+               "A PROGRAM is your own Raft, with JSON lines (help own-nodes):\n"
                "  raftctl up 3 -d -- python3 my_raft.py\n"
                "  raftctl chaos --for 60    names the rule that it breaks, and the messages\n"
                "  raftctl events            what happened before\n"
-               "For your solution of MIT's Raft lab: raftctl up 3 --lab ~/6.5840\n"
-               "For servers with ports (man raftctl-servers): raftctl up 3 --like etcd, or\n"
-               "  raftctl up 3 -- ./server --id {id} --port {port} --peers {peers}\n"
-               "Flags after -- go to the server: raftctl up --like etcd -- --snapshot-count 50",
+               "If it has sockets (help servers), say where the addresses go:\n"
+               "  raftctl up 3 -d -- ./my_raft {host}:{port} {peers}",
     .options = up_options,
     .completes = "program",
     .completes_rest = "program",

@@ -87,7 +87,7 @@ static const struct raft_fields_row rows[] = {
     {"app", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_APP, SPEC(app),
      .is_fine = raft_app_exists, .is_lower = true, .wanted = "an app: one of " RAFT_APP_NAMES},
     {"timing", RAFT_FIELD_TEXT, IN_ALL, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_TIMING,
-     SPEC(timing), .is_lower = true, .wanted = RAFT_TIMING_WANTED},
+     SPEC(timing), .is_fine = has_text, .is_lower = true, .wanted = RAFT_TIMING_WANTED},
     {"election_timeout_ms", RAFT_FIELD_CUSTOM, IN_FILE, .given = RAFT_SPEC_GIVEN_TIMING,
      .take = take_election_timeout},
     {"election_timeout_ms", RAFT_FIELD_NUMBER, IN_STORE, ALWAYS_STORED,

@@ -14,7 +14,7 @@
 #include "spec/spec_reading.h"
 #include "spec/timing.h"
 
-/* Checks and completes the timing. A file gives a name, or an election timeout and optionally a
+/* Checks and completes the timing. A file gives `timing`, or an election timeout and optionally a
  * heartbeat interval. The spec has the times in microseconds. */
 static void resolve_timing(struct raft_fields *fields, const struct raft_tree *root)
 {
@@ -26,10 +26,13 @@ static void resolve_timing(struct raft_fields *fields, const struct raft_tree *r
     const struct raft_tree *heartbeat =
         is_cluster_file ? raft_tree_find(root, "heartbeat_ms") : NULL;
     if (name != NULL && (election != NULL || heartbeat != NULL)) {
-        raft_fields_complain(fields, name, "give a timing by name or %s, not both",
+        raft_fields_complain(fields, name, "give timing or %s, not both",
                              election != NULL ? election->key : heartbeat->key);
     } else if (name != NULL) {
-        if (!raft_spec_timing(spec->timing, &spec->election_timeout, &spec->heartbeat_interval)) {
+        char text[sizeof spec->timing];
+        char message[256];
+        memcpy(text, spec->timing, sizeof text);
+        if (raft_timing_read(text, spec, message, sizeof message) != RAFT_OK) {
             raft_fields_expect(fields, name, RAFT_TIMING_WANTED);
         }
     } else if (election != NULL) {

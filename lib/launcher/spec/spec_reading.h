@@ -23,7 +23,7 @@ enum {
     IN_BOTH = IN_FILE | IN_STORE
 };
 
-#define RAFT_TIMING_WANTED "fast, lan or wan"
+#define RAFT_TIMING_WANTED "fast, lan, wan, or milliseconds such as 300, 150-300 or 150-300/75"
 
 /* The tables: one row for each field of a cluster, a node, a fault and a start state. */
 extern const struct raft_fields_rows raft_spec_fields;

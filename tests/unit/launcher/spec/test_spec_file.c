@@ -94,6 +94,10 @@ static void a_file_may_have_only_a_number_of_nodes(void **state)
     expect_load(place, "c.yaml", "nodes: [{port: 9101}, {}]\n");
     assert_int_equal(place->file.spec.nodes[0].http.port, 9101); /* the same number as for UDP */
     assert_int_equal(place->file.spec.nodes[1].http.port, 0);
+    expect_load(place, "c.yaml", "timing: 300\n");
+    assert_int_equal(place->file.spec.heartbeat_interval, 30000);
+    expect_load(place, "c.yaml", "timing: 150-155/75\n");
+    assert_int_equal(place->file.spec.election_timeout_max, 155000);
     expect_load(place, "c.yaml", "timing: fast\n");
     assert_int_equal(place->file.spec.nodes_count, 0);
     assert_int_equal(place->file.spec.election_timeout, 150000);
@@ -182,11 +186,12 @@ static const struct {
                   "beginning with '.' or '-', got \"a/b\""},
     {"election_timeout_ms: 150-149", ":2: election_timeout_ms: expected a range such as 150-300, "
                                      "which ends at 1 to 2 times its beginning, got \"150-149\""},
-    {"timing: slow", ":2: timing: expected fast, lan or wan, got \"slow\""},
-    {"timing: lan\nheartbeat_ms: 5", ":2: timing: give a timing by name or heartbeat_ms, not "
+    {"timing: slow", ":2: timing: expected fast, lan, wan, or milliseconds such as 300, "
+                     "150-300 or 150-300/75, got \"slow\""},
+    {"timing: lan\nheartbeat_ms: 5", ":2: timing: give timing or heartbeat_ms, not "
                                      "both"},
     {"timing: lan\nelection_timeout_ms: 5",
-     ":2: timing: give a timing by name or election_timeout_ms, not both"},
+     ":2: timing: give timing or election_timeout_ms, not both"},
     {"program: env\nprogram_folder: /none", ":3: program_folder: there is no folder /none"},
     {"nodes: [{host: http://localhost/a}]", ":2: nodes[0].host: expected a numeric IPv4 or IPv6 "
                                             "address, or localhost, got \"http://localhost/a\""},
