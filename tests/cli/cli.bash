@@ -93,9 +93,9 @@ assert lines and all(isinstance(line, dict) and "schema" in line for line in lin
 # PAGE is without .md, and the case of SECTION does not matter.
 read_program() {
   awk -v section="## $2" -v number="${3-1}" '
-    /^```/ { in_code = !in_code; count += in_code && is_here; next }
+    /^```/ { in_code = !in_code; count += in_code && is_here && !/output/; is_output = /output/; next }
     /^## / && !in_code { is_here = toupper($0) == toupper(section) }
-    in_code && is_here && (number == "all" || count == number)' "$BATS_TEST_DIRNAME/../../man/$1.md"
+    in_code && is_here && !is_output && (number == "all" || count == number)' "$BATS_TEST_DIRNAME/../../man/$1.md"
 }
 
 # choose_browser: sets the array browser to a command. It reaches no host but 127.0.0.1.

@@ -82,11 +82,34 @@ type_commands() {
   run cat ~/printed
 }
 
+# A filter: reduces lines to their form. A run of numbers, nodes, times, roles and other values becomes one #.
+reduce_to_form() {
+  local values='[Ll]eader|LEADER|follower|candidate|pre.vote|stale|up|down|paused|healthy|degraded|synced|committed|prepared|sent_[a-z]+|m?s'
+  sed -E 's/[][{}(),;:"]/ /g; s/[^ ]*[0-9][^ ]*/#/g; s/\b('"$values"')\b/#/g; s/ [A-Z]?[-=^~_.] / # /g; s/ -$/ #/
+    s/([a-z])s\b/\1/g; s/ +/ /g; s/#( ?#)+/#/g; s/^ | $//g'
+}
+
+# expect_shown PAGE: the examples have printed a line of the same form as each line of its blocks "output". A line ".."
+# stands for lines that the page leaves out. LUCKY matches the lines that not every run prints, and LONG those of the
+# examples that only the whole run has.
+expect_shown() {
+  local line
+  reduce_to_form < ~/printed > ~/forms
+  # shellcheck disable=SC2016 # The backticks are Markdown.
+  while IFS= read -r line; do
+    [[ ! $line =~ ^\ *(\.\.)?$ && ! $line =~ ${LUCKY:-^$} ]] || continue
+    is_whole || [[ ! $line =~ ${LONG:-^$} ]] || continue
+    grep -qxF -- "$(reduce_to_form <<< "$line")" ~/forms ||
+      { cat ~/printed; fail "$1 shows a line of a form that its examples have not printed: $line"; }
+  done < <(sed -n '/^```output$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md" 2> /dev/null)
+}
+
 # run_on_cluster PAGE [SED_SCRIPT]: runs its shell blocks. Afterwards the reader's cluster must have its data, and be
 # the current and only one. The script is for shorten.
 run_on_cluster() {
   must_put owner reader
   type_commands "$(shell_blocks "$1" | move_ports | shorten "${2-}")"
+  expect_shown "$1"
   assert_equal "$(raftctl get owner)" reader
   assert_equal "$(cd "$RAFTCTL_HOME/data" && echo */)" default/
 }

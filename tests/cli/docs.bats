@@ -54,6 +54,25 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   if is_whole; then assert_line 2; fi
 }
 
+@test "page: raftctl-json(7) has each field of real output, with its type" {
+  run_page raftctl-json.7 "$PATIENT"
+  raftctl up 3 -d -c json
+  export RAFTCTL_CLUSTER=json
+  {
+    RAFTCTL_HISTORY=history raftctl put a 1 > /dev/null
+    raftctl check --history history --json
+    raftctl bench failover --times 1 --json | tee result.json
+    raftctl bench failover --times 0 --compare result.json --compare result.json --json
+    raftctl chaos --clients 1 --for 1 --json
+    { raftctl link n1 delay=1ms --for 1m && raftctl partition n1 && raftctl break add term=999 && raftctl kill n1; } > /dev/null
+    raftctl status --json || (($? == 1))
+    raftctl check --json || (($? == 11))
+    raftctl timeline --json
+    raftctl events --json
+  } > all.json
+  "$BATS_TEST_DIRNAME/json_reference" all.json
+}
+
 @test "page: raftctl-lab(7)" { run_page raftctl-lab.7; }
 
 @test "page: raftctl-rest(7)" {
@@ -62,7 +81,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-time(7)" {
-  run_page raftctl-time.7 's/ --top$//'
+  LUCKY='colour blue|finished write' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
   assert_line --regexp '^n3 +0  1 2$'
   assert_line "  vote refused to n1: voted for another"
   assert_line "  log truncated: entry 2 removed"
