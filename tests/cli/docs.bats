@@ -81,7 +81,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-time(7)" {
-  LUCKY='colour blue|finished write' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
+  LUCKY='colour blue|finished write|in +append' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
   assert_line --regexp '^n3 +0  1 2$'
   assert_line "  vote refused to n1: voted for another"
   assert_line "  log truncated: entry 2 removed"
