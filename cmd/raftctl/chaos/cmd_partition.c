@@ -8,11 +8,13 @@
 #include "base/quote.h"
 #include "chaos/fault_make.h"
 #include "common/command.h"
+#include "common/successor.h"
 #include "faults/split.h"
 
 static int run_partition(struct call *call);
 
 static const struct option_row partition_options[] = {
+    WAIT_OPTION,
     FLAG_OPTION(0, "add", "keep the present partitions"),
     FOR_OPTION,
     {.kind = OPTION_COUNT,
@@ -87,6 +89,5 @@ static int run_partition(struct call *call)
     }
     line.adds = options_given(&call->options, "add");
     line.seed = options_number(&call->options, "seed", call->view->cluster.seed ^ call->view->seq);
-    fault_make(call, &line);
-    return EXIT_DONE;
+    return fault_make(call, &line);
 }

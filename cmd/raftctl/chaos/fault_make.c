@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/disk_faults.h"
+#include "common/successor.h"
 #include "faults/split.h"
 #include "process/sockets.h"
 #include "spec/spec_faults.h"
@@ -150,7 +151,7 @@ static void check_links(const struct call *call)
     raft_json_free(&missed);
 }
 
-void fault_make(struct call *call, const struct raft_fault_line *line)
+int fault_make(struct call *call, const struct raft_fault_line *line)
 {
     struct raft_fault_site site = make_site(call);
     struct raft_fault fault;
@@ -169,6 +170,10 @@ void fault_make(struct call *call, const struct raft_fault_line *line)
     case RAFT_FAULT_OF_PROCESSES:
         break;
     }
+    bool waits = line->kind == RAFT_FAULT_PARTITION && options_given(&call->options, "wait");
+    if (waits) {
+        successor_check(call);
+    }
     bool keeps_cuts = line->adds || line->kind != RAFT_FAULT_PARTITION;
     struct raft_json *request = request_new(call, call->command->name);
     raft_json_add_bool(request, "add", keeps_cuts);
@@ -179,8 +184,10 @@ void fault_make(struct call *call, const struct raft_fault_line *line)
     if (call->verbose && has_links) {
         print_matrix(call->view, &fault, keeps_cuts);
     }
+    int code = waits && call->json ? successor_wait(call, NULL) : EXIT_DONE;
     print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
                  fault.kind, text);
+    return waits && !call->json ? successor_wait(call, NULL) : code;
 }
 
 void fault_add_links(struct call *call, const char *text, struct raft_fault *fault)

@@ -15,8 +15,9 @@ void fault_read(struct call *call, struct raft_fault_line *line);
 /* Adds the links of a text like "n1:n2" to the fault, and to its target and rule. */
 void fault_add_links(struct call *call, const char *text, struct raft_fault *fault);
 
-/* Makes the fault in the open cluster, and prints the result; with -v the matrix too. */
-void fault_make(struct call *call, const struct raft_fault_line *line);
+/* Makes the fault in the open cluster, and prints the result; with -v the matrix too. Returns the
+ * exit code of --wait. */
+int fault_make(struct call *call, const struct raft_fault_line *line);
 
 /* A server may have traffic that faults do not reach. Returns a new object with a text for each
  * kind of such traffic: the report of the first node that has seen it. */

@@ -15,6 +15,7 @@
 #include "cluster/lab.h"
 #include "common/command.h"
 #include "common/disk_faults.h"
+#include "common/successor.h"
 
 static int run_start(struct call *call);
 static int run_stop(struct call *call);
@@ -23,7 +24,13 @@ static int run_kill(struct call *call);
 static int run_pause(struct call *call);
 static int run_resume(struct call *call);
 
-static const struct option_row change_options[] = {
+static const struct option_row pause_options[] = {
+    WAIT_OPTION,
+    TIMEOUT_OPTION("how long to wait for the change (at most 5), and for --wait (30)"),
+    {.kind = OPTION_END},
+};
+
+static const struct option_row resume_options[] = {
     TIMEOUT_OPTION("how long to wait for the change (at most 5)"),
     {.kind = OPTION_END},
 };
@@ -36,18 +43,25 @@ static const struct option_row start_options[] = {
 };
 
 static const struct option_row stop_options[] = {
+    WAIT_OPTION,
+    GRACE_OPTION,
+    {.kind = OPTION_END},
+};
+
+static const struct option_row restart_options[] = {
     GRACE_OPTION,
     {.kind = OPTION_END},
 };
 
 static const struct option_row kill_options[] = {
+    WAIT_OPTION,
     TEXT_OPTION('s', "signal", "SIG", "signals", "another signal than KILL: TERM, 15, .."),
     FLAG_OPTION(0, "power", "also lose what was not synced (needs up --disk-faults)"),
     {.kind = OPTION_FLAG,
      .name = "torn",
      .since = 5,
      .help = "a power cut that keeps some unsynced sectors"},
-    TIMEOUT_OPTION("how long to wait for the exit (30)"),
+    TIMEOUT_OPTION("how long to wait for the exit, and for --wait (30)"),
     {.kind = OPTION_END},
 };
 
@@ -87,7 +101,7 @@ const struct command command_restart = {
     .summary = "stop and start nodes",
     .usage = "TARGET..",
     .details = "Nodes keep the environment of the `up` that started the cluster.",
-    .options = stop_options,
+    .options = restart_options,
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
@@ -112,7 +126,7 @@ const struct command command_pause = {
     .group = GROUP_FAULTS,
     .summary = "pause nodes (SIGSTOP)",
     .usage = "TARGET..",
-    .options = change_options,
+    .options = pause_options,
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
@@ -124,7 +138,7 @@ const struct command command_resume = {
     .group = GROUP_FAULTS,
     .summary = "continue paused nodes",
     .usage = "TARGET..",
-    .options = change_options,
+    .options = resume_options,
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .run = run_resume,
@@ -208,10 +222,17 @@ static int change_nodes(struct call *call, const char *done, int signal)
     struct raft_target target;
     char text[1100];
     /* For stop and restart, --timeout is the grace period. */
-    bool has_grace = call->command->options == stop_options;
+    bool has_grace = call->command == &command_stop || call->command == &command_restart;
+    bool is_fault =
+        signal != 0 || call->command == &command_stop || call->command == &command_pause;
+    bool waits = is_fault && options_given(&call->options, "wait");
+    int code = EXIT_DONE;
     uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     must(call_open(call, false));
     must(call_target(call, call->argv[0], &target));
+    if (waits) {
+        successor_check(call);
+    }
     describe_change(call, &target, done, text, sizeof text);
     struct raft_json *request = request_new(call, call->command->name);
     request_add_nodes(request, &target);
@@ -231,9 +252,15 @@ static int change_nodes(struct call *call, const char *done, int signal)
     if (signal == SIGKILL || call->command == &command_stop) {
         await_program_ends(call, &target);
     }
+    if (waits && call->json) {
+        code = successor_wait(call, &target);
+    }
     print_change(call, answer, &target, "%s", text);
     print_losses(call, raft_json_get(answer, "lost"));
-    return EXIT_DONE;
+    if (waits && !call->json) {
+        code = successor_wait(call, &target);
+    }
+    return code;
 }
 
 static int run_start(struct call *call)

@@ -259,6 +259,9 @@ void print_change(const struct call *call, const struct raft_json *answer,
         if (answer != NULL && raft_json_get(call->answer, "lost") != NULL) { /* kill --power */
             raft_json_add(json, "lost", raft_json_take(call->answer, "lost"));
         }
+        if (answer != NULL && raft_json_get(call->answer, "successor") != NULL) { /* --wait */
+            raft_json_add(json, "successor", raft_json_take(call->answer, "successor"));
+        }
         print_object(json);
     }
     if (answer != NULL) {

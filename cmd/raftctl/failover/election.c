@@ -2,8 +2,33 @@
 /* Notes the fault, the first timeout and the first new leader. */
 #include "failover/election.h"
 
+void failover_election_begin(struct failover_election *election, const struct raft_view *view)
+{
+    struct raft_cuts cuts;
+    raft_cuts_of_faults(&view->faults, view->now, &cuts);
+    raft_reading_begin(&election->reading, view);
+    raft_reading_resume(&election->reading, view, &cuts);
+    (void)raft_succession_resume(&election->succession, &election->reading,
+                                 (struct raft_instant){.cluster_us = view->now});
+}
+
+/* The command comes a moment before its act. A fault such as a slow disk has no act. */
+static void take_failover(struct failover_election *election, const struct raft_failover *failover)
+{
+    bool has_act = failover->timing == RAFT_FAILOVER_EXACT && failover->cause != RAFT_FAILOVER_DISK;
+    if (has_act && failover->begin.ns > election->hit_at) {
+        election->hit_at = failover->begin.ns;
+    }
+    election->leader_at = failover->end.ns;
+    election->leader = failover->new_leader.id;
+    election->term = failover->new_leader.term;
+}
+
 void failover_election_event(struct failover_election *election, const struct raft_shm_event *event)
 {
+    struct raft_succession *succession = &election->succession;
+    raft_reading_event(&election->reading, event);
+    bool is_election = raft_succession_event(succession, &election->reading, event, event->real);
     bool changes_role = event->type == RAFT_SHM_EVENT_ROLE && event->role.from != event->role.to;
     bool is_timeout = election->reports_timeouts
                           ? event->type == RAFT_SHM_EVENT_TRACE &&
@@ -16,12 +41,10 @@ void failover_election_event(struct failover_election *election, const struct ra
         election->hit_at = event->real;
     } else if (event->node == election->hit || election->leader != 0) {
         return;
+    } else if (is_election) {
+        take_failover(election, &succession->last);
     } else if (is_timeout && election->timeout_at == 0) {
         election->timeout_at = event->real;
-    } else if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER) {
-        election->leader_at = event->real;
-        election->leader = event->node;
-        election->term = event->role.term;
     }
 }
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_FAILOVER_ELECTION_H
 #define RAFTCTL_FAILOVER_ELECTION_H
 
-#include "shm/shm.h"
+#include "view/succession.h"
 
 /* The caller sets the first four fields. */
 struct failover_election {
@@ -20,7 +20,12 @@ struct failover_election {
     uint64_t leader_at;
     raft_id leader;
     raft_term term; /* of that leader */
+    struct raft_reading reading;
+    struct raft_succession succession;
 };
+
+/* Starts from the settled cluster. */
+void failover_election_begin(struct failover_election *election, const struct raft_view *view);
 
 /* Adds an event, from the moment at which the cluster was last seen settled. */
 void failover_election_event(struct failover_election *election,

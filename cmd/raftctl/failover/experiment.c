@@ -510,6 +510,7 @@ static void play_round(struct experiment *run)
         .hit = leader->id,
         .hit_term = raft_view_knows(leader, RAFT_KNOWN_TERM) ? leader->node.term : 0,
         .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT)};
+    failover_election_begin(&election, view);
     bool has_late_roles = run->subject.has_late_roles && raft_view_is_polled(leader);
     /* Other nodes than ours choose their own heartbeat; it is shorter than their timeout. */
     raft_time period = election.reports_timeouts ? view->cluster.heartbeat_interval

@@ -4,7 +4,7 @@
 /** @typedef {[number, number]} Point A time in ms, and the commit index then. */
 /** @typedef {{from: number, to: number, rate: number}} Rate */
 /** @typedef {{cause: string, old_leader: string, new_leader: string, old_term: ?number, new_term: ?number, begin_ms: ?number,
-      end_ms: number, first_candidate_ms: ?number, duration_ms: ?number, no_majority_ms: ?number}} Failover */
+      end_ms: number, first_candidate_ms: ?number, duration_ms: ?number, no_majority_ms: ?number, approximate: boolean}} Failover */
 
 const commitsHeight = 118;
 
@@ -58,13 +58,14 @@ function drawCommits(points, top) {
 
 /** @returns {string} */
 function describeFailovers() {
-  const { count: timed, median_ms: median, worst_ms: worst } = data.failover_summary;
-  const others = data.failovers.length - timed;
+  const { count: timed, median_ms: median, worst_ms: worst, approximate, transfers, untimed } = data.failover_summary;
   const waited = data.failovers.filter((one) => one.no_majority_ms > 0 && one.cause !== "transfer").length;
-  if (timed === 0) return "";
-  return `${count(timed, "failover")}: ${timed > 1 ? `median ${duration(median)}, worst ` : ""}${duration(worst)}.` +
-    (waited > 0 ? ` ${timed > 1 ? `${waited} of them` : "It"} waited for a majority.` : "") +
-    (others > 0 ? ` The leader changed ${count(others, "more time")}.` : "");
+  const some = (/** @type {number} */ n) => timed > 1 ? `${n} of them` : "It";
+  const left = [transfers > 0 && `${transfers} that handed over`, untimed > 0 && `${untimed} whose events are missing`].filter(Boolean);
+  return [timed > 0 && `${count(timed, "failover")}: ${timed > 1 ? `median ${duration(median)}, worst ` : ""}${duration(worst)}.`,
+    waited > 0 && `${some(waited)} waited for a majority.`,
+    approximate > 0 && `${some(approximate)} ${approximate > 1 ? "are" : "is"} approximate.`,
+    timed + untimed > 0 && left.length > 0 && `Not counted: ${left.join(", and ")}.`].filter(Boolean).join(" ");
 }
 
 /** @param {HTMLElement} row @param {Failover} one @param {{ms: number}[]} steps @returns {void} */
@@ -74,10 +75,10 @@ function fillFailover(row, one, steps) {
   const from = max(0, one.begin_ms ?? one.end_ms);
   const time = (/** @type {?number} */ ms) => ms === null ? "-" : duration(ms);
   const terms = one.old_term && one.new_term ? `${one.old_term} to ${one.new_term}` : "-";
-  for (const text of [runTime(from), `${one.old_leader} ${causes[one.cause]}`, one.new_leader, terms]) add(row, "td", text);
+  for (const text of [one.begin_ms === null ? "-" : runTime(from), `${one.old_leader} ${causes[one.cause]}`, one.new_leader, terms]) add(row, "td", text);
   if (one.no_majority_ms > 0) add(row.children[1], "div", `no majority for ${duration(one.no_majority_ms)}`, "bad");
   add(row, "td", time(one.first_candidate_ms), "number");
-  add(add(row, "td", null, "number"), "b", time(one.duration_ms));
+  add(add(row, "td", null, "number"), "b", (one.approximate ? "~" : "") + time(one.duration_ms));
   add(add(row, "td", null, "length"), "div").style.width = `${min(100, 100 * one.duration_ms / (data.failover_summary.worst_ms || Infinity))}%`;
   addShowButton(add(row, "td"), { from, to: one.end_ms }, steps[0]?.ms < one.end_ms && steps.find((step) => step.ms > from - 0.01));
 }

@@ -166,7 +166,7 @@ static int run_report(struct call *call)
         require_writable(call, call->argv[0]);
     }
     report_begin(&report, false);
-    raft_timeline_begin(&report.timeline, call->view);
+    raft_reading_begin(&report.timeline.reading, call->view);
     struct raft_archive *archive = raft_archive_open(&source);
     raft_recording_table_begin(&recording, &source, call->view);
     report.summary = raft_summary_read(&call->paths);

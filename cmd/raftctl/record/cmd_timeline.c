@@ -57,7 +57,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
             raft_json_add_known(piece, "term", span->term != 0, (int64_t)span->term);
         }
     }
-    raft_failovers_add_json(timeline, json);
+    raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
     print_object(json);
 }
 
@@ -67,7 +67,7 @@ static void read_run(struct call *call, struct raft_timeline *timeline, uint64_t
     struct raft_archive *archive = raft_archive_open(&source);
     struct raft_archive_item item;
     uint64_t now = last_ns != 0 && view_runs(call->view) ? raft_shm_wall(call->shm) : 0;
-    raft_timeline_begin(timeline, call->view);
+    raft_reading_begin(&timeline->reading, call->view);
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.end + last_ns >= now) {

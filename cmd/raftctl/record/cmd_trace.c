@@ -263,7 +263,7 @@ static void read_roles(const struct call *call, struct raft_timeline *timeline)
     const struct raft_archive_source source = run_present(call);
     struct raft_archive *archive = raft_archive_open(&source);
     struct raft_archive_item item;
-    raft_timeline_begin(timeline, call->view);
+    raft_reading_begin(&timeline->reading, call->view);
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
     }

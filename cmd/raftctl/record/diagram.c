@@ -196,7 +196,7 @@ void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *time
 {
     for (uint32_t lane = 0; lane < diagram->lanes; lane++) {
         const struct raft_timeline_node *node = raft_timeline_find(timeline, diagram->ids[lane]);
-        if (timeline->is_complete) {
+        if (timeline->reading.is_complete) {
             diagram->states[lane] = RAFT_TIMELINE_DOWN; /* until it starts */
         } else if (node != NULL && node->count == 1 &&
                    node->spans[0].state == RAFT_TIMELINE_UNKNOWN) {

@@ -27,7 +27,7 @@ enum { NS_PER_MS = 1000000, INTERVAL_NS = NS_PER_MS /* between samples, until th
 void report_begin(struct report *report, bool is_simulated)
 {
     *report = (struct report){.is_simulated = is_simulated, .interval = INTERVAL_NS};
-    report->timeline.is_complete = is_simulated;
+    report->timeline.reading.is_complete = is_simulated;
     report->recordings = raft_json_array();
     report->samples = raft_calloc(REPORT_SAMPLES, sizeof *report->samples);
     report->notable.list = raft_calloc(REPORT_EVENTS, sizeof *report->notable.list);
@@ -417,7 +417,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_bool(json, "watched", is_watched(report, view));
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     raft_json_add(json, "leaderless", list_leaderless(report, view));
-    raft_failovers_add_json(&report->timeline, json);
+    raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
     raft_json_add(json, "samples", list_samples(report));
     raft_json_add(json, "faults", list_faults(report));

@@ -38,7 +38,7 @@ static void add_gap(struct report *report, const struct raft_archive_gap *gap)
 
 static void resume(struct report *report, const struct raft_archive_state *state, uint64_t time)
 {
-    raft_timeline_resume(&report->timeline, &state->view, time);
+    raft_timeline_resume(&report->timeline, state, time);
     if (state->view.config_index > 0) {
         report->elections.changes++; /* It may be of the gap. */
     }

@@ -17,7 +17,7 @@
  */
 enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
 enum { CROWDED_SPANS = 20 }; /* of one node */
-enum { FAILOVER_ROWS = 20, TIME_TEXT = 32 };
+enum { FAILOVER_ROWS = 20 };
 
 /* How a state is drawn: its letter comes first, then its line as in the dashboard. */
 static const struct {
@@ -35,17 +35,6 @@ static const struct {
 static uint64_t column_time(const struct raft_timeline *timeline, uint32_t column)
 {
     return timeline->begin + (timeline->end - timeline->begin) / STRIP_COLUMNS * column;
-}
-
-static const char *write_time(uint64_t us, char text[TIME_TEXT])
-{
-    double ms = (double)us / 1000;
-    if (ms < 10000) {
-        snprintf(text, TIME_TEXT, "%.*f ms", ms < 10 ? 1 : 0, ms);
-    } else {
-        snprintf(text, TIME_TEXT, "%.1f s", ms / 1000);
-    }
-    return text;
 }
 
 static bool is_crowded(const struct raft_timeline *timeline)
@@ -168,7 +157,7 @@ static void print_clocks(const struct raft_timeline *timeline, int name_columns)
 
 void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline)
 {
-    char time[TIME_TEXT];
+    char time[PRINT_DURATION_TEXT];
     int name_columns = NAME_COLUMNS;
     uint32_t states = 0;
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -184,47 +173,54 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     print_legend(call, states);
     if (is_crowded(timeline)) {
         say(call, "A column shows the longest role of %s. --last T shows more detail.",
-            write_time((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000, time));
+            print_duration((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000, time));
     }
 }
 
 static void add_failover(struct table *table, const struct raft_failover *one)
 {
-    char text[48];
-    bool is_timed = one->cause != RAFT_FAILOVER_UNKNOWN;
-    print_clock(is_timed ? one->begin : one->end, text, sizeof text);
+    char text[48] = "-";
+    char time[PRINT_DURATION_TEXT];
+    bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
+    if (is_timed) {
+        print_clock(one->begin.ns, text, sizeof text);
+    }
     table_add(table, PLAIN, "%s", text);
-    table_add(table, PLAIN, "n%u %s", one->old_leader, raft_failover_cause_words(one->cause));
-    table_add(table, PLAIN, "n%u", one->new_leader);
-    snprintf(text, sizeof text, "%" PRIu64, one->new_term);
-    table_add(table, PLAIN, "%s", one->new_term != 0 ? text : "-");
-    const char *duration = is_timed ? write_time(one->duration_us, text) : "-";
+    table_add(table, PLAIN, "n%u %s", one->old_leader.id, raft_failover_cause_words(one->cause));
+    table_add(table, PLAIN, "n%u", one->new_leader.id);
+    snprintf(text, sizeof text, "%" PRIu64, one->new_leader.term);
+    table_add(table, PLAIN, "%s", one->new_leader.term != 0 ? text : "-");
+    snprintf(text, sizeof text, "%s%s", raft_failover_mark(one),
+             is_timed ? print_duration(one->duration_us, time) : "-");
     if (one->no_majority_us > 0) {
-        char time[TIME_TEXT];
-        table_add(table, YELLOW, "%8s  no majority for %s", duration,
-                  write_time(one->no_majority_us, time));
+        table_add(table, YELLOW, "%8s  no majority for %s", text,
+                  print_duration(one->no_majority_us, time));
     } else {
-        table_add(table, PLAIN, "%8s", duration);
+        table_add(table, PLAIN, "%8s", text);
     }
 }
 
-/* changes: all rows, of which transfers and those without a time have no part in the median. */
-static void print_summary(const struct raft_timeline *timeline, size_t changes)
+static void print_summary(const struct raft_timeline *timeline)
 {
-    char time[2][TIME_TEXT];
+    char time[2][PRINT_DURATION_TEXT];
     struct raft_failover_summary sum =
         raft_failovers_summarize(&timeline->failovers, timeline->begin);
-    if (sum.count < 2) {
-        return;
+    if (sum.count > 1) {
+        printf("%zu failovers: median %s, worst %s", sum.count,
+               print_duration(sum.median_us, time[0]), print_duration(sum.worst_us, time[1]));
+        if (sum.no_majority_count > 0) {
+            printf("; %zu of them waited for a majority", sum.no_majority_count);
+        }
+        printf("\n");
     }
-    printf("%zu failovers: median %s, worst %s", sum.count, write_time(sum.median_us, time[0]),
-           write_time(sum.worst_us, time[1]));
-    if (sum.no_majority_count > 0) {
-        printf("; %zu of them waited for a majority", sum.no_majority_count);
+    if (sum.count > 1 && sum.transfer_count > 0) {
+        printf("not counted: %zu that handed over\n", sum.transfer_count);
     }
-    printf("\n");
-    if (changes > sum.count) {
-        printf("not counted: %zu that handed over or had no time\n", changes - sum.count);
+    if (sum.untimed_count > 0) {
+        printf("not counted: %zu without a time, because events are missing\n", sum.untimed_count);
+    }
+    if (sum.approximate_count > 0) {
+        printf("~ is approximate: it counts from when the old leader was last seen to work\n");
     }
 }
 
@@ -233,7 +229,7 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
     const struct raft_failovers *failovers = &timeline->failovers;
     size_t count = 0;
     while (count < failovers->count &&
-           failovers->list[failovers->count - 1 - count].end >= timeline->begin) {
+           failovers->list[failovers->count - 1 - count].end.ns >= timeline->begin) {
         count++;
     }
     if (count == 0) {
@@ -251,7 +247,7 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
     if (rows < count) {
         printf("these are the last %zu of %zu; -v lists all\n", rows, count);
     }
-    print_summary(timeline, count);
+    print_summary(timeline);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         if (raft_view_is_polled(&call->view->nodes[i])) {
             printf("probes measured these times, which may be up to 250 ms too long\n");

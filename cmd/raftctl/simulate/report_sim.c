@@ -172,7 +172,7 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     page.former_hook = raft_assert_set_hook(save_page_after_assertion);
     uint64_t end = raft_player_end(player);
     report_begin(&page.report, true);
-    page.report.timeline.is_inferred = guest != NULL;
+    page.report.timeline.reading.is_inferred = guest != NULL;
     (void)raft_player_go(player, 0);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;

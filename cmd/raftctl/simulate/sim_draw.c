@@ -77,7 +77,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const struct r
     const struct raft_player_observer observer = {
         .context = &drawing, .event = add_event, .message = add_message, .commit = add_commit};
     drawing.wanted = options_number(&call->options, "count", SIZE_MAX);
-    drawing.timeline.is_inferred = guest != NULL;
+    drawing.timeline.reading.is_inferred = guest != NULL;
     raft_player_observe(player, &observer);
     run_player(&drawing);
     raft_player_observe(player, NULL);
@@ -173,7 +173,7 @@ static void begin_timeline(struct drawing *drawing)
     static struct raft_view view;
     uint64_t unused_life;
     raft_view_read(raft_player_table(drawing->player, &unused_life), &view);
-    drawing->timeline.is_complete = true;
+    drawing->timeline.reading.is_complete = true;
     raft_timeline_sample(&drawing->timeline, &view, next_time(drawing));
 }
 

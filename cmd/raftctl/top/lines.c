@@ -64,12 +64,13 @@ static void write_failover(const struct top_model *model, char *text, size_t byt
 {
     const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
     text[0] = '\0';
-    if (last != NULL && last->cause != RAFT_FAILOVER_UNKNOWN &&
-        last->new_leader == model->view.leader) {
+    if (last != NULL && last->timing != RAFT_FAILOVER_UNTIMED &&
+        last->new_leader.id == model->view.leader) {
         char time[TOP_WORDS_TIME];
         snprintf(text, bytes, "%s %s",
                  last->cause == RAFT_FAILOVER_TRANSFER ? "transfer" : "failover",
-                 top_words_failover(model, last->duration_us, time));
+                 top_words_failover(model, last->duration_us,
+                                    last->timing == RAFT_FAILOVER_APPROXIMATE, time));
     }
 }
 

@@ -58,6 +58,7 @@ static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
 
 void top_model_event(struct top_model *model, const struct raft_shm_event *event)
 {
+    struct raft_reading *reading = &model->timeline.reading;
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
@@ -68,8 +69,9 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         model->healed_seq = event->seq;
     }
     uint64_t time = unfrozen_time(model, event->real);
+    raft_reading_begin(reading, &model->view);
     /* A program or server has no role until it shows one. */
-    model->timeline.is_complete = !model->is_in_gap && raft_view_can(&model->view, RAFT_CAN_REPORT);
+    reading->is_complete = !model->is_in_gap && !reading->is_inferred;
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
@@ -85,11 +87,12 @@ void top_model_gap(struct top_model *model)
     raft_elections_gap(&model->elections, model->timeline.end);
 }
 
-void top_model_resume(struct top_model *model, const struct raft_view *view, uint64_t real)
+void top_model_resume(struct top_model *model, const struct raft_archive_state *state,
+                      uint64_t real)
 {
     model->is_in_gap = false;
-    track_freeze(model, view->frozen, real);
-    raft_timeline_resume(&model->timeline, view, unfrozen_time(model, real));
+    track_freeze(model, state->view.frozen, real);
+    raft_timeline_resume(&model->timeline, state, unfrozen_time(model, real));
 }
 
 /* Keeps the same message selected, or else the one that has taken its row. */

@@ -135,7 +135,8 @@ void top_model_init(struct top_model *model, const char *name, bool readonly);
 void top_model_event(struct top_model *model, const struct raft_shm_event *event);
 /* Events are missing after the last one; then the state at this time is known again. */
 void top_model_gap(struct top_model *model);
-void top_model_resume(struct top_model *model, const struct raft_view *view, uint64_t real);
+void top_model_resume(struct top_model *model, const struct raft_archive_state *state,
+                      uint64_t real);
 
 /* Call this after each change of model->view. */
 void top_model_update(struct top_model *model, uint64_t real);

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "base/text.h"
 #include "top/panes.h"
 #include "top/words.h"
 
@@ -20,28 +21,34 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     top_pane_border(frame, box, "Failovers", false);
     if (failovers->count == 0) {
         top_pen_text(&pen, TOP_DIM,
-                     model->timeline.is_watched ? "They are not measured." : "None was seen.");
+                     model->timeline.reading.is_watched ? "They are not measured."
+                                                        : "None was seen.");
     }
     for (size_t i = first; i < failovers->count; i++) {
         const struct raft_failover *one = &failovers->list[i];
-        bool is_timed = one->cause != RAFT_FAILOVER_UNKNOWN;
+        bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
+        bool is_approximate = one->timing == RAFT_FAILOVER_APPROXIMATE;
         pen = top_pane_row(frame, box, (int)(i - first));
-        top_pen_field(&pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
-                      is_timed ? top_words_failover(model, one->duration_us, time[0]) : "-",
-                      -TIME_WIDTH);
-        top_pen_format(&pen, TOP_PLAIN, "  n%u %s, ", one->old_leader,
+        top_pen_field(
+            &pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
+            is_timed ? top_words_failover(model, one->duration_us, is_approximate, time[0]) : "-",
+            -TIME_WIDTH);
+        top_pen_format(&pen, TOP_PLAIN, "  n%u %s, ", one->old_leader.id,
                        raft_failover_cause_words(one->cause));
         if (one->no_majority_us > 0) {
             top_pen_text(&pen, TOP_YELLOW, "no majority, ");
         }
-        top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader);
+        top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader.id);
     }
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
     if (summary.count > 1) {
         char note[128];
         snprintf(note, sizeof note, "median %s, worst %s of %zu",
-                 top_words_failover(model, summary.median_us, time[0]),
-                 top_words_failover(model, summary.worst_us, time[1]), summary.count);
+                 top_words_failover(model, summary.median_us, false, time[0]),
+                 top_words_failover(model, summary.worst_us, false, time[1]), summary.count);
+        if (summary.count < failovers->count) {
+            raft_text_append(note, sizeof note, ", %zu left out", failovers->count - summary.count);
+        }
         top_pane_note(frame, box, true, note);
     }
 }

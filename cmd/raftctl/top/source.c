@@ -40,7 +40,7 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
             list_gap(model, &item.gap);
             top_model_gap(model);
         } else if (item.is_after_gap) {
-            top_model_resume(model, &item.state->view, item.real);
+            top_model_resume(model, item.state, item.real);
         }
     }
 }

@@ -251,21 +251,15 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes)
     snprintf(text, bytes, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
 }
 
-const char *top_words_failover(const struct top_model *model, uint64_t us,
+const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,
                                char text[TOP_WORDS_TIME])
 {
-    const char *about = "";
+    char time[PRINT_DURATION_TEXT];
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        if (raft_view_is_polled(&model->view.nodes[i])) {
-            about = "~";
-        }
+        is_approximate |= raft_view_is_polled(&model->view.nodes[i]);
     }
-    double ms = (double)us / 1000;
-    if (ms < 10000) {
-        snprintf(text, TOP_WORDS_TIME, "%s%.*f ms", about, ms < 10 ? 1 : 0, ms);
-    } else {
-        snprintf(text, TOP_WORDS_TIME, "%s%.1f s", about, ms / 1000);
-    }
+    raft_text_format(text, TOP_WORDS_TIME, "%s%s", is_approximate ? "~" : "",
+                     print_duration(us, time));
     return text;
 }
 

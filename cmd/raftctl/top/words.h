@@ -40,7 +40,7 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes);
 
 /* Writes and returns "612 ms" or "12.3 s". "~" stands before it if probes have seen the roles. */
 enum { TOP_WORDS_TIME = 32 };
-const char *top_words_failover(const struct top_model *model, uint64_t us,
+const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,
                                char text[TOP_WORDS_TIME]);
 
 /* Writes the local time, "12:04:31" or "12:04:31.118", or the simulated time, "1.250 s". */

@@ -242,13 +242,11 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
     }
 }
 
-static bool has_majority(const struct raft_sides *sides, uint32_t voters)
+static bool leaves_majority(const struct raft_sides *sides, const struct raft_view *view)
 {
-    bool is_found = sides->count == 0; /* The fault does not divide the nodes. */
-    for (uint32_t side = 0; side < sides->count; side++) {
-        is_found |= raft_sides_size(sides, side) > voters / 2;
-    }
-    return is_found;
+    struct raft_reach reach = {.members = view->config, .able = UINT64_MAX};
+    raft_cuts_of_sides(sides, &reach.cuts);
+    return raft_reach_can_elect(&reach);
 }
 
 /* Names the faults of links and disks in the gap. voters: 0 = unknown. */
@@ -264,7 +262,7 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         if (begin >= end || (end - begin) * SHARE < gap->end - gap->begin) {
             continue;
         }
-        if (voters != 0 && !has_majority(&fault->sides, voters)) {
+        if (voters != 0 && !leaves_majority(&fault->sides, run->view)) {
             char sides[RAFT_SIDES_TEXT];
             raft_sides_text(&fault->sides, false, sides, sizeof sides);
             add_reason(gap,

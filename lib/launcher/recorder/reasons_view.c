@@ -237,35 +237,15 @@ static bool is_frozen_alone(const struct raft_view *view, const struct raft_view
     return node->frozen && !view->frozen;
 }
 
-/* Can both nodes send to each other? */
-static bool is_linked(const struct raft_view *view, const struct raft_view_node *one,
-                      const struct raft_view_node *other)
-{
-    return one == other || (raft_view_is_up(other) && !is_frozen_alone(view, other) &&
-                            !raft_faults_is_cut(&view->faults, view->now, one->id, other->id) &&
-                            !raft_faults_is_cut(&view->faults, view->now, other->id, one->id));
-}
-
 uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_view_node *node,
                               uint32_t half)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *other = &view->nodes[i];
-        bool votes = (other->member & half) != 0 && !raft_view_lacks_vote(other);
-        if (votes && is_linked(view, node, other)) {
-            count++;
-        }
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    if (!raft_view_lacks_vote(node)) {
+        raft_reach_enable(&reach, node->id);
     }
-    return count;
-}
-
-static bool reaches_majority(const struct raft_view *view, const struct raft_view_node *node)
-{
-    uint32_t old = raft_config_count(&view->config, RAFT_MEMBER_OLD_VOTER);
-    return raft_view_is_up(node) && !is_frozen_alone(view, node) &&
-           raft_reasons_reached(view, node, RAFT_MEMBER_VOTER) >= view->quorum &&
-           (old == 0 || raft_reasons_reached(view, node, RAFT_MEMBER_OLD_VOTER) > old / 2);
+    return raft_reach_count(&reach, node->id, half);
 }
 
 /* Names the majority that is missing. A joint configuration needs two. ways: " both ways" or "". */
@@ -309,11 +289,13 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
     if (raft_view_has_unknown_voters(view)) {
         return false;
     }
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         for (const struct raft_view_node *other = view->nodes; other < node; other++) {
-            is_one_way |= raft_faults_is_cut(&view->faults, view->now, node->id, other->id) !=
-                          raft_faults_is_cut(&view->faults, view->now, other->id, node->id);
+            is_one_way |= raft_cuts_has(&reach.cuts, node->id, other->id) !=
+                          raft_cuts_has(&reach.cuts, other->id, node->id);
         }
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
         bool runs = raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node);
@@ -321,7 +303,8 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
             running++;
         }
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
-        if (can_lead && reaches_majority(view, node)) {
+        if (can_lead && raft_view_is_up(node) && !is_frozen_alone(view, node) &&
+            raft_reach_has_majority(&reach, node->id)) {
             return false;
         }
     }

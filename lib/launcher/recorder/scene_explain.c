@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "recorder/scene.h"
+#include "shm/reach.h"
 
 /* Each one writes a sentence, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_scene *scene, const struct raft_scene_node *leader,
@@ -80,15 +81,14 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
     return text;
 }
 
-/* Returns the mask of the voters that run on a side. Frozen nodes count only if all are frozen. */
-static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
+/* Returns the mask of the voters that run. Frozen nodes count only if all are frozen. */
+static uint64_t find_running(const struct raft_scene *scene)
 {
     uint64_t running = 0;
     uint64_t frozen = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        bool runs = node->votes && raft_scene_runs(node) && node->side == side;
-        if (runs) {
+        if (node->votes && raft_scene_runs(node)) {
             running |= UINT64_C(1) << i;
         }
         if (node->is_frozen) {
@@ -98,22 +98,38 @@ static uint64_t find_running(const struct raft_scene *scene, uint32_t side)
     return count_places(frozen) == scene->count ? running : running & ~frozen;
 }
 
+/* Returns the mask of the running voters on the side that has a majority; 0 = none has. */
+static uint64_t find_majority(const struct raft_scene *scene, uint64_t running)
+{
+    struct raft_reach reach = {.members.count = scene->count, .able = running};
+    struct raft_sides sides = {.count = scene->count, .nodes_count = scene->count};
+    for (uint32_t i = 0; i < scene->count; i++) {
+        const struct raft_scene_node *node = &scene->nodes[i];
+        reach.members.members[i] =
+            (struct raft_member){node->id, node->votes ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER};
+        sides.ids[i] = node->id;
+        sides.sides[i] = (uint8_t)node->side;
+    }
+    raft_cuts_of_sides(&sides, &reach.cuts);
+    uint64_t places = 0;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        if (raft_reach_has_majority(&reach, scene->nodes[i].id)) {
+            places |= UINT64_C(1) << i;
+        }
+    }
+    return places & running;
+}
+
 void raft_scene_explain_majority(const struct raft_scene *scene,
                                  struct raft_scene_sentence *sentence)
 {
     uint32_t quorum = raft_scene_quorum(scene);
     uint32_t voters = raft_scene_voters(scene);
-    uint64_t running = 0;
+    uint64_t running = find_running(scene);
     if (scene->is_joint) {
         return;
     }
-    for (uint32_t i = 0; i < scene->count; i++) {
-        uint64_t side = find_running(scene, scene->nodes[i].side);
-        if (count_places(side) >= quorum) {
-            sentence->places = side;
-        }
-        running |= side;
-    }
+    sentence->places = find_majority(scene, running);
     sentence->claim = sentence->places != 0 ? RAFT_CLAIM_MAJORITY : RAFT_CLAIM_NO_MAJORITY;
     if (running == 0) {
         WRITE("No voter runs.");

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Role and term of each node over time: the only place that decides them. `timeline`, `report` and
- * the dashboard show them.
+ * Role and term of each node over time, for `timeline`, `report` and the dashboard.
  *
- * They follow from the events of a cluster, and from samples of its state, for what no event told.
- * From a gap on, a node's state is unknown until an event or a stored state shows it. Times are
- * in any unit that grows; the caller gives them. Memory is bounded: old spans are forgotten.
+ * It collects the changes of a reading (view/reading.h), and samples of the cluster's state for
+ * what no event told. From a gap on, a node's state is unknown until an event or a stored state
+ * shows it. Times are in ns; the caller gives them. Memory is bounded: old spans are forgotten.
  */
 #ifndef RAFT_RECORDER_TIMELINE_H
 #define RAFT_RECORDER_TIMELINE_H
@@ -35,9 +34,6 @@ enum raft_timeline_state {
 const char *raft_timeline_state_name(enum raft_timeline_state state); /* "pre_vote" */
 const char *raft_timeline_role_name(enum raft_timeline_state state);  /* "candidate" */
 
-/* A candidate counts as asking for pre-votes unless its substate is VOTING. */
-enum raft_timeline_state raft_timeline_role(uint64_t role, uint64_t substate);
-
 /* Returns the present state of a node. */
 enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node);
 
@@ -56,17 +52,10 @@ enum { RAFT_TIMELINE_SPANS = 16384 }; /* of a node; then the older half is forgo
 
 struct raft_timeline_node {
     raft_id id;
-    enum raft_timeline_state role; /* while it is paused: its state before */
-    bool is_undecided; /* a new candidate; its next substate tells whether it asks for pre-votes */
-    bool lacks_role;   /* an event of this process has said that its role is unknown */
-    bool lacks_majority; /* an event has said that no majority follows this leader */
-    bool is_unsure;      /* an event has said that this is not known */
-    raft_id leader;      /* the one that it has named last; 0 = none */
-    bool is_new;         /* it was seen to join or start */
-    bool is_silent;      /* as in a span */
-    bool has_term;       /* a span has had a term */
-    bool has_forgotten;  /* older spans were dropped */
-    uint64_t seen;       /* time of the last event that it wrote itself */
+    bool is_new;        /* it was seen to join or start */
+    bool has_term;      /* a span has had a term */
+    bool has_forgotten; /* older spans were dropped */
+    uint64_t seen;      /* time of the last event that it wrote itself */
     uint32_t count;
     size_t room;
     struct raft_timeline_span *spans;
@@ -80,16 +69,12 @@ struct raft_timeline_election {
 };
 
 struct raft_timeline {
-    bool is_complete;   /* no event is missing, so a node that starts is a follower */
-    bool is_inferred;   /* the nodes are programs or servers; set it before the first event */
-    bool is_watched;    /* the nodes run elsewhere */
+    struct raft_reading reading;
     bool has_voters;    /* a server has shown other voters than all nodes */
     bool has_others;    /* one of these voters was no node of the cluster */
     uint64_t begin;     /* of the first event */
     uint64_t end;       /* of the last one, or raft_timeline_end() */
     uint64_t seq;       /* of the last event */
-    uint64_t gaps;      /* in the record so far */
-    raft_term term;     /* of the newest leader */
     uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
     struct raft_timeline_election won; /* the last election that was won */
     uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
@@ -106,18 +91,12 @@ uint64_t raft_timeline_order(const struct raft_timeline *timeline, uint64_t time
 void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_event *event,
                          uint64_t time);
 
-/* Begins a span of a node, and returns the node. */
-struct raft_timeline_node *raft_timeline_set(struct raft_timeline *timeline, raft_id id,
-                                             struct raft_timeline_span span);
-
 /* Makes all nodes unknown from this time on; 0 = from the last event. */
 void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time);
-/* After a gap: gives the nodes that are still unknown their state in this view. */
-void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_view *view,
+/* After a gap: gives the nodes that are still unknown their stored state. */
+void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_archive_state *state,
                           uint64_t time);
 
-/* Prepares an empty timeline for the record of the cluster that this view shows. */
-void raft_timeline_begin(struct raft_timeline *timeline, const struct raft_view *view);
 /* Adds an item of the record, at its real time. */
 void raft_timeline_item(struct raft_timeline *timeline, const struct raft_archive_item *item);
 

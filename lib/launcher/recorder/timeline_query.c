@@ -26,40 +26,6 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
     return names[state];
 }
 
-enum raft_timeline_state raft_timeline_role(uint64_t role, uint64_t substate)
-{
-    if (role == RAFT_ROLE_LEADER) {
-        return RAFT_TIMELINE_LEADER;
-    }
-    if (role == RAFT_ROLE_CANDIDATE) {
-        return substate == RAFT_SUBSTATE_VOTING ? RAFT_TIMELINE_CANDIDATE : RAFT_TIMELINE_PRE_VOTE;
-    }
-    return substate == RAFT_SUBSTATE_INSTALLING_SNAPSHOT ? RAFT_TIMELINE_INSTALLING
-                                                         : RAFT_TIMELINE_FOLLOWER;
-}
-
-enum raft_timeline_state raft_timeline_state(const struct raft_view_node *node)
-{
-    if (node->is_silent) {
-        return RAFT_TIMELINE_UNKNOWN;
-    }
-    if (node->process == RAFT_SHM_PROCESS_PAUSED) {
-        return RAFT_TIMELINE_PAUSED;
-    }
-    if (node->process != RAFT_SHM_PROCESS_UP && node->process != RAFT_SHM_PROCESS_STOPPING) {
-        return RAFT_TIMELINE_DOWN;
-    }
-    uint64_t substate =
-        raft_view_knows(node, RAFT_KNOWN_SUBSTATE) ? node->node.substate : RAFT_SUBSTATE_VOTING;
-    if (!raft_view_knows(node, RAFT_KNOWN_ROLE)) {
-        return RAFT_TIMELINE_UNKNOWN;
-    }
-    if (node->stale_leader) {
-        return RAFT_TIMELINE_STALE;
-    }
-    return raft_timeline_role(node->node.role, substate);
-}
-
 bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node)
 {
     /* node->process was checked with the kernel; service.process is what the table says. */

@@ -79,8 +79,8 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
 {
     update_break_terms(condition, event);
     update_leader_from_event(condition, event);
-    raft_succession_event(&condition->succession, event,
-                          (struct raft_leadership){condition->role_leader, condition->role_term});
+    raft_reading_event(&condition->reading, event);
+    (void)raft_succession_event(&condition->succession, &condition->reading, event, event->real);
     if (event->seq <= condition->after) {
         return;
     }

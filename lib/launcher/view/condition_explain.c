@@ -228,10 +228,10 @@ void raft_condition_print_value(const struct raft_condition *condition,
     case RAFT_CONDITION_NEW_LEADER:
         print_leader(view, file);
         fprintf(file,
-                condition->succession.former.id != 0
+                condition->succession.hit.id != 0
                     ? "; the former leader is n%u"
                     : "; no leader was seen killed, paused or cut off",
-                condition->succession.former.id);
+                condition->succession.hit.id);
         break;
     case RAFT_CONDITION_STABLE:
         print_stable(condition, term, view, file);

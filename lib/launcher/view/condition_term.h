@@ -91,8 +91,9 @@ struct raft_condition {
     raft_id role_leader; /* the last node that an event called leader, and since when */
     raft_term role_term;
     raft_time role_since;
-    bool is_role_older;                /* it may have led before role_since */
-    struct raft_succession succession; /* for new-leader */
+    bool is_role_older;          /* it may have led before role_since */
+    struct raft_reading reading; /* for new-leader */
+    struct raft_succession succession;
     uint32_t terms_count;
     struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];
 };

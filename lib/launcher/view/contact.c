@@ -97,6 +97,28 @@ void raft_view_judge_quorum(struct raft_view *view)
                             (raft_view_knows_voters(view) || view->leader != 0);
 }
 
+void raft_view_reach(const struct raft_view *view, struct raft_reach *reach)
+{
+    reach->members = view->config;
+    reach->able = 0;
+    raft_cuts_of_faults(&view->faults, view->now, &reach->cuts);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_frozen_alone = node->frozen && !view->frozen;
+        if (raft_view_is_up(node) && !is_frozen_alone && !raft_view_lacks_vote(node)) {
+            raft_reach_enable(reach, node->id);
+        }
+    }
+}
+
+bool raft_view_is_cut_off(const struct raft_view *view, raft_id id)
+{
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    reach.able = UINT64_MAX;
+    return !raft_reach_has_majority(&reach, id);
+}
+
 bool raft_view_has_other_founding(const struct raft_view_node *node)
 {
     return raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_OTHER_FOUNDING) != 0;
@@ -237,11 +259,30 @@ bool raft_view_has_second_group(const struct raft_view *view)
     return is_found;
 }
 
+/* Is `a` cut off, while a majority follows `b`? Then `a` has no claim, whatever its term is. */
+static bool is_alone_against(const struct raft_view *view, const struct raft_view_node *a,
+                             const struct raft_view_node *b)
+{
+    struct raft_reach reach = {.members = view->config};
+    raft_reach_enable(&reach, b->id);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_follows(b, &view->nodes[i])) {
+            raft_reach_enable(&reach, view->nodes[i].id);
+        }
+    }
+    return reach.members.count > 0 && raft_reach_has_majority(&reach, b->id) &&
+           raft_view_is_cut_off(view, a->id);
+}
+
 /* Has `a` a better claim to lead than `b`? The higher term wins if both terms are sure, else the
  * later contact with a majority. But a watched server with a majority beats one without. */
 static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
                              const struct raft_view_node *b)
 {
+    bool is_a_alone = is_alone_against(view, a, b);
+    if (is_a_alone != is_alone_against(view, b, a)) {
+        return !is_a_alone;
+    }
     raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
     raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
     bool may_be_foreign = raft_view_is_polled(a) && is_watched(view);

@@ -1,62 +1,461 @@
 /* SPDX-License-Identifier: MIT */
-/* Notes which leader a fault has hit last, and tests whether it has a successor. */
+/* Finds when a leader stops working, and who follows it. */
 #include "view/succession.h"
+
+#include <sys/param.h>
+
+#include "raft/effect.h"
+#include "shm/event_fields.h"
+
+/* A server that reports no contact may begin an election so many timeouts after a repair, and
+ * still have heard nothing since the fault. */
+enum { LATE_TIMEOUTS = 2 };
+
+/* What the functions of this file know about one event. */
+struct step {
+    const struct raft_reading *reading;
+    const struct raft_reading_node *leader;
+    const struct raft_shm_event *event;
+    struct raft_instant now;
+};
+
+static struct raft_instant go_back(struct raft_instant now, uint64_t us)
+{
+    us = MIN(us, now.cluster_us);
+    return (struct raft_instant){now.cluster_us - us, now.ns - MIN(us * 1000, now.ns)};
+}
+
+/* The times of two processes may be out of order. */
+static uint64_t measure_us(raft_time from, raft_time to)
+{
+    return to > from ? to - from : 0;
+}
+
+static bool is_trace(const struct raft_shm_event *event, enum raft_trace_code code)
+{
+    return event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == code;
+}
+
+/* -- does the leader work? ----------------------------------------------------------------------*/
+
+static bool can_answer(const struct raft_reading_state *state)
+{
+    return raft_reading_runs(state) && !state->is_frozen;
+}
+
+static bool is_new_leader(const struct raft_succession *succession,
+                          const struct raft_reading_node *node)
+{
+    const struct raft_leadership *old = &succession->leader;
+    if (!raft_reading_leads(&node->state)) {
+        return false;
+    }
+    return node->id != old->id || (old->term != 0 && node->state.term > old->term) ||
+           succession->has_left;
+}
+
+static bool supports(const struct raft_succession *succession, const struct step *step,
+                     const struct raft_reading_node *node)
+{
+    const struct raft_reading_state *state = &node->state;
+    const struct raft_leadership *leader = &succession->leader;
+    if (node == step->leader) {
+        return raft_reading_leads(state) && !is_new_leader(succession, node) && !state->is_frozen &&
+               !succession->is_transferring && !succession->has_hung_disk &&
+               state->process != RAFT_SHM_PROCESS_STOPPING;
+    }
+    /* Some programs do not show that they follow after a lost election. */
+    bool has_lost = succession->voters[node - step->reading->nodes].has_lost;
+    bool wants_to_lead = raft_reading_is_candidate(state) || state->role == RAFT_READING_LEADER;
+    bool has_left =
+        (wants_to_lead && !has_lost) || (leader->term != 0 && state->term > leader->term);
+    return can_answer(state) && !has_left &&
+           !raft_cuts_separate(&step->reading->cuts, leader->id, node->id);
+}
+
+static void update_voters(struct raft_succession *succession, const struct step *step)
+{
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &step->reading->nodes[i];
+        struct raft_succession_voter *voter = &succession->voters[i];
+        bool did_support = voter->supports;
+        if (node->state.role != node->before.role || node->state.term != node->before.term) {
+            voter->has_lost = false;
+        }
+        voter->supports = supports(succession, step, node);
+        if (did_support && !voter->supports) {
+            bool is_its_event = step->event->node == node->id && raft_shm_is_own_act(step->event);
+            uint32_t ago_us = is_its_event ? step->event->data.heard_ago_us : 0;
+            voter->has_contact = ago_us != 0;
+            voter->until = go_back(step->now, ago_us);
+        }
+        bool campaigns = raft_reading_is_candidate(&node->state) &&
+                         !raft_reading_is_candidate(&node->before) && voter->campaigned_us == 0;
+        if (campaigns) {
+            voter->campaigned_us = step->now.cluster_us;
+        } else if (voter->supports && !succession->is_out) {
+            voter->campaigned_us = 0;
+        }
+    }
+}
+
+/* Did the leader and a majority support it at this time or later? */
+static bool has_worked_since(const struct raft_succession *succession, const struct step *step,
+                             raft_time since)
+{
+    struct raft_reach reach;
+    bool knows_voters = raft_reading_reach(step->reading, step->leader, &reach);
+    reach.cuts = (struct raft_cuts){.ids = {0}}; /* A voter behind a cut does not support it. */
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &step->reading->nodes[i];
+        const struct raft_succession_voter *voter = &succession->voters[i];
+        if (voter->supports || voter->until.cluster_us >= since) {
+            raft_reach_enable(&reach, node->id);
+        } else if (node == step->leader) {
+            return false;
+        }
+    }
+    return !knows_voters || raft_reach_has_majority(&reach, step->leader->id);
+}
+
+/* Returns the voter whose loss has cost the leader its majority; NULL = it never had one. */
+static const struct raft_succession_voter *
+find_deciding_voter(const struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_succession_voter *last = NULL;
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        const struct raft_succession_voter *voter = &succession->voters[i];
+        raft_time until = voter->until.cluster_us;
+        if (!voter->supports && (last == NULL || until > last->until.cluster_us) &&
+            has_worked_since(succession, step, until)) {
+            last = voter;
+        }
+    }
+    return last;
+}
+
+/* -- outages ------------------------------------------------------------------------------------*/
+
+/* Returns the act by which this event has stopped the leader; UNKNOWN = it is none. */
+static enum raft_failover_cause find_act(const struct raft_succession *succession,
+                                         const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    const struct raft_reading_state *leader = &step->leader->state;
+    bool is_process = event->type == RAFT_SHM_EVENT_PROCESS;
+    if (is_process && raft_shm_has_ended(event) && raft_shm_is_found_dead(event)) {
+        return RAFT_FAILOVER_UNKNOWN;
+    }
+    if (leader->process == RAFT_SHM_PROCESS_PAUSED) {
+        return RAFT_FAILOVER_PAUSED;
+    }
+    if (leader->process == RAFT_SHM_PROCESS_DOWN || leader->process == RAFT_SHM_PROCESS_STOPPING) {
+        return RAFT_FAILOVER_DOWN;
+    }
+    if (leader->is_frozen) {
+        return RAFT_FAILOVER_FROZEN;
+    }
+    if (succession->has_hung_disk) {
+        return RAFT_FAILOVER_DISK;
+    }
+    if (succession->is_transferring) {
+        return RAFT_FAILOVER_TRANSFER;
+    }
+    if (event->type == RAFT_SHM_EVENT_FAULT || event->data.change == RAFT_SHM_CHANGE_EXTENDED) {
+        return RAFT_FAILOVER_CUT_OFF;
+    }
+    if (is_process || event->type == RAFT_SHM_EVENT_FREEZE ||
+        is_trace(event, RAFT_TRACE_CONFIG_ADOPTED)) {
+        return RAFT_FAILOVER_NO_QUORUM;
+    }
+    return RAFT_FAILOVER_UNKNOWN;
+}
+
+/* Returns how long before its event an act has happened. A killed process may take long to exit. */
+static uint64_t find_age_us(const struct raft_shm_event *event)
+{
+    if (is_trace(event, RAFT_TRACE_DISK_HANGS)) {
+        return event->trace.hung_ms * 1000;
+    }
+    return event->type == RAFT_SHM_EVENT_PROCESS ? event->data.killed_ago_us : 0;
+}
+
+static void set_begin(struct raft_succession *succession, struct raft_instant begin)
+{
+    bool is_too_early = begin.cluster_us < succession->elected.cluster_us;
+    succession->outage.begin = is_too_early ? succession->elected : begin;
+}
+
+/* Does the outage before the last repair go on? It does if no contact is known since then. */
+static bool resume_outage(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
+    raft_time late_us = succession->repaired_us + LATE_TIMEOUTS * step->reading->election_timeout;
+    if (!succession->has_repair) {
+        return false;
+    }
+    if (voter == NULL || voter->until.cluster_us <= succession->repaired_us) {
+        return true;
+    }
+    if (voter->has_contact || voter->until.cluster_us > late_us) {
+        return false;
+    }
+    if (succession->outage.timing == RAFT_FAILOVER_EXACT) {
+        succession->outage.timing = RAFT_FAILOVER_APPROXIMATE;
+    }
+    return true;
+}
+
+static void begin_outage(struct raft_succession *succession, const struct step *step)
+{
+    enum raft_failover_cause cause = find_act(succession, step);
+    if (cause != RAFT_FAILOVER_UNKNOWN) {
+        succession->outage = (struct raft_failover){.cause = cause, .timing = RAFT_FAILOVER_EXACT};
+        set_begin(succession, go_back(step->now, find_age_us(step->event)));
+    } else if (!resume_outage(succession, step)) {
+        succession->outage = (struct raft_failover){.timing = RAFT_FAILOVER_APPROXIMATE};
+        set_begin(succession, step->now);
+    }
+    succession->starting_us = 0;
+}
+
+/* Moves an outage without an act back to the last contact. Each voter that leaves may tell more. */
+static void refine_begin(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_failover *outage = &succession->outage;
+    if (outage->timing != RAFT_FAILOVER_APPROXIMATE || outage->cause != RAFT_FAILOVER_UNKNOWN) {
+        return;
+    }
+    const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
+    struct raft_instant begin = voter != NULL ? voter->until : succession->elected;
+    if (begin.cluster_us < outage->begin.cluster_us) {
+        set_begin(succession, begin);
+    }
+}
+
+/* Notes what the leader does that its state does not show. */
+static void note_leader_event(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    const struct raft_reading_state *state = &step->leader->state;
+    struct raft_failover *outage = &succession->outage;
+    if (is_trace(event, RAFT_TRACE_TRANSFER_STARTED)) {
+        succession->is_transferring = true;
+        succession->transferee = (raft_id)event->trace.peer;
+        if (succession->is_out && outage->cause == RAFT_FAILOVER_DOWN) { /* It was asked to stop. */
+            outage->cause = RAFT_FAILOVER_TRANSFER;
+        }
+    } else if (is_trace(event, RAFT_TRACE_TRANSFER_ABORTED)) {
+        succession->is_transferring = false;
+        succession->has_hung_disk = false;
+    } else if (is_trace(event, RAFT_TRACE_DISK_HANGS)) {
+        succession->has_hung_disk = true;
+    }
+    bool is_down = state->process == RAFT_SHM_PROCESS_DOWN;
+    if (is_down && !succession->has_left && outage->cause == RAFT_FAILOVER_NO_QUORUM) {
+        outage->cause = RAFT_FAILOVER_DOWN; /* After `kill all` the nodes end in any order. */
+    }
+    succession->has_left |=
+        is_down || (state->role != RAFT_READING_LEADER && state->role != RAFT_READING_UNKNOWN);
+}
+
+/* Could any node be elected? A node that is starting counts only with counts_starting. */
+static bool can_elect(const struct step *step, bool counts_starting)
+{
+    struct raft_reach reach;
+    bool knows_voters = raft_reading_reach(step->reading, step->leader, &reach);
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &step->reading->nodes[i];
+        if (can_answer(&node->state) && (counts_starting || !raft_reading_is_starting(node))) {
+            raft_reach_enable(&reach, node->id);
+        }
+    }
+    return !knows_voters || raft_reach_can_elect(&reach);
+}
+
+/* A server may run long before its probe shows a role. So the wait for nodes that are starting
+ * counts only if they are seen to have started before the election. */
+static void count_no_majority(struct raft_succession *succession, const struct step *step)
+{
+    uint64_t us = measure_us(succession->counted_us, step->now.cluster_us);
+    succession->counted_us += us;
+    if (succession->majority == RAFT_MAJORITY_MISSING) {
+        succession->outage.no_majority_us += us;
+    } else if (succession->majority == RAFT_MAJORITY_STARTING) {
+        succession->starting_us += us;
+    }
+    if (!succession->is_out || can_elect(step, false)) {
+        succession->majority = RAFT_MAJORITY_UP;
+        succession->outage.no_majority_us += succession->starting_us;
+        succession->starting_us = 0;
+    } else {
+        succession->majority =
+            can_elect(step, true) ? RAFT_MAJORITY_STARTING : RAFT_MAJORITY_MISSING;
+    }
+}
+
+static void watch_leader(struct raft_succession *succession, const struct step *step)
+{
+    if (step->event->node == succession->leader.id) {
+        note_leader_event(succession, step);
+    }
+    update_voters(succession, step);
+    bool works = has_worked_since(succession, step, UINT64_MAX);
+    if (works && succession->is_out) {
+        succession->has_repair = true;
+        succession->repaired_us = step->now.cluster_us;
+    } else if (!works && !succession->is_out) {
+        begin_outage(succession, step);
+    }
+    succession->is_out = !works;
+    if (!works) {
+        refine_begin(succession, step);
+    }
+    count_no_majority(succession, step);
+}
+
+/* -- elections ----------------------------------------------------------------------------------*/
+
+static void find_first_candidate(const struct raft_succession *succession,
+                                 struct raft_failover *failover)
+{
+    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+        raft_time at = succession->voters[i].campaigned_us;
+        uint64_t us = measure_us(failover->begin.cluster_us, at);
+        bool is_first = !failover->has_candidate || us < failover->candidate_us;
+        if (at != 0 && at >= failover->begin.cluster_us && is_first) {
+            failover->has_candidate = true;
+            failover->candidate_us = us;
+        }
+    }
+}
+
+static struct raft_failover end_outage(const struct raft_succession *succession,
+                                       const struct step *step, struct raft_leadership winner)
+{
+    struct raft_failover failover = succession->outage;
+    if (!succession->is_out) { /* Both seem to work, as after a probe that has missed a role. */
+        failover = (struct raft_failover){.timing = RAFT_FAILOVER_APPROXIMATE, .begin = step->now};
+    }
+    bool is_other_winner = succession->transferee != 0 && succession->transferee != winner.id;
+    if (failover.cause == RAFT_FAILOVER_TRANSFER && is_other_winner) { /* It has failed. */
+        bool is_down = step->leader->state.process == RAFT_SHM_PROCESS_DOWN;
+        failover.cause = is_down ? RAFT_FAILOVER_DOWN : RAFT_FAILOVER_UNKNOWN;
+    }
+    failover.old_leader = succession->leader;
+    failover.new_leader = winner;
+    failover.end = step->now;
+    failover.end_seq = step->event->seq;
+    if (failover.timing == RAFT_FAILOVER_UNTIMED) {
+        failover.no_majority_us = 0;
+    } else {
+        failover.duration_us = measure_us(failover.begin.cluster_us, step->now.cluster_us);
+        find_first_candidate(succession, &failover);
+    }
+    return failover;
+}
+
+/* Returns whether the new leader has a predecessor. */
+static bool change_leader(struct raft_succession *succession, struct step *step,
+                          const struct raft_reading_node *winner)
+{
+    const struct raft_leadership leader = {winner->id, winner->state.term};
+    bool has_predecessor = step->leader != NULL;
+    if (has_predecessor) {
+        succession->last = end_outage(succession, step, leader);
+    }
+    *succession = (struct raft_succession){.leader = leader,
+                                           .elected = step->now,
+                                           .counted_us = step->now.cluster_us,
+                                           .last = succession->last,
+                                           .hit = succession->hit,
+                                           .at_command = succession->at_command};
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        succession->voters[i].has_lost =
+            step->reading->nodes[i].state.role != RAFT_READING_PRE_VOTE;
+    }
+    step->leader = winner;
+    watch_leader(succession, step);
+    return has_predecessor;
+}
 
 static void note_hit(struct raft_succession *succession, struct raft_leadership leader)
 {
-    if (leader.id != 0 && (leader.term == 0 || leader.term >= succession->former.term)) {
-        succession->former = leader;
+    if (leader.id != 0 && (leader.term == 0 || leader.term >= succession->hit.term)) {
+        succession->hit = leader;
     }
 }
 
-static bool is_in_minority(const struct raft_sides *network, raft_id id)
+static void find_hit(struct raft_succession *succession, const struct step *step)
 {
-    uint32_t together = 0;
-    for (uint32_t i = 0; i < network->nodes_count; i++) {
-        for (uint32_t k = 0; network->ids[i] == id && k < network->nodes_count; k++) {
-            if (network->sides[k] == network->sides[i]) {
-                together++;
-            }
-        }
-    }
-    return network->count > 1 && 2 * together <= network->nodes_count;
-}
-
-void raft_succession_event(struct raft_succession *succession, const struct raft_shm_event *event,
-                           struct raft_leadership leader)
-{
+    const struct raft_shm_event *event = step->event;
     bool halts = event->type == RAFT_SHM_EVENT_PROCESS &&
                  event->process.state != RAFT_SHM_PROCESS_UP &&
                  event->process.state != RAFT_SHM_PROCESS_STARTING &&
                  event->data.change != RAFT_SHM_CHANGE_WATCHER;
+    bool cuts = event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made &&
+                raft_reading_is_cut_off(step->reading, step->leader);
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
-        succession->at_command = leader;
-    } else if (halts && event->node == leader.id) {
-        note_hit(succession, leader);
+        succession->at_command = succession->leader;
+    } else if (cuts || (halts && event->node == succession->leader.id)) {
+        note_hit(succession, succession->leader);
     } else if (halts && event->node == succession->at_command.id) {
         note_hit(succession, succession->at_command); /* It has handed over before its exit. */
-    } else if (event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made) {
-        succession->at_cut = leader;
-        if (is_in_minority(&event->data.network, leader.id)) {
-            note_hit(succession, leader);
-        }
     }
 }
 
-/* Do cut links, in either direction, keep this node from a majority? */
-static bool is_cut_off(const struct raft_view *view, raft_id id)
+/* Most events are substates that change nothing. */
+static bool may_matter(const struct step *step)
 {
-    uint32_t reached = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (raft_view_is_voter(node) &&
-            !raft_faults_is_cut(&view->faults, view->now, id, node->id) &&
-            !raft_faults_is_cut(&view->faults, view->now, node->id, id)) {
-            reached++;
+    const struct raft_reading_node *node = raft_reading_find(step->reading, step->event->node);
+    return step->event->type != RAFT_SHM_EVENT_SUBSTATE || node == NULL ||
+           raft_reading_has_changed(node);
+}
+
+bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
+                           const struct raft_shm_event *event, uint64_t ns)
+{
+    struct step step = {reading, raft_reading_find(reading, succession->leader.id), event,
+                        (struct raft_instant){event->time, ns}};
+    if (step.leader != NULL && may_matter(&step)) {
+        find_hit(succession, &step);
+        watch_leader(succession, &step);
+    }
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &reading->nodes[i];
+        bool is_shown = !raft_reading_leads(&node->before) ||
+                        (node->id == event->node && raft_shm_is_own_act(event));
+        if (is_shown && is_new_leader(succession, node)) {
+            return change_leader(succession, &step, node);
         }
     }
-    return view->faults.used != 0 && reached < view->quorum;
+    return false;
 }
+
+void raft_succession_gap(struct raft_succession *succession)
+{
+    *succession = (struct raft_succession){.leader = succession->leader,
+                                           .elected = succession->elected,
+                                           .is_out = true,
+                                           .has_left = succession->has_left,
+                                           .outage.timing = RAFT_FAILOVER_UNTIMED,
+                                           .last = succession->last,
+                                           .hit = succession->hit};
+}
+
+bool raft_succession_resume(struct raft_succession *succession, const struct raft_reading *reading,
+                            struct raft_instant now)
+{
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .time = now.cluster_us};
+    bool has_ended = raft_succession_event(succession, reading, &event, now.ns);
+    if (succession->is_out) {
+        succession->outage = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
+    }
+    succession->has_repair = false;
+    return has_ended;
+}
+
+/* -- the view -----------------------------------------------------------------------------------*/
 
 static struct raft_leadership leadership_of(const struct raft_view_node *node)
 {
@@ -66,22 +465,18 @@ static struct raft_leadership leadership_of(const struct raft_view_node *node)
 
 bool raft_succession_is_done(struct raft_succession *succession, const struct raft_view *view)
 {
-    if (succession->at_cut.id != 0 && is_cut_off(view, succession->at_cut.id)) {
-        note_hit(succession, succession->at_cut);
-    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->has_record && node->node.role == RAFT_ROLE_LEADER &&
-            (!raft_view_is_up(node) || node->is_silent || is_cut_off(view, node->id))) {
+            (!raft_view_is_up(node) || node->is_silent || raft_view_is_cut_off(view, node->id))) {
             note_hit(succession, leadership_of(node));
         }
     }
     const struct raft_view_node *node = raft_view_find(view, view->leader);
-    const struct raft_leadership *former = &succession->former;
-    if (node == NULL || former->id == 0 || is_cut_off(view, node->id)) {
+    const struct raft_leadership *hit = &succession->hit;
+    if (node == NULL || hit->id == 0 || raft_view_is_cut_off(view, node->id)) {
         return false;
     }
     struct raft_leadership leader = leadership_of(node);
-    return leader.term != 0 && former->term != 0 ? leader.term > former->term
-                                                 : leader.id != former->id;
+    return leader.term != 0 && hit->term != 0 ? leader.term > hit->term : leader.id != hit->id;
 }

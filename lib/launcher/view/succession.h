@@ -1,32 +1,109 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds the leader that was last killed, stopped, paused or cut off, for the condition
- * `new-leader`.
+ * Follows the leader of a reading, and times each change of the leader.
  *
- * Events show such a leader also after its repair. The view shows it while the fault lasts, also if
- * there are no events.
+ * A leader "works" while it runs, and reaches a majority of voters that have not left it. A voter
+ * leaves by a timeout or for a higher term. An outage begins when the leader stops working:
+ * - If an act has caused that, such as a kill or a cut, it begins at this act.
+ * - Else it begins at the leader's last contact with a majority, and is approximate.
+ * It ends with an election, which makes it a failover, or when the same leader works again. But a
+ * leader that is replaced after a repair, before a majority has heard it, has not worked again.
+ *
+ * Durations are in cluster time, like the election timeout, so a freeze does not count.
  */
 #ifndef RAFT_VIEW_SUCCESSION_H
 #define RAFT_VIEW_SUCCESSION_H
 
-#include "view/view.h"
+#include "view/reading.h"
+
+/* What happened to the old leader: its name in JSON, and its words. */
+#define RAFT_FAILOVER_CAUSES(X)                                                                    \
+    X(UNKNOWN, "unknown", "lost role")                                                             \
+    X(DOWN, "down", "down")                                                                        \
+    X(PAUSED, "paused", "paused")                                                                  \
+    X(FROZEN, "frozen", "frozen")                                                                  \
+    X(CUT_OFF, "cut_off", "cut off")                                                               \
+    X(NO_QUORUM, "no_quorum", "lost quorum")                                                       \
+    X(DISK, "disk", "disk hung")                                                                   \
+    X(TRANSFER, "transfer", "handed over")
+
+enum raft_failover_cause {
+#define X(name, text, words) RAFT_FAILOVER_##name,
+    RAFT_FAILOVER_CAUSES(X)
+#undef X
+};
+
+enum raft_failover_timing {
+    RAFT_FAILOVER_UNTIMED, /* events are missing, so it has no beginning and no durations */
+    RAFT_FAILOVER_EXACT,
+    RAFT_FAILOVER_APPROXIMATE
+};
+
+struct raft_instant {
+    raft_time cluster_us;
+    uint64_t ns; /* by the caller's clock */
+};
 
 struct raft_leadership {
     raft_id id;     /* 0 = none */
     raft_term term; /* 0 = not known */
 };
 
-struct raft_succession {
-    struct raft_leadership former;     /* the leader that was last hit */
-    struct raft_leadership at_command; /* the leader at the last command of a user */
-    struct raft_leadership at_cut;     /* the leader when links were last cut */
+struct raft_failover {
+    enum raft_failover_cause cause;
+    enum raft_failover_timing timing;
+    struct raft_leadership old_leader;
+    struct raft_leadership new_leader;
+    struct raft_instant begin;
+    struct raft_instant end;
+    uint64_t end_seq;
+    uint64_t duration_us;
+    bool has_candidate;
+    uint64_t candidate_us;   /* until the first node became a candidate */
+    uint64_t no_majority_us; /* of the duration: too few nodes ran or reached each other */
 };
 
-/* Adds an event. `leader` is the last one that the events have shown. */
-void raft_succession_event(struct raft_succession *succession, const struct raft_shm_event *event,
-                           struct raft_leadership leader);
+/* It is all 0 before the first event. */
+struct raft_succession {
+    struct raft_leadership leader; /* the one that was elected last */
+    struct raft_instant elected;
+    bool is_out;   /* it does not work */
+    bool has_left; /* it was seen down or in another role */
+    bool is_transferring;
+    raft_id transferee; /* to which it hands over; 0 = not known */
+    bool has_hung_disk;
+    struct raft_failover outage; /* the present one, or else the last one of this leader */
+    bool has_repair;             /* `outage` has ended, and the leader is still the same */
+    raft_time repaired_us;
+    enum { RAFT_MAJORITY_UP, RAFT_MAJORITY_STARTING, RAFT_MAJORITY_MISSING } majority;
+    raft_time counted_us; /* the time without a majority is counted up to here */
+    uint64_t starting_us; /* it will count once the nodes are seen to have started */
+    struct raft_succession_voter {
+        bool supports;
+        bool has_lost;    /* it has lost to the leader, and has shown no other state since */
+        bool has_contact; /* `until` is a fact that the node has reported */
+        struct raft_instant until; /* when it last supported the leader */
+        raft_time campaigned_us;  /* when it first became a candidate after that; 0 = it has not */
+    } voters[RAFT_NODES_MAX];     /* by the places of the reading */
+    struct raft_failover last;    /* the last failover */
+    struct raft_leadership hit;   /* the last leader that was killed, stopped, paused or cut off */
+    struct raft_leadership at_command; /* the leader at the last command of a user */
+};
 
-/* Has the view a leader that was elected after the former one? */
+/* Call it after the reading has got the event; ns is its time. Returns whether the event has ended
+ * a failover, which is then in `last`. */
+bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
+                           const struct raft_shm_event *event, uint64_t ns);
+
+/* Events are missing. If the leader is another one afterwards, that failover has no time. */
+void raft_succession_gap(struct raft_succession *succession);
+
+/* Call it after raft_reading_resume(). Returns the same as raft_succession_event(). */
+bool raft_succession_resume(struct raft_succession *succession, const struct raft_reading *reading,
+                            struct raft_instant now);
+
+/* For the condition `new-leader`: has the view a leader that was elected after the last one that
+ * was hit? The view shows a hit while the fault lasts, also if there are no events. */
 bool raft_succession_is_done(struct raft_succession *succession, const struct raft_view *view);
 
 #endif

@@ -88,11 +88,13 @@ static bool has_answered(const struct raft_view_node *node)
 }
 
 /* Many servers print their state only when their role changes. Then a follower's line from before
- * the newest term does not show its present term or leader. All nodes run the same program, so one
- * node that has printed more proves that such lines are current. */
+ * the newest term does not show its present term or leader. And if they print nothing when they
+ * follow, the last line of a candidate that has lost does not show its role. All nodes run the same
+ * program, so one node that has printed more proves that such lines are current. */
 static void forget_printed_terms(struct raft_view *view)
 {
     raft_term newest = 0;
+    raft_term newest_led = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (!raft_view_knows(node, RAFT_KNOWN_TERM)) {
@@ -102,11 +104,20 @@ static void forget_printed_terms(struct raft_view *view)
             return;
         }
         newest = MAX(newest, node->node.term);
+        if (raft_view_has_role(node, RAFT_ROLE_LEADER)) {
+            newest_led = MAX(newest_led, node->node.term);
+        }
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
-        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-            raft_view_knows(node, RAFT_KNOWN_TERM) && node->node.term < newest) {
+        if (!raft_view_knows(node, RAFT_KNOWN_TERM)) {
+            continue;
+        }
+        bool has_lost =
+            raft_view_has_role(node, RAFT_ROLE_CANDIDATE) && node->node.term <= newest_led;
+        if (has_lost ||
+            (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && node->node.term < newest)) {
+            node->node.unknown |= has_lost ? RAFT_KNOWN_ROLE : 0;
             node->node.unknown |= RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER;
             node->node.term = 0;
             node->node.leader = 0;

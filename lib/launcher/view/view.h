@@ -22,6 +22,7 @@
 #include "raft/known.h"
 #include "shm/abilities.h"
 #include "shm/cause.h"
+#include "shm/reach.h"
 #include "shm/shm.h"
 #include "spec/paths.h"
 #include "spec/spec.h"
@@ -129,6 +130,12 @@ bool raft_view_lacks_vote(const struct raft_view_node *node);
 
 /* Would enough voters of this configuration be up, in both halves? */
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
+
+/* Fills the members, the cuts, and which voters can answer at present. */
+void raft_view_reach(const struct raft_view *view, struct raft_reach *reach);
+
+/* Would the cuts keep this node from a majority, even if all nodes ran? */
+bool raft_view_is_cut_off(const struct raft_view *view, raft_id id);
 
 /* Is the quorum of servers that run here unknown? It is if the leader has not shown its voters, or
  * some are no nodes. Without a leader, all nodes must show the same voters. */

@@ -281,7 +281,7 @@ static void test_a_node_that_left_makes_room(void **state)
     (void)state;
     const struct raft_shm_event down = {
         .type = RAFT_SHM_EVENT_PROCESS, .node = 7, .process.state = RAFT_SHM_PROCESS_DOWN};
-    timeline.is_complete = true;
+    timeline.reading.is_complete = true;
     for (raft_id id = 1; id <= RAFT_NODES_MAX; id++) {
         (void)become(id, RAFT_ROLE_FOLLOWER, 1, id);
     }

@@ -21,7 +21,7 @@ static uint64_t seq;
 static int set_up(void **state)
 {
     (void)state;
-    timeline.is_complete = true;
+    timeline.reading.is_complete = true;
     seq = 0;
     return 0;
 }
@@ -128,7 +128,7 @@ static void samples_tell_what_events_do_not(void **state)
     view.nodes[0] = (struct raft_view_node){
         .id = 1, .member = RAFT_MEMBER_VOTER, .process = RAFT_SHM_PROCESS_UP, .has_record = true};
     view.nodes[0].node.term = 5;
-    timeline.is_complete = false;
+    timeline.reading.is_complete = false;
     process(1, RAFT_SHM_PROCESS_UP, 10);
     raft_timeline_sample(&timeline, &view, 20); /* It is older than the event. */
     expect_spans(1, "10 unknown 0");
@@ -361,7 +361,7 @@ static void a_restarted_program_has_no_role_or_term_until_it_shows_them(void **s
     const struct raft_shm_event no_term = {
         .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.lacks_term = 1};
     (void)state;
-    timeline.is_inferred = true;
+    timeline.reading.is_inferred = true;
     for (raft_id id = 1; id <= 2; id++) {
         turn(id, RAFT_ROLE_FOLLOWER, 16, 10);
     }

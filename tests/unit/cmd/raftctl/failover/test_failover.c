@@ -31,6 +31,12 @@ static void only_the_first_timeout_and_leader_of_other_nodes_count(void **state)
 {
     struct failover_election election = {.hit = 1, .hit_seq = 2};
     (void)state;
+    static struct raft_view view = {.nodes_count = 1};
+    view.nodes[0] = (struct raft_view_node){.id = 1,
+                                            .process = RAFT_SHM_PROCESS_UP,
+                                            .has_record = true,
+                                            .node = {.role = RAFT_ROLE_LEADER, .term = 1}};
+    failover_election_begin(&election, &view);
     failover_election_event(&election, &(struct raft_shm_event){.seq = 2, .real = 20});
     change_role(&election, 3, 1, RAFT_ROLE_CANDIDATE);
     change_role(&election, 4, 2, RAFT_ROLE_CANDIDATE);

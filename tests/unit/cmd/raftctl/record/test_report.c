@@ -42,7 +42,7 @@ static int set_up(void **state)
 {
     (void)state;
     report_begin(&report, false);
-    report.timeline.is_complete = true;
+    report.timeline.reading.is_complete = true;
     view = (struct raft_view){
         .nodes_count = 3, .voters = 3, .quorum = 2, .cluster.election_timeout = 1500};
     seq = 0;

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Follows a run until the fault of this command has an outcome (successor.h).
+ */
+#include "common/successor.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "common/explain.h"
+#include "common/print.h"
+#include "common/run.h"
+#include "recorder/timeline.h"
+
+enum { TIMEOUT_MS = 30000 };
+enum { RECHECK_NS = 20000000 }; /* A heartbeat confirms a leader without an event. */
+enum { KEEP_WAITING = -1 };     /* in place of an exit code */
+
+struct watch {
+    struct call *call;
+    const struct raft_target *target;
+    uint64_t seq; /* of the command */
+    uint64_t timeout_ms;
+    uint64_t end_ms;
+    struct raft_timeline timeline;
+    struct raft_leadership former; /* the leader at the command */
+    size_t earlier_count;          /* failovers before the command */
+    bool has_outage;               /* the leader has not worked at some time since */
+};
+
+/* The -t of `stop` is its grace period, and `partition` has none. */
+static uint64_t find_timeout_ms(const struct call *call)
+{
+    const char *text = getenv("RAFTCTL_TIMEOUT");
+    uint64_t ms = TIMEOUT_MS;
+    if (call->command == &command_kill || call->command == &command_pause) {
+        return call_timeout(call, TIMEOUT_MS);
+    }
+    if (text != NULL && text[0] != '\0' && !options_duration(text, 1000, &ms)) {
+        fatal(call, EXIT_USAGE, "RAFTCTL_TIMEOUT: \"%s\" is no time (30, 1.5s, 500ms, 2m)", text);
+    }
+    return MIN(ms, UINT32_MAX);
+}
+
+void successor_check(const struct call *call)
+{
+    (void)find_timeout_ms(call); /* It only checks the value. */
+    if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+        fatal(call, EXIT_REFUSED,
+              "--wait: these nodes do not show who leads (raftctl status says why); leave it out");
+    }
+}
+
+static void read_events(struct watch *watch, struct raft_archive *archive)
+{
+    const struct raft_failovers *failovers = &watch->timeline.failovers;
+    struct raft_archive_item item;
+    while (raft_archive_next(archive, &item)) {
+        raft_timeline_item(&watch->timeline, &item);
+        if (watch->timeline.seq <= watch->seq) {
+            watch->former = failovers->succession.leader;
+            watch->earlier_count = failovers->count;
+        }
+        watch->has_outage |= watch->timeline.seq >= watch->seq && failovers->succession.is_out;
+    }
+}
+
+/* A signal may end the leader at any later time. */
+static bool was_leader_signalled(const struct watch *watch)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; watch->target != NULL && i < watch->target->count; i++) {
+        is_found |= watch->target->ids[i] == watch->former.id;
+    }
+    return is_found;
+}
+
+/* Could a node be elected once the nodes that start by themselves are up, and the faults with a
+ * time limit have ended? */
+static bool may_elect(const struct watch *watch)
+{
+    const struct raft_view *view = watch->call->view;
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    raft_cuts_of_faults(&view->faults, UINT64_MAX, &reach.cuts);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->process == RAFT_SHM_PROCESS_STARTING ||
+            node->process == RAFT_SHM_PROCESS_BACKOFF || raft_view_lacks_vote(node)) {
+            raft_reach_enable(&reach, node->id);
+        }
+    }
+    return raft_view_has_unknown_voters(view) || raft_reach_can_elect(&reach);
+}
+
+/* If several leaders were elected before one was confirmed, their failovers count as one. */
+static struct raft_failover join_failovers(const struct watch *watch)
+{
+    const struct raft_failovers *failovers = &watch->timeline.failovers;
+    struct raft_failover whole = {.timing = RAFT_FAILOVER_UNTIMED};
+    if (watch->earlier_count < failovers->count) {
+        whole = failovers->list[watch->earlier_count];
+        whole.duration_us += failovers->succession.elected.cluster_us - whole.end.cluster_us;
+    }
+    whole.new_leader = failovers->succession.leader;
+    return whole;
+}
+
+static void print_leader(const struct call *call, struct raft_leadership leader, const char *verb,
+                         const char *ending)
+{
+    if (!call->json && !call->quiet) { /* The precision 0 prints nothing for the unknown term 0. */
+        printf("n%u %s%s%.0" PRIu64 "%s\n", leader.id, verb, leader.term != 0 ? " term " : "",
+               leader.term, ending);
+    }
+}
+
+static void print_successor(const struct watch *watch)
+{
+    const struct call *call = watch->call;
+    const struct raft_failover failover = join_failovers(watch);
+    const struct raft_view_node *node = raft_view_find(call->view, failover.new_leader.id);
+    bool is_timed = failover.timing != RAFT_FAILOVER_UNTIMED;
+    bool is_approximate = failover.timing == RAFT_FAILOVER_APPROXIMATE || raft_view_is_polled(node);
+    char time[PRINT_DURATION_TEXT];
+    char ending[PRINT_DURATION_TEXT + 16] = "";
+    if (is_timed) {
+        snprintf(ending, sizeof ending, " after %s%s", is_approximate ? "~" : "",
+                 print_duration(failover.duration_us, time));
+    }
+    print_leader(call, failover.new_leader, "leads", ending);
+    struct raft_json *json = raft_json_add_object(call->answer, "successor");
+    raft_json_add_id(json, "id", 'n', failover.new_leader.id);
+    raft_json_add_known(json, "term", failover.new_leader.term != 0,
+                        (int64_t)failover.new_leader.term);
+    if (is_timed) {
+        raft_json_add_number(json, "duration_ms", (double)failover.duration_us / 1000);
+    } else {
+        raft_json_add_null(json, "duration_ms");
+    }
+    raft_json_add_bool(json, "approximate", is_timed && is_approximate);
+}
+
+/* Returns the exit code, or KEEP_WAITING. */
+static int decide(const struct watch *watch)
+{
+    struct call *call = watch->call;
+    const struct raft_succession *succession = &watch->timeline.failovers.succession;
+    const struct raft_leadership *leader = &succession->leader;
+    bool works = leader->id != 0 && !succession->is_out && call->view->leader == leader->id;
+    bool is_new = watch->timeline.failovers.count > watch->earlier_count || watch->former.id == 0;
+    if (works && is_new) {
+        print_successor(watch);
+        return EXIT_DONE;
+    }
+    if (works && (watch->has_outage || !was_leader_signalled(watch))) {
+        print_leader(call, *leader, "still leads", watch->has_outage ? "" : ": it was not hit");
+        return EXIT_DONE;
+    }
+    if (call->view->cluster.going_down != 0 && !view_runs(call->view)) {
+        return complain(call, EXIT_NOT_RUNNING, "the cluster went down");
+    }
+    int code = KEEP_WAITING;
+    if (!may_elect(watch)) {
+        code = complain(call, EXIT_NO_LEADER, "no leader can be elected");
+    } else if (raft_clock_ms() >= watch->end_ms) {
+        code = complain(call, EXIT_TIMEOUT, "no new leader within %.1f s",
+                        (double)watch->timeout_ms / 1000);
+    }
+    if (code != KEEP_WAITING) {
+        explain_cause(call);
+    }
+    return code;
+}
+
+int successor_wait(struct call *call, const struct raft_target *target)
+{
+    struct watch *watch = raft_calloc(1, sizeof *watch);
+    const struct raft_archive_source source = run_present(call);
+    struct raft_archive *archive = raft_archive_open(&source);
+    watch->call = call;
+    watch->target = target;
+    watch->seq = (uint64_t)raft_json_integer(call->answer, "seq", 0);
+    watch->timeout_ms = find_timeout_ms(call);
+    watch->end_ms = raft_clock_ms() + watch->timeout_ms;
+    raft_json_add_null(call->answer, "successor"); /* until there is one */
+    raft_reading_begin(&watch->timeline.reading, call->view);
+    (void)fflush(stdout); /* A failed write is reported at the end. */
+    if (call->view->frozen) {
+        say_frozen(call, "raftctl thaw lets time go on");
+    }
+    int code = KEEP_WAITING;
+    while (code == KEEP_WAITING) {
+        uint32_t bell = raft_shm_bell(call->shm);
+        read_events(watch, archive);
+        call_refresh(call);
+        code = decide(watch);
+        if (code == KEEP_WAITING) {
+            (void)raft_shm_bell_wait(call->shm, bell, RECHECK_NS); /* decide() reads the clock. */
+        }
+    }
+    raft_archive_close(&archive);
+    raft_timeline_free(&watch->timeline);
+    free(watch);
+    return code;
+}
