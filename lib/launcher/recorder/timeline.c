@@ -207,6 +207,18 @@ static void add_past(struct raft_timeline *timeline, const struct raft_shm_event
     }
 }
 
+/* A program shows that it leads only some time after its deciding vote. */
+static void add_election(struct raft_timeline *timeline, const struct raft_shm_event *event)
+{
+    struct raft_timeline_node *node = ensure_node(timeline, event->node);
+    const struct raft_reading_state *state =
+        &raft_reading_find(&timeline->reading, node->id)->state;
+    uint64_t ago = (uint64_t)event->data.elected_ago_us * 1000;
+    if (node->count > 0 && node->spans[node->count - 1].begin + ago < timeline->end) {
+        add_span(node, timeline->end - ago, show_state(state), state->term);
+    }
+}
+
 static void advance(struct raft_timeline *timeline, uint64_t time)
 {
     timeline->end = raft_timeline_order(timeline, time);
@@ -229,6 +241,9 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     raft_reading_event(reading, event);
     if (event->node != 0) {
         add_past(timeline, event);
+    }
+    if (event->type == RAFT_SHM_EVENT_ROLE && event->data.elected_ago_us != 0 && event->node != 0) {
+        add_election(timeline, event);
     }
     collect_changes(timeline);
     if (event->node != 0 && is_process) { /* A sample may have shown another state. */

@@ -441,7 +441,9 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
     uint32_t change = event->data.change;
     keep_states(reading);
     reading->is_watched |= change == RAFT_SHM_CHANGE_WATCHER || change == RAFT_SHM_CHANGE_ANEW;
-    if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
+    /* The links of a replaced fault do not work before the next one is made. */
+    if ((event->type == RAFT_SHM_EVENT_FAULT && change != RAFT_SHM_CHANGE_REPLACED) ||
+        change == RAFT_SHM_CHANGE_EXTENDED) {
         raft_cuts_of_event(event, &reading->cuts);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
         take_freeze(reading, event);

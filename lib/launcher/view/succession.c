@@ -2,10 +2,12 @@
 /* Finds when a leader stops working, and who follows it. */
 #include "view/succession.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "raft/effect.h"
 #include "shm/event_fields.h"
+#include "shm/timers.h"
 
 /* A server that reports no contact may begin an election so many timeouts after a repair, and
  * still have heard nothing since the fault. */
@@ -73,29 +75,33 @@ static bool supports(const struct raft_succession *succession, const struct step
            !raft_cuts_separate(&step->reading->cuts, leader->id, node->id);
 }
 
-static void update_voters(struct raft_succession *succession, const struct step *step)
+/* Notes when a voter has stopped to support the leader. If a fault was the cause, the voter tells
+ * only later when it has last heard the leader. */
+static void update_voter(struct raft_succession *succession, const struct step *step,
+                         const struct raft_reading_node *node, struct raft_succession_voter *voter)
 {
-    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
-        const struct raft_reading_node *node = &step->reading->nodes[i];
-        struct raft_succession_voter *voter = &succession->voters[i];
-        bool did_support = voter->supports;
-        if (node->state.role != node->before.role || node->state.term != node->before.term) {
-            voter->has_lost = false;
-        }
-        voter->supports = supports(succession, step, node);
-        if (did_support && !voter->supports) {
-            bool is_its_event = step->event->node == node->id && raft_shm_is_own_act(step->event);
-            uint32_t ago_us = is_its_event ? step->event->data.heard_ago_us : 0;
-            voter->has_contact = ago_us != 0;
+    bool did_support = voter->supports;
+    bool is_its_act = step->event->node == node->id && raft_shm_is_own_act(step->event);
+    uint32_t ago_us = is_its_act ? step->event->data.heard_ago_us : 0;
+    if (node->state.role != node->before.role || node->state.term != node->before.term) {
+        voter->has_lost = false;
+    }
+    voter->supports = supports(succession, step, node);
+    if (voter->supports) {
+        voter->has_contact = false;
+    } else if (ago_us != 0 && !voter->has_contact) {
+        voter->has_contact = true;
+        if (ago_us != RAFT_SHM_NEVER_HEARD) { /* Else its former process may have heard it. */
             voter->until = go_back(step->now, ago_us);
         }
-        bool campaigns = raft_reading_is_candidate(&node->state) &&
-                         !raft_reading_is_candidate(&node->before) && voter->campaigned_us == 0;
-        if (campaigns) {
-            voter->campaigned_us = step->now.cluster_us;
-        } else if (voter->supports && !succession->is_out) {
-            voter->campaigned_us = 0;
-        }
+    } else if (did_support) {
+        voter->until = step->now;
+    }
+    if (raft_reading_is_candidate(&node->state) && !raft_reading_is_candidate(&node->before) &&
+        voter->campaigned_us == 0) {
+        voter->campaigned_us = step->now.cluster_us;
+    } else if (voter->supports && !succession->is_out) {
+        voter->campaigned_us = 0;
     }
 }
 
@@ -180,57 +186,68 @@ static uint64_t find_age_us(const struct raft_shm_event *event)
     return event->type == RAFT_SHM_EVENT_PROCESS ? event->data.killed_ago_us : 0;
 }
 
-static void set_begin(struct raft_succession *succession, struct raft_instant begin)
+static struct raft_instant keep_in_term(const struct raft_succession *succession,
+                                        struct raft_instant instant)
 {
-    bool is_too_early = begin.cluster_us < succession->elected.cluster_us;
-    succession->outage.begin = is_too_early ? succession->elected : begin;
-}
-
-/* Does the outage before the last repair go on? It does if no contact is known since then. */
-static bool resume_outage(struct raft_succession *succession, const struct step *step)
-{
-    const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
-    raft_time late_us = succession->repaired_us + LATE_TIMEOUTS * step->reading->election_timeout;
-    if (!succession->has_repair) {
-        return false;
-    }
-    if (voter == NULL || voter->until.cluster_us <= succession->repaired_us) {
-        return true;
-    }
-    if (voter->has_contact || voter->until.cluster_us > late_us) {
-        return false;
-    }
-    if (succession->outage.timing == RAFT_FAILOVER_EXACT) {
-        succession->outage.timing = RAFT_FAILOVER_APPROXIMATE;
-    }
-    return true;
+    return instant.cluster_us < succession->elected.cluster_us ? succession->elected : instant;
 }
 
 static void begin_outage(struct raft_succession *succession, const struct step *step)
 {
     enum raft_failover_cause cause = find_act(succession, step);
-    if (cause != RAFT_FAILOVER_UNKNOWN) {
-        succession->outage = (struct raft_failover){.cause = cause, .timing = RAFT_FAILOVER_EXACT};
-        set_begin(succession, go_back(step->now, find_age_us(step->event)));
-    } else if (!resume_outage(succession, step)) {
-        succession->outage = (struct raft_failover){.timing = RAFT_FAILOVER_APPROXIMATE};
-        set_begin(succession, step->now);
-    }
+    succession->outage = (struct raft_failover){
+        .cause = cause,
+        .timing = cause != RAFT_FAILOVER_UNKNOWN ? RAFT_FAILOVER_EXACT : RAFT_FAILOVER_APPROXIMATE,
+        .begin = keep_in_term(succession, go_back(step->now, find_age_us(step->event)))};
     succession->starting_us = 0;
 }
 
-/* Moves an outage without an act back to the last contact. Each voter that leaves may tell more. */
-static void refine_begin(struct raft_succession *succession, const struct step *step)
+/* A voter that comes back by itself has heard the leader. After an act that is not known yet. */
+static void end_outage(struct raft_succession *succession, const struct step *step)
 {
-    const struct raft_failover *outage = &succession->outage;
-    if (outage->timing != RAFT_FAILOVER_APPROXIMATE || outage->cause != RAFT_FAILOVER_UNKNOWN) {
+    if (raft_shm_is_own_act(step->event) && step->event->node != succession->leader.id) {
+        succession->repairs_count = 0;
         return;
     }
-    const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
-    struct raft_instant begin = voter != NULL ? voter->until : succession->elected;
-    if (begin.cluster_us < outage->begin.cluster_us) {
-        set_begin(succession, begin);
+    if (succession->repairs_count == RAFT_REPAIRS_MAX) {
+        memmove(succession->repairs, succession->repairs + 1,
+                --succession->repairs_count * sizeof succession->repairs[0]);
     }
+    succession->repairs[succession->repairs_count++] =
+        (struct raft_repair){succession->outage, step->now.cluster_us};
+}
+
+/* Returns the present outage from its true beginning. Most voters tell their last contact only
+ * during the election, so this is known only at its end. */
+static struct raft_failover find_whole_outage(const struct raft_succession *succession,
+                                              const struct step *step)
+{
+    const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
+    struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
+    raft_time timeout = step->reading->election_timeout;
+    struct raft_failover whole = succession->outage;
+    for (uint32_t i = succession->repairs_count; i-- > 0;) {
+        const struct raft_repair *repair = &succession->repairs[i];
+        bool has_act = whole.cause != RAFT_FAILOVER_UNKNOWN;
+        bool is_unheard = contact.cluster_us < repair->at_us;
+        bool may_be_unheard = !has_act && voter != NULL && !voter->has_contact &&
+                              contact.cluster_us <= repair->at_us + LATE_TIMEOUTS * timeout;
+        bool has_lasted =
+            has_act && timeout != 0 && whole.begin.cluster_us > repair->at_us + timeout;
+        if (has_lasted || !(is_unheard || may_be_unheard)) {
+            break;
+        }
+        uint64_t later_us = whole.no_majority_us;
+        whole = repair->outage;
+        whole.no_majority_us += later_us;
+        if (!is_unheard && whole.timing == RAFT_FAILOVER_EXACT) {
+            whole.timing = RAFT_FAILOVER_APPROXIMATE;
+        }
+    }
+    if (whole.cause == RAFT_FAILOVER_UNKNOWN && contact.cluster_us < whole.begin.cluster_us) {
+        whole.begin = keep_in_term(succession, contact);
+    }
+    return whole;
 }
 
 /* Notes what the leader does that its state does not show. */
@@ -299,18 +316,16 @@ static void watch_leader(struct raft_succession *succession, const struct step *
     if (step->event->node == succession->leader.id) {
         note_leader_event(succession, step);
     }
-    update_voters(succession, step);
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        update_voter(succession, step, &step->reading->nodes[i], &succession->voters[i]);
+    }
     bool works = has_worked_since(succession, step, UINT64_MAX);
     if (works && succession->is_out) {
-        succession->has_repair = true;
-        succession->repaired_us = step->now.cluster_us;
+        end_outage(succession, step);
     } else if (!works && !succession->is_out) {
         begin_outage(succession, step);
     }
     succession->is_out = !works;
-    if (!works) {
-        refine_begin(succession, step);
-    }
     count_no_majority(succession, step);
 }
 
@@ -330,12 +345,15 @@ static void find_first_candidate(const struct raft_succession *succession,
     }
 }
 
-static struct raft_failover end_outage(const struct raft_succession *succession,
-                                       const struct step *step, struct raft_leadership winner)
+/* `end` is the time of the election. */
+static struct raft_failover make_failover(const struct raft_succession *succession,
+                                          const struct step *step, struct raft_leadership winner,
+                                          struct raft_instant end)
 {
-    struct raft_failover failover = succession->outage;
-    if (!succession->is_out) { /* Both seem to work, as after a probe that has missed a role. */
-        failover = (struct raft_failover){.timing = RAFT_FAILOVER_APPROXIMATE, .begin = step->now};
+    /* Both may seem to work, as after a probe that has missed a role. */
+    struct raft_failover failover = {.timing = RAFT_FAILOVER_APPROXIMATE, .begin = end};
+    if (succession->is_out) {
+        failover = find_whole_outage(succession, step);
     }
     bool is_other_winner = succession->transferee != 0 && succession->transferee != winner.id;
     if (failover.cause == RAFT_FAILOVER_TRANSFER && is_other_winner) { /* It has failed. */
@@ -344,12 +362,11 @@ static struct raft_failover end_outage(const struct raft_succession *succession,
     }
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
-    failover.end = step->now;
-    failover.end_seq = step->event->seq;
+    failover.end = end;
     if (failover.timing == RAFT_FAILOVER_UNTIMED) {
         failover.no_majority_us = 0;
     } else {
-        failover.duration_us = measure_us(failover.begin.cluster_us, step->now.cluster_us);
+        failover.duration_us = measure_us(failover.begin.cluster_us, end.cluster_us);
         find_first_candidate(succession, &failover);
     }
     return failover;
@@ -361,11 +378,14 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
 {
     const struct raft_leadership leader = {winner->id, winner->state.term};
     bool has_predecessor = step->leader != NULL;
+    bool is_its_role = step->event->type == RAFT_SHM_EVENT_ROLE && step->event->node == winner->id;
+    uint32_t ago_us = is_its_role ? step->event->data.elected_ago_us : 0;
+    struct raft_instant elected = keep_in_term(succession, go_back(step->now, ago_us));
     if (has_predecessor) {
-        succession->last = end_outage(succession, step, leader);
+        succession->last = make_failover(succession, step, leader, elected);
     }
     *succession = (struct raft_succession){.leader = leader,
-                                           .elected = step->now,
+                                           .elected = elected,
                                            .counted_us = step->now.cluster_us,
                                            .last = succession->last,
                                            .hit = succession->hit,
@@ -451,7 +471,7 @@ bool raft_succession_resume(struct raft_succession *succession, const struct raf
     if (succession->is_out) {
         succession->outage = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
     }
-    succession->has_repair = false;
+    succession->repairs_count = 0;
     return has_ended;
 }
 

@@ -56,12 +56,13 @@ struct raft_failover {
     struct raft_leadership new_leader;
     struct raft_instant begin;
     struct raft_instant end;
-    uint64_t end_seq;
     uint64_t duration_us;
     bool has_candidate;
     uint64_t candidate_us;   /* until the first node became a candidate */
     uint64_t no_majority_us; /* of the duration: too few nodes ran or reached each other */
 };
+
+enum { RAFT_REPAIRS_MAX = 8 };
 
 /* It is all 0 before the first event. */
 struct raft_succession {
@@ -72,9 +73,12 @@ struct raft_succession {
     bool is_transferring;
     raft_id transferee; /* to which it hands over; 0 = not known */
     bool has_hung_disk;
-    struct raft_failover outage; /* the present one, or else the last one of this leader */
-    bool has_repair;             /* `outage` has ended, and the leader is still the same */
-    raft_time repaired_us;
+    struct raft_failover outage; /* while is_out */
+    uint32_t repairs_count;
+    struct raft_repair { /* an outage that an act has ended; the leader may not be heard since */
+        struct raft_failover outage;
+        raft_time at_us;
+    } repairs[RAFT_REPAIRS_MAX]; /* the oldest first */
     enum { RAFT_MAJORITY_UP, RAFT_MAJORITY_STARTING, RAFT_MAJORITY_MISSING } majority;
     raft_time counted_us; /* the time without a majority is counted up to here */
     uint64_t starting_us; /* it will count once the nodes are seen to have started */
@@ -83,10 +87,10 @@ struct raft_succession {
         bool has_lost;    /* it has lost to the leader, and has shown no other state since */
         bool has_contact; /* `until` is a fact that the node has reported */
         struct raft_instant until; /* when it last supported the leader */
-        raft_time campaigned_us;  /* when it first became a candidate after that; 0 = it has not */
-    } voters[RAFT_NODES_MAX];     /* by the places of the reading */
-    struct raft_failover last;    /* the last failover */
-    struct raft_leadership hit;   /* the last leader that was killed, stopped, paused or cut off */
+        raft_time campaigned_us;   /* when it first became a candidate after that; 0 = it has not */
+    } voters[RAFT_NODES_MAX];      /* by the places of the reading */
+    struct raft_failover last;     /* the last failover */
+    struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
 };
 

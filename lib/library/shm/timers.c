@@ -94,6 +94,7 @@ void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time
         (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TERM_SEEN);
     if (has_field && contact != 0) {
         raft_time ago = now > contact ? now - contact : 1;
-        event->data.heard_ago_us = (uint32_t)MIN(ago, UINT32_MAX);
+        event->data.heard_ago_us =
+            contact == 1 ? RAFT_SHM_NEVER_HEARD : (uint32_t)MIN(ago, RAFT_SHM_NEVER_HEARD - 1);
     }
 }

@@ -27,6 +27,8 @@ void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time h
  * is not known. */
 raft_time raft_shm_last_contact(const struct raft_shm_node *record);
 
+#define RAFT_SHM_NEVER_HEARD UINT32_MAX /* in heard_ago_us */
+
 /* Sets heard_ago_us, if the event has that field. `contact` is from before the event. */
 void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time contact);
 

@@ -40,8 +40,9 @@ struct raft_player_node {
     uint64_t lives;   /* number of starts, up to the observed process; 0 = it is down */
     uint64_t started; /* ns of the world + 1; 0 = never */
     uint64_t ended;
-    raft_time timer;   /* when its next timer was due after the last step, by its own clock */
-    raft_time contact; /* raft_shm_last_contact() after the last step */
+    raft_time timer;       /* when its next timer was due after the last step, by its own clock */
+    raft_time contact;     /* raft_shm_last_contact() after the last step */
+    raft_time own_contact; /* the same by its own clock */
     bool is_up;
     bool is_paused;
     bool has_led; /* the last leader that it knew was itself */

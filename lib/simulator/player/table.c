@@ -155,6 +155,19 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
     }
 }
 
+/* The record shows old times by the node's present clock. So a time is taken only while it is new.
+ */
+static void note_contact(struct raft_player_node *shown, struct raft_sim_process *process)
+{
+    const struct raft_shm_node record = raft_story_record(process);
+    raft_time contact = raft_shm_last_contact(&record);
+    raft_time by_own_clock = contact - (process->sim->now - raft_sim_process_time(process));
+    if (contact <= 1 || by_own_clock != shown->own_contact) {
+        shown->contact = contact;
+        shown->own_contact = by_own_clock;
+    }
+}
+
 /* Writes an event for each process that has changed, and updates `shown`. Sets the callbacks of a
  * process that has started. */
 static void write_process_changes(struct raft_player *player)
@@ -198,8 +211,7 @@ static void write_process_changes(struct raft_player *player)
         }
         shown->timer = is_up ? raft_node_deadline(process->node) : 0;
         if (is_up) {
-            const struct raft_shm_node record = raft_story_record(process);
-            shown->contact = raft_shm_last_contact(&record);
+            note_contact(shown, process);
         }
         shown->lives = is_up ? process->lives : 0;
         shown->is_up = is_up;

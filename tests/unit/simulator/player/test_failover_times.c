@@ -3,8 +3,9 @@
  * Compares the failovers that the events show with the true state of simulated runs with all
  * faults. SEEDS=200 plays more runs, and SEED=7 prints the events of one.
  *
- * A leader's true "contact" is the last time at which it had replies of a majority. Its true
- * "fault" is the first moment after that at which a fault kept it from a majority.
+ * A leader's true "contact" is the last time at which it had the replies of a majority. Its true
+ * "fault" is the first moment at which it was kept from a majority, and was not heard by one again.
+ * A leader that is heard, but gets no replies before its end, may count as not having worked again.
  */
 #include <inttypes.h>
 #include <setjmp.h>
@@ -29,16 +30,27 @@ enum { SEEDS_DEFAULT = 6 };
 
 static struct raft_timeline timeline;
 
+/* The clock of a node may be wrong. So its times only show when it hears something new. */
+struct hearing {
+    raft_time own;
+    raft_time at; /* in the world's time */
+};
+
 static struct truth {
     struct raft_leadership leader;
-    raft_time replied[RAFT_NODES_MAX + 1]; /* by id, in the world's time */
-    raft_time heard[RAFT_NODES_MAX + 1];   /* the same by the leader's clock, which may be wrong */
+    struct hearing replies[RAFT_NODES_MAX + 1];    /* at the leader, by id */
+    struct hearing heartbeats[RAFT_NODES_MAX + 1]; /* at the followers */
     raft_time contact;
-    raft_time fault;    /* 0 = there was none */
-    raft_time repair;   /* when the fault was last seen */
-    raft_time progress; /* when its disk last had no work, or finished some */
-    const struct raft_operation *write;
+    raft_time fault;        /* 0 = there was none */
+    raft_time unanswered;   /* the same fault, until a majority has replied again */
+    raft_time transfer;     /* since when it hands over; 0 = it does not */
+    raft_time repair;       /* when the fault was last seen */
+    raft_time progress;     /* when its disk last had no work, or finished some */
+    raft_time own_progress; /* the same by its own clock, which measures a hanging disk */
+    raft_index durable;
 } truth;
+
+static struct raft_leadership killed_winner; /* elected and killed in the same step */
 
 /* A restart within one step has only the event of the start. */
 static void take_event(void *context, const struct raft_shm_event *told)
@@ -51,26 +63,20 @@ static void take_event(void *context, const struct raft_shm_event *told)
         raft_timeline_event(&timeline, &end, end.seq);
     }
     raft_timeline_event(&timeline, &event, event.seq);
+    if (event.type == RAFT_SHM_EVENT_ROLE && event.role.to == RAFT_ROLE_LEADER) {
+        killed_winner = (struct raft_leadership){event.node, event.role.term};
+    }
     if (getenv("SEED") != NULL && event.type != RAFT_SHM_EVENT_SUBSTATE) {
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(&event, text, sizeof text);
-        print_message("%" PRIu64 " n%u %s (heard %u us ago)\n", raft_player_world(context)->elapsed, event.node, text, event.data.heard_ago_us);
+        print_message("%" PRIu64 " n%u %s (heard %u us ago)\n", raft_player_world(context)->elapsed,
+                      event.node, text, event.data.heard_ago_us);
     }
 }
 
 static bool runs(const struct raft_sim_process *process)
 {
     return process->node != NULL && !process->paused && !process->is_frozen;
-}
-
-static bool accepts(const struct raft_sim_process *process, const struct raft_shm_node *leader)
-{
-    struct raft_node_status status;
-    if (!runs(process)) {
-        return false;
-    }
-    raft_node_status(process->node, &status);
-    return status.core.term <= leader->term && status.core.substate != RAFT_SUBSTATE_PRE_VOTE;
 }
 
 static bool delivers(const struct raft_sim *sim, raft_id from, raft_id to)
@@ -81,22 +87,15 @@ static bool delivers(const struct raft_sim *sim, raft_id from, raft_id to)
            link.quality[RAFT_LINK_LOSS] < RAFT_LINK_SHARE_MAX;
 }
 
-/* Has the leader a majority of voters that have replied since then? With since 0, of voters that
- * run, are linked with it, and still accept it. */
-static bool has_majority(struct raft_sim *sim, const struct raft_shm_node *leader, raft_time since)
+static bool is_majority(const struct raft_shm_node *leader, const bool counts[RAFT_NODES_MAX + 1])
 {
     for (uint32_t half = RAFT_MEMBER_VOTER; half <= RAFT_MEMBER_OLD_VOTER; half <<= 1) {
         uint32_t voters = raft_config_count(&leader->config, half);
-        uint32_t count = (raft_config_flags(&leader->config, leader->id) & half) != 0;
-        for (uint32_t i = 0; i < leader->peers_count; i++) {
-            raft_id id = leader->peers[i].id;
-            bool counts = since != 0
-                              ? truth.replied[id] >= since
-                              : accepts(&sim->processes[id - 1], leader) && delivers(sim, leader->id, id) &&
-                                    delivers(sim, id, leader->id);
-            if (counts && (raft_config_flags(&leader->config, id) & half) != 0) {
-                count++;
-            }
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < leader->config.count; i++) {
+            const struct raft_member *member = &leader->config.members[i];
+            count +=
+                (member->flags & half) != 0 && (member->id == leader->id || counts[member->id]);
         }
         if (voters > 0 && count <= voters / 2) {
             return false;
@@ -105,47 +104,104 @@ static bool has_majority(struct raft_sim *sim, const struct raft_shm_node *leade
     return true;
 }
 
+static bool has_heard(const struct raft_shm_node *leader, const struct hearing *list,
+                      raft_time since)
+{
+    bool counts[RAFT_NODES_MAX + 1];
+    for (uint32_t id = 0; id <= RAFT_NODES_MAX; id++) {
+        counts[id] = list[id].at >= since;
+    }
+    return is_majority(leader, counts);
+}
+
+static void hear(struct hearing *hearing, raft_time own, raft_time now)
+{
+    if (own != hearing->own) {
+        *hearing = (struct hearing){own, now};
+    }
+}
+
+/* Returns whether the leader reaches a majority of voters that still accept it. */
+static bool look_at_followers(struct raft_sim *sim, const struct raft_shm_node *leader)
+{
+    bool counts[RAFT_NODES_MAX + 1] = {false};
+    for (raft_id id = 1; id <= sim->options.nodes; id++) {
+        struct raft_node_status status;
+        if (!runs(&sim->processes[id - 1])) {
+            continue;
+        }
+        raft_node_status(sim->processes[id - 1].node, &status);
+        if (status.core.leader == leader->id && status.core.term == leader->term) {
+            hear(&truth.heartbeats[id], status.core.heard, sim->now);
+        }
+        counts[id] = status.core.term <= leader->term &&
+                     status.core.substate != RAFT_SUBSTATE_PRE_VOTE &&
+                     delivers(sim, leader->id, id) && delivers(sim, id, leader->id);
+    }
+    return is_majority(leader, counts);
+}
+
+static void note_fault(raft_time now)
+{
+    if (truth.fault == 0) {
+        truth.fault = now;
+    }
+    if (truth.unanswered == 0) {
+        truth.unanswered = now;
+    }
+    truth.repair = now;
+}
+
 static void follow_leader(struct raft_sim *sim)
 {
     struct raft_sim_process *process = &sim->processes[truth.leader.id - 1];
+    struct raft_node_status status;
+    if (!runs(process)) {
+        note_fault(sim->now);
+        return;
+    }
     const struct raft_shm_node record = raft_story_record(process);
-    struct raft_node_status status = {.unknown = 0};
-    bool leads = process->node != NULL && record.role == RAFT_ROLE_LEADER &&
-                 record.term == truth.leader.term;
-    if (leads) {
-        raft_node_status(process->node, &status);
+    if (record.role != RAFT_ROLE_LEADER || record.term != truth.leader.term) {
+        return;
     }
+    raft_node_status(process->node, &status);
     for (uint32_t i = 0; i < status.core.peers_count; i++) {
-        const struct raft_peer_status *peer = &status.core.peers[i];
-        if (peer->heard != truth.heard[peer->id]) {
-            truth.heard[peer->id] = peer->heard;
-            truth.replied[peer->id] = sim->now;
+        hear(&truth.replies[status.core.peers[i].id], status.core.peers[i].heard, sim->now);
+    }
+    for (uint32_t id = 0; id <= sim->options.nodes; id++) {
+        raft_time at = id == 0 ? sim->now : truth.replies[id].at; /* now: for a lone voter */
+        if (at > truth.contact && has_heard(&record, truth.replies, at)) {
+            truth.contact = at;
         }
     }
-    for (uint32_t i = 0; leads && i <= record.peers_count; i++) {
-        raft_time heard = i < record.peers_count ? truth.replied[record.peers[i].id] : sim->now;
-        if (heard > truth.contact && has_majority(sim, &record, heard)) {
-            truth.contact = heard;
-        }
+    if (status.core.durable == status.core.last || status.core.durable != truth.durable) {
+        truth.own_progress = raft_sim_process_time(process);
+        truth.durable = status.core.durable;
     }
-    const struct raft_operation *write = process->disk.operations.head;
-    if (write == NULL || write != truth.write) {
-        truth.progress = sim->now;
+    if (status.core.transferee == 0) {
+        truth.transfer = 0;
+    } else if (truth.transfer == 0) {
+        truth.transfer = sim->now;
+        truth.progress = sim->now - (raft_sim_process_time(process) - truth.own_progress);
     }
-    truth.write = write;
-    bool has_fault = !runs(process) ||
-                     (leads && (status.core.transferee != 0 || !has_majority(sim, &record, 0)));
-    if (has_fault) {
-        truth.fault = truth.fault != 0 ? truth.fault : sim->now;
-        truth.repair = sim->now;
-    } else if (truth.contact > truth.repair) {
+    if (!look_at_followers(sim, &record) || status.core.transferee != 0) {
+        note_fault(sim->now);
+        return;
+    }
+    if (has_heard(&record, truth.heartbeats, truth.repair)) {
         truth.fault = 0;
+    }
+    if (truth.fault == 0 && truth.contact > truth.repair + sim->options.heartbeat_interval) {
+        truth.unanswered = 0;
     }
 }
 
 static struct raft_leadership find_newest_leader(struct raft_sim *sim)
 {
     struct raft_leadership newest = truth.leader;
+    if (killed_winner.term > newest.term && sim->processes[killed_winner.id - 1].node == NULL) {
+        newest = killed_winner;
+    }
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_node_status status;
         if (sim->processes[i].node == NULL) {
@@ -166,16 +222,19 @@ static bool is_near(raft_time one, raft_time other, raft_time distance)
 
 static bool is_true(const struct raft_sim *sim, const struct raft_failover *failover)
 {
-    raft_time begin = truth.fault != 0 ? truth.fault : truth.contact;
+    bool is_exact = failover->timing == RAFT_FAILOVER_EXACT;
+    raft_time begin = failover->begin.cluster_us;
+    raft_time heartbeat = sim->options.heartbeat_interval;
     if (failover->cause == RAFT_FAILOVER_DISK) {
-        begin = truth.progress;
+        return is_exact && is_near(begin, truth.progress, heartbeat);
     }
-    if (failover->timing == RAFT_FAILOVER_APPROXIMATE) {
-        return is_near(failover->begin.cluster_us, begin, sim->options.election_timeout) ||
-               is_near(failover->begin.cluster_us, truth.contact, sim->options.election_timeout);
+    if (is_exact) {
+        return is_near(begin, truth.fault, heartbeat) ||
+               is_near(begin, truth.unanswered, heartbeat) ||
+               is_near(begin, truth.transfer, heartbeat);
     }
-    return failover->timing == RAFT_FAILOVER_EXACT &&
-           is_near(failover->begin.cluster_us, begin, sim->options.heartbeat_interval);
+    return failover->timing == RAFT_FAILOVER_APPROXIMATE &&
+           is_near(begin, truth.contact, sim->options.election_timeout);
 }
 
 struct counts {
@@ -196,10 +255,13 @@ static void compare(uint64_t seed, const struct raft_sim *sim, struct raft_leade
         last->end.cluster_us != sim->now || !is_true(sim, last)) {
         counts->wrong++;
         print_error("seed %" PRIu64 ", term %" PRIu64 " at %" PRIu64 ": n%u %s for %s%" PRIu64
-                    " ms (term %" PRIu64 "); since its contact %" PRIu64 ", its fault %" PRIu64 "\n",
+                    " ms (term %" PRIu64 "); since its contact %" PRIu64 ", its fault %" PRIu64
+                    "\n",
                     seed, leader.term, sim->elapsed, last->old_leader.id,
                     raft_failover_cause_words(last->cause), raft_failover_mark(last),
-                    (sim->now - last->begin.cluster_us) / 1000, last->old_leader.term, (sim->now - truth.contact) / 1000, truth.fault != 0 ? (sim->now - truth.fault) / 1000 : 0);
+                    (sim->now - last->begin.cluster_us) / 1000, last->old_leader.term,
+                    (sim->now - truth.contact) / 1000,
+                    truth.fault != 0 ? (sim->now - truth.fault) / 1000 : 0);
     }
 }
 
@@ -216,14 +278,19 @@ static void play(uint64_t seed, struct counts *counts)
     raft_player_observe(player, &observer);
     timeline.reading.is_complete = true;
     truth = (struct truth){.contact = 0};
+    killed_winner.term = 0;
     while (raft_player_next(player)) {
         struct raft_sim *sim = raft_player_world(player);
+        timeline.reading.election_timeout = sim->options.election_timeout;
         struct raft_leadership leader = find_newest_leader(sim);
         if (leader.term != truth.leader.term && truth.leader.id != 0) {
             compare(seed, sim, leader, counts);
         }
         if (leader.term != truth.leader.term) {
-            truth = (struct truth){.leader = leader, .contact = sim->now, .progress = sim->now};
+            truth = (struct truth){.leader = leader,
+                                   .contact = sim->now,
+                                   .own_progress =
+                                       raft_sim_process_time(&sim->processes[leader.id - 1])};
         }
         if (leader.id != 0) {
             follow_leader(sim);
