@@ -23,6 +23,46 @@ teardown() { cluster_down; }
   assert_equal "$(raftctl get key)" value
 }
 
+@test "--wait prints the successor with the time that timeline shows" {
+  cluster_up 5
+  for fault in kill pause 'partition isolate' stop; do
+    raftctl wait healthy converged
+    old=$(leader)
+    # shellcheck disable=SC2086 # The fault has two words.
+    run -0 --separate-stderr raftctl $fault leader --wait --json
+    successor=$output
+    refute [ "$(json '["successor"]["id"]' <<< "$successor")" = "$old" ]
+    raftctl timeline --json > "$BATS_TEST_TMPDIR/timeline"
+    # On a busy machine more than one leader may be elected, and --wait then counts them as one.
+    python3 - "$successor" "$BATS_TEST_TMPDIR/timeline" <<'PYTHON'
+import json, sys
+successor = json.loads(sys.argv[1])["successor"]
+rows = json.load(open(sys.argv[2]))["failovers"]
+row, = [row for row in rows if row["new_term"] == successor["term"]]
+assert row["new_leader"] == successor["id"] and 0 < row["duration_ms"] <= successor["duration_ms"]
+PYTHON
+    raftctl heal
+    raftctl start all
+    raftctl resume all
+  done
+}
+
+@test "--wait says if the leader was not hit, or none can be elected, or none comes in time" {
+  printf 'nodes: 3\nelection_timeout_ms: 60000\nheartbeat_ms: 100\n' > "$BATS_TEST_TMPDIR/patient.yaml"
+  cluster_up -f "$BATS_TEST_TMPDIR/patient.yaml"
+  old=$(leader)
+  run -0 raftctl kill follower --wait
+  assert_line --regexp "^$old still leads term [0-9]+: it was not hit$"
+  run -6 raftctl partition isolate leader --wait
+  assert_line --partial 'no leader can be elected'
+  assert_line --partial 'No node reaches 2 of 3 nodes'
+  raftctl heal
+  raftctl start down
+  raftctl wait converged
+  RAFTCTL_TIMEOUT=0.2 run -124 raftctl pause leader --wait
+  assert_line --partial 'no new leader within 0.2 s'
+}
+
 @test "kill -q prints the bare seq, --json an object" {
   cluster_up 3
   run -0 raftctl -q kill n1

@@ -165,6 +165,7 @@ static int decide(const struct watch *watch)
     }
     int code = KEEP_WAITING;
     if (!may_elect(watch)) {
+        call->view->leader = 0; /* The view keeps it for a timeout, and would explain only that. */
         code = complain(call, EXIT_NO_LEADER, "no leader can be elected");
     } else if (raft_clock_ms() >= watch->end_ms) {
         code = complain(call, EXIT_TIMEOUT, "no new leader within %.1f s",

@@ -322,8 +322,6 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
         bool shows_held = node->frozen && raft_view_is_up(node);
         if (shows_held) {
             details->held_others += fetcher->remotes[node->slot].held_others;
-        }
-        if (shows_held) {
             details->held_more += fetcher->remotes[node->slot].held_more;
         }
     }

@@ -355,8 +355,6 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
     if (is_pre) {
         own->tries++;
-    }
-    if (is_pre) {
         own->answers_count = 0; /* Each pre-vote round starts empty. */
     }
     own->has_requested_votes |= !is_pre;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds which fields of each node are unknown (raft/known.h) before the pending events. The view
- * has these masks only for the present.
+ * Finds which fields of each node are unknown before the pending events. A "mask" has the bit
+ * RAFT_KNOWN_X (raft/known.h) set if X is NOT known. The view has the masks only for the present.
  */
 #include "recorder/recording_internal.h"
 #include "recorder/recording_table.h"
@@ -29,50 +29,79 @@ static bool has_records(struct raft_recording_table *table, raft_id id)
     return is_found;
 }
 
-/* Returns the mask of a process that has not reported yet: all fields are unknown. The exception is
- * a node that reports its whole state, if its ring has records: they show this state. */
-static uint32_t find_unreported_mask(struct raft_recording_table *table,
-                                     const struct raft_view *view, raft_id id)
+/* Has the node a process that has not written its state yet? */
+static bool is_unreported(const struct raft_view_node *node)
 {
-    bool is_polled = false;
+    if (node->has_record) {
+        return node->node.unknown == RAFT_KNOWN_ALL;
+    }
+    return node->service.incarnation != 0;
+}
+
+static bool has_polled_node(const struct raft_view *view)
+{
+    bool is_found = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        is_polled |= raft_view_is_polled(&view->nodes[i]);
+        is_found |= raft_view_is_polled(&view->nodes[i]);
     }
-    if (raft_view_can(view, RAFT_CAN_REPORT) && has_records(table, id)) {
-        return 0;
+    return is_found;
+}
+
+static uint32_t find_present_mask(struct raft_recording_table *table, const struct raft_view *view,
+                                  const struct raft_view_node *node)
+{
+    if (!is_unreported(node)) {
+        return node->node.unknown;
     }
-    return RAFT_KNOWN_ALL | (is_polled ? RAFT_SHM_POLLED : 0);
+    if (raft_view_can(view, RAFT_CAN_REPORT) && has_records(table, node->id)) {
+        return 0; /* The records of its ring show its whole state. */
+    }
+    if (has_polled_node(view)) {
+        return RAFT_KNOWN_ALL | RAFT_SHM_POLLED;
+    }
+    return RAFT_KNOWN_ALL;
+}
+
+/* If records of the rings are missing, a log is unknown until a later record shows it. */
+static void set_mask(struct raft_recording_table *table, raft_id id, uint32_t mask)
+{
+    bool has_rings = table->shm != NULL;
+    bool is_after_gap = table->resumed != 0;
+    if (!has_rings || is_after_gap || table->messages.cursor.lost > 0) {
+        mask |= RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+    }
+    raft_recording_unknown(table->recording, id, mask);
+}
+
+/* A node that has left the cluster is not in the view. Assumes that it was like the others. */
+static void set_masks_of_removed(struct raft_recording_table *table, const struct raft_view *view,
+                                 uint32_t usual_mask)
+{
+    for (size_t i = 0; i < table->events_count; i++) {
+        const struct raft_shm_event *event = &table->events[i];
+        if (event->type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, event->node) == NULL) {
+            set_mask(table, event->node, find_earlier_mask(table, event->node, usual_mask));
+        }
+    }
 }
 
 void raft_recording_update_masks(struct raft_recording_table *table, const struct raft_view *view)
 {
-    /* If records are missing, a log is unknown until a later one shows it. */
-    bool lacks_records =
-        table->messages.cursor.lost > 0 || table->shm == NULL || table->resumed != 0;
-    uint32_t lost = lacks_records ? RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT : 0;
-    uint32_t any_mask = 0; /* the masks of all nodes, joined */
+    struct raft_recording *recording = table->recording;
+    uint32_t usual_mask = 0; /* the fields that this kind of node does not show */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_unreported = node->has_record ? node->node.unknown == RAFT_KNOWN_ALL
-                                              : node->service.incarnation != 0;
-        uint32_t present =
-            is_unreported ? find_unreported_mask(table, view, node->id) : node->node.unknown;
-        uint32_t unknown = find_earlier_mask(table, node->id, present);
-        raft_recording_unknown(table->recording, node->id, unknown | lost);
-        if (raft_view_lacks_vote(node) &&
-            raft_scene_find(&table->recording->present, node->id) != NULL) {
-            raft_recording_info(table->recording, node->id)->may_lack_vote = true;
+        uint32_t mask = find_earlier_mask(table, node->id, find_present_mask(table, view, node));
+        set_mask(table, node->id, mask);
+        if (raft_view_lacks_vote(node) && raft_scene_find(&recording->present, node->id) != NULL) {
+            raft_recording_info(recording, node->id)->may_lack_vote = true;
         }
-        if (!is_unreported || !raft_view_can(view, RAFT_CAN_REPORT)) {
-            any_mask |= unknown;
+        bool will_report_all = is_unreported(node) && raft_view_can(view, RAFT_CAN_REPORT);
+        if (!will_report_all) {
+            usual_mask |= mask;
         }
     }
-    /* A node that has left the cluster has no record. Assumes that it was like the others. */
-    for (size_t i = 0; i < table->events_count && any_mask != 0; i++) {
-        raft_id id = table->events[i].node;
-        if (table->events[i].type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, id) == NULL) {
-            raft_recording_unknown(table->recording, id,
-                                   find_earlier_mask(table, id, any_mask) | lost);
-        }
+    if (usual_mask != 0) {
+        set_masks_of_removed(table, view, usual_mask);
     }
 }

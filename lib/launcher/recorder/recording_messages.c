@@ -168,8 +168,6 @@ static bool remember_append(struct raft_recording_peer *peer, const struct raft_
     has_news |= append->commit > peer->commit;
     if (append->count > 0) {
         peer->first = first;
-    }
-    if (append->count > 0) {
         peer->last = last;
     }
     peer->commit = append->commit;

@@ -344,9 +344,11 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
         struct raft_timeline_node *node = ensure_node(timeline, seen->id);
         enum raft_timeline_state state = raft_timeline_state(seen);
         bool has_term = raft_view_knows(seen, RAFT_KNOWN_TERM);
-        if (seen->process != RAFT_SHM_PROCESS_STARTING) { /* A start has its event. */
+        if (seen->process != RAFT_SHM_PROCESS_STARTING) {
             add_span(node, timeline->end, state,
                      has_term ? seen->node.term : infer_term(timeline, node, state));
+        } else if (last_state(node) == RAFT_TIMELINE_FOLLOWER) { /* That was only assumed. */
+            node->spans[node->count - 1].state = RAFT_TIMELINE_UNKNOWN;
         }
     }
 }

@@ -67,8 +67,6 @@ static void start_clock(struct raft_supervisor *supervisor)
     }
     if (clock.epoch == 0) {
         clock.base_virtual = 1000000;
-    }
-    if (clock.epoch == 0) {
         clock.rate = UINT64_C(1) << 32; /* 1.0 */
     }
     clock.epoch++;

@@ -177,8 +177,6 @@ static void complain_of_character(struct raft_tree_builder *builder, const yaml_
     for (size_t i = 0; i < bytes && i < parser->problem_offset; i++) {
         if (text[i] == '\n') {
             line++;
-        }
-        if (text[i] == '\n') {
             start = i + 1;
         }
     }

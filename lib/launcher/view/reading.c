@@ -73,9 +73,12 @@ bool raft_reading_reach(const struct raft_reading *reading, const struct raft_re
     reach->members = node->members.count > 0 ? node->members : reading->members;
     reach->able = 0;
     reach->cuts = reading->cuts;
-    if (reach->members.count == 0) {
-        for (uint32_t i = 0; i < reading->nodes_count; i++) { /* All fit. */
+    if (reach->members.count == 0) { /* All nodes that were seen vote. A list has room for all. */
+        for (uint32_t i = 0; i < reading->nodes_count; i++) {
             (void)raft_config_set(&reach->members, reading->nodes[i].id, RAFT_MEMBER_VOTER);
+        }
+        for (uint32_t i = 0; i < RAFT_NODES_MAX && reading->cuts.ids[i] != 0; i++) {
+            (void)raft_config_set(&reach->members, reading->cuts.ids[i], RAFT_MEMBER_VOTER);
         }
     }
     return !node->has_other_voters;
@@ -494,7 +497,10 @@ struct raft_reading_state raft_reading_state_of(const struct raft_view_node *see
         state.role = raft_reading_role_of(record->role,
                                           has_substate ? record->substate : RAFT_SUBSTATE_VOTING);
         state.leader = record->leader;
-        state.lacks_majority = seen->stale_leader;
+    }
+    if (seen->stale_leader && state.role != RAFT_READING_UNKNOWN) {
+        state.role = RAFT_READING_LEADER;
+        state.lacks_majority = true;
     }
     return state;
 }

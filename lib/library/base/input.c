@@ -145,8 +145,6 @@ static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_faul
         i += character_bytes;
         if (ends_line) {
             line_start = i;
-        }
-        if (ends_line) {
             fault->line++;
         }
     }

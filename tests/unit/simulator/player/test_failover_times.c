@@ -40,6 +40,7 @@ static struct truth {
     struct raft_leadership leader;
     struct hearing replies[RAFT_NODES_MAX + 1];    /* at the leader, by id */
     struct hearing heartbeats[RAFT_NODES_MAX + 1]; /* at the followers */
+    raft_time elected;
     raft_time contact;
     raft_time fault;        /* 0 = there was none */
     raft_time unanswered;   /* the same fault, until a majority has replied again */
@@ -178,9 +179,9 @@ static void follow_leader(struct raft_sim *sim)
         truth.own_progress = raft_sim_process_time(process);
         truth.durable = status.core.durable;
     }
-    if (status.core.transferee == 0) {
+    if (status.core.transferee == 0 && truth.contact > truth.repair) {
         truth.transfer = 0;
-    } else if (truth.transfer == 0) {
+    } else if (status.core.transferee != 0 && truth.transfer == 0) {
         truth.transfer = sim->now;
         truth.progress = sim->now - (raft_sim_process_time(process) - truth.own_progress);
     }
@@ -226,7 +227,7 @@ static bool is_true(const struct raft_sim *sim, const struct raft_failover *fail
     raft_time begin = failover->begin.cluster_us;
     raft_time heartbeat = sim->options.heartbeat_interval;
     if (failover->cause == RAFT_FAILOVER_DISK) {
-        return is_exact && is_near(begin, truth.progress, heartbeat);
+        return is_exact && is_near(begin, MAX(truth.progress, truth.elected), heartbeat);
     }
     if (is_exact) {
         return is_near(begin, truth.fault, heartbeat) ||
@@ -288,6 +289,7 @@ static void play(uint64_t seed, struct counts *counts)
         }
         if (leader.term != truth.leader.term) {
             truth = (struct truth){.leader = leader,
+                                   .elected = sim->now,
                                    .contact = sim->now,
                                    .own_progress =
                                        raft_sim_process_time(&sim->processes[leader.id - 1])};

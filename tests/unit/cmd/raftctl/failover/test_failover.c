@@ -27,16 +27,22 @@ static void change_role(struct failover_election *election, uint64_t seq, raft_i
     failover_election_event(election, &event);
 }
 
-static void only_the_first_timeout_and_leader_of_other_nodes_count(void **state)
+/* n1 leads term 1. */
+static void begin(struct failover_election *election)
 {
-    struct failover_election election = {.hit = 1, .hit_seq = 2};
-    (void)state;
     static struct raft_view view = {.nodes_count = 1};
     view.nodes[0] = (struct raft_view_node){.id = 1,
                                             .process = RAFT_SHM_PROCESS_UP,
                                             .has_record = true,
                                             .node = {.role = RAFT_ROLE_LEADER, .term = 1}};
-    failover_election_begin(&election, &view);
+    failover_election_begin(election, &view);
+}
+
+static void only_the_first_timeout_and_leader_of_other_nodes_count(void **state)
+{
+    struct failover_election election = {.hit = 1, .hit_seq = 2};
+    (void)state;
+    begin(&election);
     failover_election_event(&election, &(struct raft_shm_event){.seq = 2, .real = 20});
     change_role(&election, 3, 1, RAFT_ROLE_CANDIDATE);
     change_role(&election, 4, 2, RAFT_ROLE_CANDIDATE);
@@ -59,6 +65,7 @@ static void the_last_term_is_a_split_vote_if_it_has_no_leader(void **state)
 {
     struct failover_election election = {.hit = 1, .hit_term = 4, .hit_seq = 2};
     (void)state;
+    begin(&election);
     assert_int_equal(failover_election_split_votes(&election, 3, false), -1);
     assert_int_equal(failover_election_split_votes(&election, 4, true), 0);
     assert_int_equal(failover_election_split_votes(&election, 5, false), 1);

@@ -61,8 +61,9 @@ static void a_line_shows_each_role_in_its_time(void **state)
         {10 * MS, RAFT_TIMELINE_PAUSED, 2, false},    {20 * MS, RAFT_TIMELINE_STALE, 2, false},
         {30 * MS, RAFT_TIMELINE_UNKNOWN, 2, false},   {40 * MS, RAFT_TIMELINE_CANDIDATE, 3, false},
         {50 * MS, RAFT_TIMELINE_CANDIDATE, 4, false}, {60 * MS, RAFT_TIMELINE_LEADER, 4, false}};
-    const struct raft_timeline timeline = {
-        .is_complete = true, .nodes_count = 1, .nodes = {{.id = 1, .count = 8, .spans = spans}}};
+    const struct raft_timeline timeline = {.reading.is_complete = true,
+                                           .nodes_count = 1,
+                                           .nodes = {{.id = 1, .count = 8, .spans = spans}}};
     (void)state;
     diagram_add_roles(diagram, &timeline, 10 * MS, 60 * MS);
     draw();

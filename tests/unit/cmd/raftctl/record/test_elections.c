@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "raft/config.h"
 #include "raft/vote_refusal.h"
 #include "record/elections_json.h"
 #include "record/report.h"
@@ -62,6 +63,7 @@ static int begin(void **state)
     (void)state;
     report_begin(&report, true);
     view = (struct raft_view){.nodes_count = 3, .voters = 3, .quorum = 2};
+    raft_config_voters(&view.config, 3);
     for (uint32_t i = 0; i < 3; i++) {
         view.nodes[i] = (struct raft_view_node){.id = i + 1,
                                                 .slot = i,

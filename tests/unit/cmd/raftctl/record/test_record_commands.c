@@ -30,7 +30,8 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "n4   F9........F10.................C11L11======================================\n"
            "n6   F9..................P:::::::::::::::::::::::::::::::::::::::::::::::::::::\n"
            "\nAT            OLD LEADER    NEW  TERM  FAILOVER\n"
-           "01:00:00.033  n2 lost role  n4     11         -\n");
+           "01:00:00.030  n2 lost role  n4     11   ~0.0 ms\n"
+           "~ is approximate: it counts from when the old leader was last seen to work\n");
     expect("timeline --last 37ms",
            "     01:00:00.037                   01:00:00.055                   01:00:00.074\n"
            "n2   S10-----------------------D_______________________________________________\n"

@@ -47,6 +47,8 @@ static int set_up(void **state)
         .nodes_count = 3, .voters = 3, .quorum = 2, .cluster.election_timeout = 1500};
     seq = 0;
     for (uint32_t i = 0; i < 3; i++) {
+        view.config.members[view.config.count++] =
+            (struct raft_member){2 + 2 * i, RAFT_MEMBER_VOTER};
         view.nodes[i] = (struct raft_view_node){.id = 2 + 2 * i,
                                                 .member = RAFT_MEMBER_VOTER,
                                                 .process = RAFT_SHM_PROCESS_UP,
