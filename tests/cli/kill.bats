@@ -48,8 +48,7 @@ PYTHON
 }
 
 @test "--wait says if the leader was not hit, or none can be elected, or none comes in time" {
-  printf 'nodes: 3\nelection_timeout_ms: 60000\nheartbeat_ms: 100\n' > "$BATS_TEST_TMPDIR/patient.yaml"
-  cluster_up -f "$BATS_TEST_TMPDIR/patient.yaml"
+  cluster_up -f "$BATS_TEST_DIRNAME/../../clusters/exercises/patient3.yaml"
   old=$(leader)
   run -0 raftctl kill follower --wait
   assert_line --regexp "^$old still leads term [0-9]+: it was not hit$"

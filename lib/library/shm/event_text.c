@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "faults/split.h"
-#include "shm/reach.h"
+#include "shm/cuts.h"
 
 static const struct {
     const char *name;  /* NULL = no subtype has this number */

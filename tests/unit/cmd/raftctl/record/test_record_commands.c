@@ -47,7 +47,8 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "1970-01-01T01:00:00.074Z','to':'1970-01-01T01:00:00.074Z','state':'follower','detail':'"
            "follower','term':12}]},{'id':'n6','spans':[{'from':'1970-01-01T01:00:00.049Z','to':'"
            "1970-01-01T01:00:00.074Z','state':'paused','detail':'paused','term':9}]}],"
-           "'failovers':[],'failover_summary':{'count':0,'median_ms':null,'worst_ms':null}}\n");
+           "'failovers':[],'failover_summary':{'count':0,'median_ms':null,'worst_ms':null,"
+           "'approximate':0,'transfers':0,'untimed':0}}\n");
 }
 
 /* -- web ----------------------------------------------------------------------------------------*/
