@@ -196,7 +196,7 @@ endfunction()
 raft_program(raftnode raft_server raft_supervisor)
 raft_program(raftadapter raftnode_parts raft_adapter raft_process)
 raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd raft_traffic raft_view)
-raft_program(raftctl raft_supervisor raft_http raft_recorder raft_client raft_hunt raft_guest raft_traffic raft_player PkgConfig::NCURSES Threads::Threads m)
+raft_program(raftctl raft_supervisor raft_relay raft_http raft_recorder raft_client raft_hunt raft_guest raft_traffic raft_player PkgConfig::NCURSES Threads::Threads m)
 
 # raftshim shares its process with a user's program, so it has no C library, no sanitizer and an address that is free.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_SIZEOF_VOID_P EQUAL 8)

@@ -76,6 +76,14 @@ static void print_nodes(struct call *call)
     }
 }
 
+static void print_clients(struct call *call)
+{
+    const struct raft_view *view = open_view(call);
+    for (uint64_t left = view != NULL ? view->clients.slots : 0; left != 0; left &= left - 1) {
+        printf("%s\n", view->clients.names[__builtin_ctzll(left)]);
+    }
+}
+
 static void print_faults(struct call *call)
 {
     const struct raft_view *view = open_view(call);
@@ -97,6 +105,12 @@ static void print_targets(struct call *call)
         printf("%s\n", target_words[i]);
     }
     print_nodes(call);
+}
+
+static void print_ends(struct call *call)
+{
+    print_targets(call);
+    print_clients(call);
 }
 
 static void print_message_types(struct call *call)
@@ -194,7 +208,7 @@ static const char qualities[] = RAFT_LINK_QUALITIES(X);
 static void print_faults_and_targets(struct call *call)
 {
     print_faults(call);
-    print_targets(call);
+    print_ends(call);
 }
 
 static const struct {
@@ -211,6 +225,8 @@ static const struct {
     {"clusters", print_clusters, ""},
     {"partitions", print_nodes, partitions},
     {"targets", print_targets, ""},
+    {"clients", print_clients, ""},
+    {"ends", print_ends, ""}, /* of links */
     {"sup-and-targets", print_targets, "sup\n"},
     {"roles", NULL, roles},
     {"substates", NULL, substates},

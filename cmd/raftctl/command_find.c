@@ -59,7 +59,6 @@ static const struct {
     {"elect", "campaign"},
     {"election", "campaign"},
     {"endpoint", "port"},
-    {"exec", "run"},
     {"exit", "down"},
     {"expect", "assert"},
     {"failover", "bench failover"},

@@ -21,7 +21,8 @@ const struct command *const commands[] = {
     &command_bench,    &command_wait,      &command_assert,    &command_check,
     &command_run,      &command_sim,       &command_lab,       &command_completion,
     &command_version,  &command_help,      &command_supervise, &command_names,
-    &command_restore,  &command_port,      &command_failover,  &command_discard,
+    &command_restore,  &command_port,      &command_exec,      &command_failover,
+    &command_discard,
 };
 
 const uint32_t commands_count = sizeof commands / sizeof commands[0];

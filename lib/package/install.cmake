@@ -32,7 +32,8 @@ install(DIRECTORY clusters/embed/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libra
 install(DIRECTORY clusters DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
     FILES_MATCHING PATTERN "*.yaml" PATTERN "*.json" PATTERN "*.py" PATTERN "*.go" PATTERN "go.mod" PATTERN "*.sh"
     REGEX "/clusters/(embed|exercises|recipes|testing)$" EXCLUDE)
-install(FILES clusters/testing/example.bats DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
+install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing/example.bats
+    DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
 install(DIRECTORY tests/scripts tests/stories DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/tests
     FILES_MATCHING PATTERN "*.raft" PATTERN "*.yaml" PATTERN "*.story")
 foreach(component raftctl development)

@@ -119,7 +119,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
   local helpers=${MANUAL_PACKAGE:+$MANUAL_PACKAGE/share/raftctl}
   cp "${helpers:-clusters/testing}/raftctl_pytest.py" conftest.py
-  read_program raftctl-servers.7 "TEST YOUR APPLICATION" > test_app.py
+  read_program raftctl-servers.7 "TEST YOUR APPLICATION" 4 > test_app.py
   pytest-3 test_app.py
 }
 
@@ -205,6 +205,11 @@ END
   read_program raftctl-servers.7 "YOUR OWN SERVER" 2 > shared.yaml
   raftctl up -d -f shared.yaml
   wait_for leader
+}
+
+@test "the tests in raftctl-servers(7) are those of app.bats" {
+  assert_equal "$(for block in 1 2; do read_program raftctl-servers.7 "TEST YOUR APPLICATION" $block; done)" \
+    "$(sed -n '/^@test/,/^}/s/^  //p' "$ROOT/clusters/testing/app.bats")"
 }
 
 @test "each recipe of raftctl-servers(7) is valid" {

@@ -172,7 +172,7 @@ static bool find_event(const struct chaos *chaos, struct raft_archive *record, c
             return true;
         }
         if ((event.type == RAFT_SHM_EVENT_FAULT && event.fault.is_made &&
-             !is_mild(chaos->call->view, event.fault.id)) ||
+             !event.fault.is_of_clients && !is_mild(chaos->call->view, event.fault.id)) ||
             (event.type == RAFT_SHM_EVENT_FREEZE && event.freeze.state == RAFT_SHM_FROZEN) ||
             (event.type == RAFT_SHM_EVENT_BREAK && event.node != 0 &&
              !is_mild_breakpoint(chaos, event.breakpoint.id, event.data.action))) {

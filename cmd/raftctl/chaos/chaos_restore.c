@@ -97,7 +97,9 @@ int chaos_restore(struct call *call, struct script_child *child, const struct ch
     }
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         uint64_t id = call->view->faults.list[i].id;
-        if (id >= before->fault) {
+        bool has_clients =
+            (raft_fault_slots(&call->view->faults.list[i]) & call->view->clients.slots) != 0;
+        if (id >= before->fault && !has_clients) { /* chaos makes no fault of a client. */
             append(line, sizeof line, " f%" PRIu64, id);
             has_new_faults = true;
         }

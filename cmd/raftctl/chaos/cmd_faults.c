@@ -99,6 +99,7 @@ static int run_faults(struct call *call)
         struct raft_json *json = new_object("raftctl.faults/1", call->view->name);
         raft_json_add(json, "faults", status_json_faults(call->view));
         raft_json_add(json, "links", status_json_links(call->view));
+        status_json_add_clients(json, call->view);
         print_object(json);
     } else {
         print_faults(call);

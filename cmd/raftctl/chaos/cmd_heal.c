@@ -16,6 +16,10 @@ static int run_heal(struct call *call);
 static const struct option_row heal_options[] = {
     FLAG_OPTION(0, "all", "every fault (default)"),
     FLAG_OPTION(0, "newest", "only the newest fault"),
+    {.kind = OPTION_FLAG,
+     .name = "reset",
+     .help = "break the TCP connections on these links: what waits is lost",
+     .since = 6},
     {.kind = OPTION_END},
 };
 
@@ -24,10 +28,11 @@ const struct command command_heal = {
     .group = GROUP_FAULTS,
     .summary = "remove faults",
     .usage = "[ID|TARGET..]",
-    .details = "Removes faults by id (f1), those that touch a node (n1), or all.",
+    .details = "Removes faults by id (f1), those that touch a node (n1) or a client, or all.",
     .options = heal_options,
     .completes = "faults-and-targets",
     .completes_rest = "faults-and-targets",
+    .flags = COMMAND_CLIENTS,
     .args_max = -1,
     .run = run_heal,
 };
@@ -43,6 +48,11 @@ struct heal_targets {
 
 static void read_arguments(const struct call *call, struct heal_targets *wanted);
 static uint32_t send_request(struct call *call, const struct heal_targets *wanted, uint32_t i);
+
+static bool has_targets(const struct heal_targets *wanted)
+{
+    return wanted->nodes.count > 0 || wanted->nodes.clients != 0;
+}
 
 /* Returns the id of the newest active fault; 0 = there is none. */
 static uint64_t find_newest(const struct raft_faults *faults)
@@ -75,8 +85,8 @@ static int run_heal(struct call *call)
         wanted.faults[wanted.faults_count++] = find_newest(&call->view->faults);
         (void)snprintf(arguments_text, sizeof arguments_text, "f%" PRIu64, wanted.faults[0]);
     }
-    bool heals_all = wanted.faults_count == 0 && wanted.nodes.count == 0;
-    bool has_final_request = wanted.nodes.count > 0 || heals_all;
+    bool heals_all = wanted.faults_count == 0 && !has_targets(&wanted);
+    bool has_final_request = has_targets(&wanted) || heals_all;
     uint32_t requests = wanted.faults_count + (has_final_request ? 1 : 0);
     for (uint32_t i = 0; i < requests; i++) {
         healed += send_request(call, &wanted, i);
@@ -115,7 +125,7 @@ static bool has_fault(const struct raft_view *view, const struct raft_target *no
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct raft_view_node *node = raft_view_find(view, nodes->ids[i]);
         for (uint32_t f = 0; f < RAFT_FAULTS_MAX; f++) {
-            if (raft_field_has_fault(&view->faults.list[f], node->slot)) {
+            if (raft_field_has_fault(view, &view->faults.list[f], node->slot)) {
                 return true;
             }
         }
@@ -140,7 +150,8 @@ static void refuse_fault_number(const struct call *call, const char *text,
 static void add_nodes(const struct call *call, const char *text, struct raft_target *nodes)
 {
     struct raft_target added;
-    if (!raft_target_is_well_formed(text, call->view)) {
+    bool may_be_client = call->view->clients.slots != 0 && raft_spec_is_node_name(text);
+    if (!may_be_client && !raft_target_is_well_formed(text, call->view)) {
         fatal(call, EXIT_USAGE,
               "\"%s\" is no fault (f1, ..) and no target (n1, all, leader, ..): raftctl "
               "faults lists the faults",
@@ -148,6 +159,7 @@ static void add_nodes(const struct call *call, const char *text, struct raft_tar
     }
     must(call_target(call, text, &added));
     refuse_fault_number(call, text, &added);
+    nodes->clients |= added.clients;
     for (uint32_t i = 0; i < added.count; i++) {
         bool is_new = true;
         for (uint32_t k = 0; k < nodes->count; k++) {
@@ -185,10 +197,16 @@ static uint32_t send_request(struct call *call, const struct heal_targets *wante
     struct raft_json *request = request_new(call, "heal");
     if (i < wanted->faults_count) {
         raft_json_add_count(request, "id", wanted->faults[i]);
-    } else if (wanted->nodes.count > 0) {
+    } else if (has_targets(wanted)) {
         request_add_nodes(request, &wanted->nodes);
+        if (wanted->nodes.clients != 0) {
+            raft_json_add_count(request, "client_slots", wanted->nodes.clients);
+        }
     } else {
         raft_json_add_bool(request, "all", true);
+    }
+    if (options_given(&call->options, "reset")) {
+        raft_json_add_bool(request, "reset", true);
     }
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     return (uint32_t)raft_json_integer(answer, "healed", 0);

@@ -22,10 +22,11 @@ const struct command command_link = {
                "all. 'n1>n2' is the same as n1:n2, in quotes for the shell.\n"
                "Qualities: loss=20% dup=5% reorder=10% corrupt=1% are probabilities, and\n"
                "delay=80ms jitter=20ms are times. Several faults on one link add up: 20% and 20%\n"
-               "lose 36%. heal removes them.",
+               "lose 36%. heal removes them. A client of exec takes delay and jitter.",
     .options = link_options,
-    .completes = "targets",
+    .completes = "ends",
     .completes_rest = "qualities",
+    .flags = COMMAND_CLIENTS,
     .args_min = 2,
     .args_max = -1,
     .run = run_link,

@@ -36,7 +36,7 @@ static bool find_slots(void *context, const char *text, uint64_t *slots)
     const struct call *call = context;
     struct raft_target target;
     must(call_target(call, text, &target));
-    *slots = target.later ? RAFT_FAULT_LATER_BIT : 0;
+    *slots = target.clients | (target.later ? RAFT_FAULT_LATER_BIT : 0);
     for (uint32_t i = 0; i < target.count; i++) {
         *slots |= UINT64_C(1) << raft_view_find(call->view, target.ids[i])->slot;
     }
@@ -47,11 +47,25 @@ static struct raft_fault_site make_site(struct call *call)
 {
     const struct raft_view *view = call->view;
     struct raft_fault_site site = {raft_spec_fault_place(view->cluster.lacks), .find = find_slots,
-                                   .context = call};
+                                   .context = call, .clients = view->clients};
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         site.ids[view->nodes[i].slot] = view->nodes[i].id;
     }
     return site;
+}
+
+static void print_client_links(const struct raft_view *view, const struct raft_fault *fault,
+                               uint32_t client, char letter)
+{
+    fprintf(stderr, "  from %s:", view->clients.names[client]);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(stderr, " %c", (fault->row[client] >> view->nodes[i].slot & 1) != 0 ? letter : '.');
+    }
+    fprintf(stderr, "\n  to %s:  ", view->clients.names[client]);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(stderr, " %c", (fault->row[view->nodes[i].slot] >> client & 1) != 0 ? letter : '.');
+    }
+    fprintf(stderr, "\n");
 }
 
 /* Prints X for each link that is cut after the change, and ~ for the bad links of the new fault. */
@@ -76,6 +90,10 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
             fprintf(stderr, " %c", mark);
         }
         fprintf(stderr, "\n");
+    }
+    for (uint64_t left = raft_fault_slots(fault) & view->clients.slots; left != 0;
+         left &= left - 1) {
+        print_client_links(view, fault, (uint32_t)__builtin_ctzll(left), letter);
     }
 }
 

@@ -337,6 +337,28 @@ void call_stoppable(const struct call *call)
     }
 }
 
+/* Our own requests do not pass the relay of `exec`, and must not seem to get past a fault. */
+static int check_client(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    const char *name = getenv(CLIENT_VARIABLE);
+    uint64_t client = name != NULL ? raft_fault_clients_find(&view->clients, name) : 0;
+    if (client == 0) {
+        return EXIT_DONE;
+    }
+    bool is_refused = call->command == &command_load || call->command == &command_bench;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        is_refused |= (raft_fault_slots(&view->faults.list[i]) & client) != 0;
+    }
+    if (!is_refused) {
+        return EXIT_DONE;
+    }
+    return complain(call, EXIT_REFUSED,
+                    "the faults of client %s do not reach raftctl's own requests: run this outside "
+                    "of exec, or use another client (raftctl port prints the addresses)",
+                    name);
+}
+
 int call_open(struct call *call, bool stopped_is_fine)
 {
     if (call->shm != NULL) {
@@ -359,6 +381,9 @@ int call_open(struct call *call, bool stopped_is_fine)
                         "cluster %s runs elsewhere, and raftctl only watches it (raftctl "
                         "help connect)",
                         call->paths.name);
+    }
+    if (code == EXIT_DONE && group == GROUP_DATA && call->view != NULL) {
+        code = check_client(call);
     }
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
     return code == EXIT_DONE && needs_own ? call_own_nodes(call) : code;
@@ -399,7 +424,9 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
         return code;
     }
     enum raft_error error =
-        raft_target_parse(text, call->view, &random, target, message, sizeof message);
+        (call->command->flags & COMMAND_CLIENTS) != 0
+            ? raft_target_parse_end(text, call->view, &random, target, message, sizeof message)
+            : raft_target_parse(text, call->view, &random, target, message, sizeof message);
     if (error != RAFT_OK) {
         return complain(call, target->lacks_leader ? EXIT_NO_LEADER : exit_of(error), "%s",
                         message);

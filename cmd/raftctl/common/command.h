@@ -27,6 +27,9 @@ struct call;
 
 enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
 
+/* In the environment of a command under `exec`: the name of the client. */
+#define CLIENT_VARIABLE "RAFTCTL_CLIENT"
+
 enum command_flags {
     COMMAND_HIDDEN = 1,        /* internal: not in help, completion or man page */
     COMMAND_NO_CLUSTER = 2,    /* does not look at a cluster: no name is chosen for it */
@@ -37,6 +40,7 @@ enum command_flags {
     COMMAND_ANY_VERSION = 64,  /* works too for a cluster that another version started */
     COMMAND_OWN_NODES = 256,   /* needs raftctl's own nodes: a program of the user cannot do it */
     COMMAND_ASKS_LEADER = 512, /* also for a connected cluster whose leader takes requests */
+    COMMAND_CLIENTS = 4096,    /* its targets may name the clients of `exec` */
     COMMAND_TARGETS = 128 /* its arguments are targets; the command gets them as one: "n3,n4" */
 };
 
@@ -286,7 +290,7 @@ extern const struct command command_up, command_down, command_ls, command_use, c
 extern const struct command command_start, command_stop, command_restart, command_member,
     command_transfer, command_campaign, command_snapshot;
 extern const struct command command_kill, command_pause, command_resume, command_partition,
-    command_link, command_disk, command_heal, command_faults, command_chaos;
+    command_link, command_disk, command_heal, command_exec, command_faults, command_chaos;
 extern const struct command command_freeze, command_thaw, command_step, command_held, command_break,
     command_continue, command_rate, command_poke;
 extern const struct command command_status, command_top, command_events, command_timeline,

@@ -71,8 +71,10 @@ void report_fault(struct report *report, const struct raft_shm_event *event, uin
         report->faults = raft_array_reserve(report->faults, &report->faults_room,
                                             report->faults_count + 1, sizeof *report->faults);
         struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
-        *fault = (struct raft_leaderless_fault){
-            .id = event->fault.id, .begin = time, .sides = event->data.nodes};
+        *fault = (struct raft_leaderless_fault){.id = event->fault.id,
+                                                .begin = time,
+                                                .sides = event->data.nodes,
+                                                .is_of_clients = event->fault.is_of_clients != 0};
         raft_shm_event_fault_text(event, fault->text, sizeof fault->text);
     }
 }

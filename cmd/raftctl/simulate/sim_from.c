@@ -327,7 +327,8 @@ static void write_faults(const struct raft_view *view, FILE *out)
             continue;
         }
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-            cut[slot] |= fault->row[slot] & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);
+            uint64_t others = ~view->clients.slots & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);
+            cut[slot] |= fault->row[slot] & others;
         }
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {

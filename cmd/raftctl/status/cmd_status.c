@@ -8,6 +8,7 @@
 #include "common/explain.h"
 #include "common/status_table.h"
 #include "status/status_json.h"
+#include "view/clients.h"
 
 static int run_status(struct call *call);
 
@@ -125,6 +126,11 @@ static void print_status(const struct call *call, struct status_request *request
         }
     }
     status_print(call, only, request->format == FORMAT_WIDE, failed > 0);
+    if (call->view->clients.slots != 0 && call->argc == 0) {
+        char clients[1024];
+        (void)raft_view_clients_text(call->view, clients, sizeof clients);
+        printf("clients: %s\n", clients);
+    }
     explain_status(call, only);
     for (uint32_t i = 0; i < failed; i++) {
         say(call, "UNSAFE: %.*s (raftctl check says more)", (int)strcspn(results[i].text, "\n"),

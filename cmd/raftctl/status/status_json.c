@@ -66,6 +66,27 @@ struct raft_json *status_json_faults(const struct raft_view *view)
     return faults;
 }
 
+void status_json_add_clients(struct raft_json *json, const struct raft_view *view)
+{
+    if (view->clients.slots == 0) {
+        return;
+    }
+    struct raft_json *clients = raft_json_add_array(json, "clients");
+    for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
+        if ((view->clients.slots >> slot & 1) == 0) {
+            continue;
+        }
+        struct raft_json *client = raft_json_add_object(clients, NULL);
+        raft_json_add_string(client, "name", view->clients.names[slot]);
+        struct raft_json *faults = raft_json_add_array(client, "faults");
+        for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+            if ((raft_fault_slots(&view->faults.list[i]) >> slot & 1) != 0) {
+                raft_json_add_id(faults, NULL, 'f', view->faults.list[i].id);
+            }
+        }
+    }
+}
+
 /* Lists only the links that are cut or bad. */
 struct raft_json *status_json_links(const struct raft_view *view)
 {
@@ -183,6 +204,7 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     }
     raft_json_add(json, "links", status_json_links(view));
     raft_json_add(json, "faults", status_json_faults(view));
+    status_json_add_clients(json, view);
     raft_json_add_number(json, "rate", (double)view->rate / REAL_RATE_PPM);
     raft_json_add(json, "breakpoints", status_json_breaks(view));
     return json;

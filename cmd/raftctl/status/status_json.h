@@ -18,6 +18,8 @@ struct raft_json *status_json_faults(const struct raft_view *view);
 struct raft_json *status_json_config(const struct raft_view *view);
 struct raft_json *status_json_breaks(const struct raft_view *view);
 struct raft_json *status_json_links(const struct raft_view *view);
+/* Adds "clients", if there are any. */
+void status_json_add_clients(struct raft_json *json, const struct raft_view *view);
 
 /* An event as "raftctl.event/1". */
 struct raft_json *status_json_event(const struct raft_shm_event *event);

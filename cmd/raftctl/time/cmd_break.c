@@ -119,6 +119,11 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
     uint64_t seen = of_clients | (point == RAFT_POINT_BEFORE_PROCESS ? 1U << RAFT_BREAK_OTHER : 0);
     bool sees_types = breakpoint->types != 0 ? (breakpoint->types & ~seen) == 0
                                              : point == RAFT_POINT_BEFORE_PROCESS;
+    if ((breakpoint->types & of_clients) != 0 &&
+        !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
+        call_warn(call, "request and reply hit only raftctl's own put, get and cas, not your "
+                        "client: run that with raftctl exec, and use partition one-way");
+    }
     if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
         call_warn(call, "it never hits: only raftctl's own nodes report this point");
     } else if (point == RAFT_POINT_ROLE) {

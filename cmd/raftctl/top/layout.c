@@ -41,7 +41,9 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
                       struct top_layout *layout)
 {
     int rows = (int)model->view.nodes_count + TOP_BORDER_ROWS;
-    add_pane(layout, TOP_PANE_NODES, width, at_most(rows, free_rows - LIST_ROWS_MIN));
+    int client_rows = model->view.clients.slots != 0 ? 1 : 0;
+    add_pane(layout, TOP_PANE_NODES, width, at_most(rows + client_rows, free_rows - LIST_ROWS_MIN));
+    free_rows -= client_rows;
     int graph_rows = at_most(free_rows - 2 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
     if (!shows_held_messages(model) && width >= NORMAL_WIDTH && graph_rows >= GRAPH_ROWS_MIN) {
         int side_width = at_most(width / 2 + 1, SIDE_WIDTH);

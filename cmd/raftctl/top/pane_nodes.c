@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "top/panes.h"
 #include "top/words.h"
+#include "view/clients.h"
 #include "view/fields.h"
 
 /* A row has: marks and id (below the pane's title), name, role, substate, `columns`, and a note. */
@@ -176,6 +177,14 @@ static void draw_rate(const struct top_model *model, struct top_pen *pen)
     }
 }
 
+static void draw_clients(const struct top_model *model, struct top_pen *pen)
+{
+    char text[TOP_FRAME_WIDTH_MAX];
+    bool has_fault = raft_view_clients_text(&model->view, text, sizeof text);
+    top_pen_text(pen, TOP_DIM, "  clients: ");
+    top_pen_text(pen, has_fault ? TOP_RED : TOP_PLAIN, text);
+}
+
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
@@ -212,10 +221,14 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         char note[48];
         snprintf(note, sizeof note, "%d of %u, j/k scroll", row, model->view.nodes_count);
         top_pane_note(frame, box, true, note);
-    } else {
-        pen = top_pane_row(frame, box, row);
-        draw_rate(model, &pen);
+        return;
     }
+    if (model->view.clients.slots != 0 && row < box->rows - TOP_BORDER_ROWS) {
+        pen = top_pane_row(frame, box, row++);
+        draw_clients(model, &pen);
+    }
+    pen = top_pane_row(frame, box, row);
+    draw_rate(model, &pen);
 }
 
 void top_pane_node_lines(const struct top_model *model, struct top_frame *frame,

@@ -141,7 +141,8 @@ static bool request_rejoin(const struct top_model *model, struct top_request *re
         if (fault->id == 0 || (raft_fault_slots(fault) & slots) == 0) {
             continue;
         }
-        bool is_cut = (faults->shaping >> i & 1) == 0;
+        bool is_cut =
+            (faults->shaping >> i & 1) == 0 && !raft_fault_is_of_clients(fault, faults->ids);
         if (is_cut && is_aimed_at(&model->view, fault, slots)) {
             raft_text_append(command, sizeof command, " f%llu", (unsigned long long)fault->id);
             has_own = true;

@@ -137,7 +137,8 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
-        bool worsens_links = (view->faults.shaping >> i & 1) != 0;
+        bool worsens_links = (view->faults.shaping >> i & 1) != 0 &&
+                             !raft_fault_is_of_clients(fault, view->faults.ids);
         int own = worsens_links ? count_links(fault, slot) : 0;
         bool has_most = own > 0;
         for (uint32_t other = 0; other < view->nodes_count && has_most; other++) {

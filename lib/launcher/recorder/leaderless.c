@@ -259,7 +259,7 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         const struct raft_leaderless_fault *fault = &run->faults[i];
         uint64_t begin = fault->begin > gap->begin ? fault->begin : gap->begin;
         uint64_t end = fault->end != 0 && fault->end < gap->end ? fault->end : gap->end;
-        if (begin >= end || (end - begin) * SHARE < gap->end - gap->begin) {
+        if (fault->is_of_clients || begin >= end || (end - begin) * SHARE < gap->end - gap->begin) {
             continue;
         }
         if (voters != 0 && !leaves_majority(&fault->sides, run->view)) {

@@ -19,6 +19,7 @@ struct raft_leaderless_fault {
     uint64_t begin;
     uint64_t end;                                 /* 0 = it lasts */
     struct raft_sides sides;                      /* that it makes */
+    bool is_of_clients;                           /* so it explains no gap */
     char text[RAFT_FAULT_KIND + RAFT_SHM_DETAIL]; /* "halves n1 n2 | n3" */
 };
 

@@ -92,9 +92,9 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
     struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !has_begun};
     bool has_hidden_cuts = data->cuts == RAFT_SHM_CUTS_HIDDEN ||
                            (data->cuts == RAFT_SHM_CUTS_SHOWN && data->network.count == 0);
-    bool makes_no_sides = data->nodes.count == 0;
-    bool needs_text =
-        makes_no_sides || has_hidden_cuts || (!has_begun && recording->has_hidden_cuts);
+    bool makes_no_sides = data->nodes.count == 0 && !event->fault.is_of_clients;
+    bool needs_text = event->fault.has_clients || makes_no_sides || has_hidden_cuts ||
+                      (!has_begun && recording->has_hidden_cuts);
     recording->sides = data->network;
     recording->has_hidden_cuts = has_hidden_cuts;
     raft_recording_update_sides(recording);

@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/process.h"
+#include "shm/clients.h"
 #include "spec/processes.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
@@ -239,9 +240,11 @@ void raft_supervisor_adopt(struct raft_supervisor *supervisor)
     }
     inherit_environment(supervisor);
     raft_ports_inherit(supervisor);
+    struct raft_fault_clients clients;
+    raft_shm_clients_read(supervisor->shm, &clients);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         /* Clears each free slot: its node may have left while no supervisor ran. */
-        if (supervisor->faults.ids[slot] == 0) {
+        if (supervisor->faults.ids[slot] == 0 && (clients.slots >> slot & 1) == 0) {
             raft_shm_slot_clear(supervisor->shm, slot);
         }
     }

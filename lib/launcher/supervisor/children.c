@@ -19,6 +19,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "shm/cause.h"
+#include "shm/clients.h"
 #include "shm/limits.h"
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
@@ -170,6 +171,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     child->lacks_port = false;
     child->exit_code = -1;
     child->exit_signal = 0;
+    raft_shm_power_set(supervisor->shm, child->slot, true);
     raft_supervisor_follow_rename(supervisor);
     if (raft_store_is_lost(supervisor, child)) {
         child->exit_code = RAFT_SHM_EXIT_CORRUPT;

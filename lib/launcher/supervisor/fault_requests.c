@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "control/control.h"
 #include "faults/line.h"
+#include "shm/clients.h"
 #include "shm/event_text.h"
 #include "spec/spec_faults.h"
 #include "supervisor/requests.h"
@@ -91,6 +92,13 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
+static bool holds_for_node(const struct raft_faults *faults, const struct raft_fault *fault,
+                           uint32_t slot)
+{
+    return (raft_fault_slots(fault) >> slot & 1) != 0 &&
+           !raft_fault_is_of_clients(fault, faults->ids);
+}
+
 void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slot, raft_id id)
 {
     struct raft_faults *faults = &supervisor->faults;
@@ -108,7 +116,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
     /* Reports each fault that affects the added node. */
     for (uint32_t i = 0; id != 0 && i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        if ((raft_fault_slots(fault) >> slot & 1) != 0) {
+        if (holds_for_node(faults, fault, slot)) {
             struct raft_shm_event event = raft_shm_event_of_fault(
                 faults, raft_shm_now(supervisor->shm), fault, RAFT_SHM_CHANGE_EXTENDED);
             event.type = RAFT_SHM_EVENT_CLUSTER;
@@ -124,7 +132,7 @@ void raft_fault_append_hint(const struct raft_supervisor *supervisor, uint32_t s
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &supervisor->faults.list[i];
-        if (fault->id != 0 && (raft_fault_slots(fault) >> slot & 1) != 0) {
+        if (holds_for_node(&supervisor->faults, fault, slot)) {
             raft_text_append(text, bytes, "; f%llu holds for it too (raftctl faults lists it)",
                              (unsigned long long)fault->id);
             return;
@@ -254,6 +262,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+    mask |= (uint64_t)raft_json_integer(json, "client_slots", 0);
     if (id > 0 && (uint64_t)id >= supervisor->faults.next_id) {
         return raft_control_fail("heal", EXIT_NO_SUCH, "there never was a fault f%lld",
                                  (long long)id);
@@ -264,6 +273,9 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     former = supervisor->faults;
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     uint32_t healed = raft_faults_heal(&supervisor->faults, id > 0 ? (uint64_t)id : 0, mask);
+    if (healed > 0 && raft_json_bool(json, "reset", false)) {
+        raft_shm_reset_announce(supervisor->shm);
+    }
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);

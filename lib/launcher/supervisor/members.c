@@ -24,8 +24,10 @@
 
 #include "base/clock.h"
 #include "base/process.h"
+#include "base/text.h"
 #include "comms/endpoint.h"
 #include "raft/config.h"
+#include "shm/clients.h"
 #include "shm/event_fields.h"
 #include "supervisor/children.h"
 #include "supervisor/ports.h"
@@ -94,6 +96,15 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
+    struct raft_fault_clients clients;
+    raft_shm_clients_read(supervisor->shm, &clients);
+    if (spec.nodes_count < RAFT_NODES_MAX &&
+        (clients.slots >> raft_spec_free_slot(&spec) & 1) != 0) {
+        return raft_text_fail(message, message_bytes, RAFT_LIMIT,
+                              "no room for a node: the clients of cluster %s have the other slots. "
+                              "raftctl down forgets their names",
+                              spec.name);
+    }
     /* raft_spec_add() gives out next_id. For a watched member it is set to that member's id, which
      * may be lower, so it is raised again afterwards. */
     spec.next_id = watched != NULL ? *id : find_unused_id(supervisor);

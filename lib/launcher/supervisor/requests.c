@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "control/control.h"
+#include "shm/clients.h"
 #include "shm/limits.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
@@ -49,6 +50,7 @@ static const struct verb {
     {"disk", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"sync", raft_request_sync, RAFT_GOAL_NONE, 0},
     {"heal", raft_request_heal, RAFT_GOAL_NONE, 0},
+    {"client", raft_request_client, RAFT_GOAL_NONE, 0},
     {"member", raft_request_member, RAFT_GOAL_NONE, 0},
     {"freeze", raft_request_time, RAFT_GOAL_PARKED, 0},
     {"thaw", raft_request_time, RAFT_GOAL_THAWED, 0},
@@ -110,6 +112,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         return;
     }
     if (request->cut_deadline != 0) {
+        raft_shm_power_set(supervisor->shm, child->slot, false);
         raft_request_begin_cut(supervisor, request, child);
         if (child->state == RAFT_SHM_PROCESS_DOWN) { /* It may still have unsynced data. */
             request->ended |= UINT64_C(1) << child->slot;

@@ -41,7 +41,8 @@ typedef struct raft_json *raft_request_handler(struct raft_supervisor *superviso
 raft_request_handler raft_request_member; /* member_requests.c */
 raft_request_handler raft_request_fault;  /* fault_requests.c: partition, link and disk */
 raft_request_handler raft_request_heal;
-raft_request_handler raft_request_time; /* time_requests.c: freeze and thaw */
+raft_request_handler raft_request_client; /* client_requests.c */
+raft_request_handler raft_request_time;   /* time_requests.c: freeze and thaw */
 raft_request_handler raft_request_rate;
 raft_request_handler raft_request_break; /* break_requests.c */
 raft_request_handler raft_request_sync;  /* disk_requests.c */

@@ -345,9 +345,11 @@ static void print_member(const struct raft_field_cell *cell)
     write_text(cell, "%s", is_known ? raft_view_member_name(cell->node->member) : "-");
 }
 
-bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot)
+bool raft_field_has_fault(const struct raft_view *view, const struct raft_fault *fault,
+                          uint32_t slot)
 {
-    return fault->id != 0 && (raft_fault_slots(fault) >> slot & 1) != 0;
+    return fault->id != 0 && (raft_fault_slots(fault) >> slot & 1) != 0 &&
+           !raft_fault_is_of_clients(fault, view->faults.ids);
 }
 
 /* Prints why the node cannot work, or why it is down. */
@@ -377,7 +379,7 @@ static void print_faults(const struct raft_field_cell *cell)
     write_text(cell, "-");
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &cell->view->faults.list[i];
-        if (raft_field_has_fault(fault, cell->node->slot)) {
+        if (raft_field_has_fault(cell->view, fault, cell->node->slot)) {
             size_t used = cell->text[0] == '-' ? 0 : strlen(cell->text);
             snprintf(cell->text + used, cell->bytes - used, "%sf%" PRIu64, used == 0 ? "" : ",",
                      fault->id);

@@ -89,7 +89,8 @@ bool raft_field_knows(const struct raft_view *view, const struct raft_view_node 
                       uint32_t known);
 
 /* Does the fault cut or shape a link of this node? */
-bool raft_field_has_fault(const struct raft_fault *fault, uint32_t slot);
+bool raft_field_has_fault(const struct raft_view *view, const struct raft_fault *fault,
+                          uint32_t slot);
 
 /* Adds all fields of a node to a JSON object: those of `status`, or the extra ones of `inspect`. */
 void raft_fields_add(struct raft_json *json, const struct raft_view *view,

@@ -73,7 +73,7 @@ void raft_field_add_faults(const struct raft_field_cell *cell)
     struct raft_json *faults = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &cell->view->faults.list[i];
-        if (raft_field_has_fault(fault, cell->node->slot)) {
+        if (raft_field_has_fault(cell->view, fault, cell->node->slot)) {
             raft_json_add_id(faults, NULL, 'f', fault->id);
         }
     }

@@ -69,11 +69,20 @@ static raft_id find_name(const void *context, const char *name)
     return 0;
 }
 
+static uint64_t find_client(const void *context, const char *name)
+{
+    const struct raft_view *view = context;
+    return view != NULL ? raft_fault_clients_find(&view->clients, name) : 0;
+}
+
 static struct raft_target_set read_set(const char *text, const struct raft_view *view,
                                        struct raft_random *random)
 {
-    struct raft_roster roster = {
-        .find_name = find_name, .find_word = find_word, .context = view, .random = random};
+    struct raft_roster roster = {.find_name = find_name,
+                                 .find_word = find_word,
+                                 .find_client = find_client,
+                                 .context = view,
+                                 .random = random};
     for (; view != NULL && roster.count < view->nodes_count; roster.count++) {
         roster.ids[roster.count] = view->nodes[roster.count].id;
     }
@@ -113,13 +122,14 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
     raft_text_mark_cut(text, bytes);
 }
 
-enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
-                                  struct raft_random *random, struct raft_target *target,
-                                  char *message, size_t message_bytes)
+/* Lists the nodes of the set that was read from `text`, or words its problem. */
+static enum raft_error take_set(struct raft_target_set set, const char *text,
+                                const struct raft_view *view, struct raft_target *target,
+                                char *message, size_t message_bytes)
 {
-    const struct raft_target_set set = read_set(text, view, random);
     char has[128];
-    *target = (struct raft_target){.picked = set.picked, .later = set.later};
+    *target =
+        (struct raft_target){.clients = set.clients, .picked = set.picked, .later = set.later};
     switch (set.problem) {
     case RAFT_TARGET_FINE:
         break;
@@ -147,9 +157,47 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
     for (uint64_t left = set.nodes; left != 0; left &= left - 1) {
         target->ids[target->count++] = view->nodes[__builtin_ctzll(left)].id;
     }
-    if (target->count == 0) {
+    if (target->count == 0 && target->clients == 0) {
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
                               "that names no node of cluster %s", view->name);
     }
     return RAFT_OK;
+}
+
+enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
+                                  struct raft_random *random, struct raft_target *target,
+                                  char *message, size_t message_bytes)
+{
+    enum raft_error error =
+        take_set(read_set(text, view, random), text, view, target, message, message_bytes);
+    if (error != RAFT_OK || target->clients == 0) {
+        return error;
+    }
+    return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                          "%s is a client, and no node: only partition, link and heal take one",
+                          view->clients.names[__builtin_ctzll(target->clients)]);
+}
+
+enum raft_error raft_target_parse_end(const char *text, const struct raft_view *view,
+                                      struct raft_random *random, struct raft_target *target,
+                                      char *message, size_t message_bytes)
+{
+    const struct raft_target_set set = read_set(text, view, random);
+    enum raft_error error = take_set(set, text, view, target, message, message_bytes);
+    const char *name = set.wrong.text;
+    if (set.problem != RAFT_TARGET_MALFORMED || !raft_spec_is_node_name(name)) {
+        return error;
+    }
+    if (view->clients.slots == 0) { /* Without clients it stays an error of usage. */
+        raft_text_append(message, message_bytes, "; raftctl exec %s -- true makes it a client",
+                         name);
+        return error;
+    }
+    char known[96] = "";
+    raft_fault_clients_append(&view->clients, UINT64_MAX, ", ", known, sizeof known);
+    raft_text_mark_cut(known, sizeof known);
+    return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
+                          "no node or client %s in cluster %s (its clients: %s); raftctl exec %s "
+                          "-- true adds it",
+                          name, view->name, known, name);
 }

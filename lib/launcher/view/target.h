@@ -11,6 +11,7 @@
 struct raft_target {
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX]; /* ascending */
+    uint64_t clients;            /* their slots */
     bool picked;                 /* the choice was random: print it */
     bool lacks_leader;           /* after an error: the text names the leader, and none is known */
     bool lacks_node;             /* after an error: the text has an id that no node has */
@@ -32,5 +33,10 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
 enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
                                   struct raft_random *random, struct raft_target *target,
                                   char *message, size_t message_bytes) RAFT_MUST_USE;
+
+/* The same for the end of a link, which may also name clients. Then `count` may be 0. */
+enum raft_error raft_target_parse_end(const char *text, const struct raft_view *view,
+                                      struct raft_random *random, struct raft_target *target,
+                                      char *message, size_t message_bytes) RAFT_MUST_USE;
 
 #endif

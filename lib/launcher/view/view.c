@@ -23,6 +23,7 @@
 
 #include "base/process.h"
 #include "raft/config.h"
+#include "shm/clients.h"
 #include "view/checks.h"
 #include "view/contact.h"
 #include "view/members.h"
@@ -441,6 +442,7 @@ static void read_faults(const struct raft_shm *shm, struct raft_view *view)
     if (!raft_shm_faults_read(shm, &epoch, &view->faults)) {
         raft_faults_init(&view->faults);
     }
+    raft_shm_clients_read(shm, &view->clients);
     (void)raft_faults_expire(&view->faults, view->now); /* the count is not needed */
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
@@ -514,7 +516,7 @@ static enum raft_health judge_health(const struct raft_view *view)
 {
     uint32_t alive = 0;
     uint32_t members = 0;
-    bool trouble = view->faults.used != 0;
+    bool trouble = raft_faults_of_nodes(&view->faults) != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);

@@ -18,6 +18,7 @@
 #ifndef RAFT_VIEW_H
 #define RAFT_VIEW_H
 
+#include "faults/clients.h"
 #include "faults/faults.h"
 #include "raft/known.h"
 #include "shm/abilities.h"
@@ -87,6 +88,7 @@ struct raft_view {
     uint32_t nodes_count;
     struct raft_view_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_faults faults;                   /* expired ones left out */
+    struct raft_fault_clients clients;           /* that `exec` has named */
     uint64_t rate; /* speed of the cluster's clock in parts per million of real time */
     struct raft_breaks breaks;
     uint64_t hits[RAFT_BREAKS_MAX]; /* of each breakpoint, skipped ones too */

@@ -10,6 +10,7 @@
 #include "comms/comms.h"
 #include "comms/datagram.h"
 #include "comms/delayed.h"
+#include "comms/silence.h"
 #include "faults/faults.h"
 
 /* A reordered datagram waits at most this long for a later one to overtake it (cluster time). */
@@ -32,10 +33,11 @@ struct fault_comms {
     struct raft_random random;
     raft_comms_receiver receiver;
     void *receiver_context;
-    uint64_t dropped[RAFT_DROP_COUNT]; /* by faults */
-    uint64_t shaped[RAFT_SHAPE_COUNT]; /* delayed, duplicated, reordered or corrupted */
-    uint64_t order;                    /* counts the packets sent on bad links */
-    uint64_t seen_used;                /* faults->used and next_id at the last release_healed() */
+    bool (*is_silent)(void *context, raft_id id); /* NULL = no node is */
+    uint64_t dropped[RAFT_DROP_COUNT];            /* by faults */
+    uint64_t shaped[RAFT_SHAPE_COUNT];            /* delayed, duplicated, reordered or corrupted */
+    uint64_t order;                               /* counts the packets sent on bad links */
+    uint64_t seen_used; /* faults->used and next_id at the last release_healed() */
     uint64_t seen_next;
     raft_time seen_time; /* the time of that call */
     struct store *store; /* NULL = not needed yet */
@@ -280,13 +282,21 @@ raft_time raft_comms_fault_due(const struct raft_comms *comms)
     return delayed < inner ? delayed : inner;
 }
 
+void raft_comms_fault_silence(struct raft_comms *comms,
+                              bool (*is_silent)(void *context, raft_id id))
+{
+    cast_comms(comms)->is_silent = is_silent;
+}
+
 static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct fault_comms *self = context;
     if (packet->kind == RAFT_PACKET_HINT) { /* It is no datagram, so no drop is counted. */
-        if (!raft_faults_is_cut(self->options.faults, *self->options.now, packet->from,
-                                packet->to)) {
+        bool is_silent =
+            self->is_silent != NULL && self->is_silent(self->options.context, packet->from);
+        if (!is_silent && !raft_faults_is_cut(self->options.faults, *self->options.now,
+                                              packet->from, packet->to)) {
             self->receiver(self->receiver_context, packet, from);
         }
     } else if (!drop_if_cut(self, packet->from, self->options.self)) {

@@ -25,6 +25,7 @@
     X(TIMEOUT, 124, "time-out")                                                                    \
     X(SUPERVISOR_LOST, 125, "supervisor lost")                                                     \
     X(NOT_PERMITTED, 126, "not permitted")                                                         \
+    X(NO_COMMAND, 127, "exec: the command was not found")                                          \
     X(SIGNAL, 128, "128 + n: ended by signal n")
 
 enum exit_code {

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "faults/clients.h"
 #include "faults/kinds.h"
 
 _Static_assert(RAFT_FAULTS_MAX <= 64, "used has a bit for each");
@@ -71,6 +72,26 @@ bool raft_faults_is_cut(const struct raft_faults *faults, raft_time now, raft_id
            find_on_link(faults, now, slots, &positions) != NULL;
 }
 
+uint64_t raft_faults_on_link(const struct raft_faults *faults, raft_time now, uint32_t from,
+                             uint32_t to)
+{
+    uint64_t found = 0;
+    for (uint64_t left = faults->used;
+         find_on_link(faults, now, (uint32_t[]){from, to}, &left) != NULL; left &= left - 1) {
+        found |= UINT64_C(1) << __builtin_ctzll(left);
+    }
+    return found;
+}
+
+struct raft_link raft_faults_combine(const struct raft_faults *faults, uint64_t positions)
+{
+    struct raft_link link = {.quality = {0}};
+    for (; positions != 0; positions &= positions - 1) {
+        raft_link_combine(&link, &faults->list[__builtin_ctzll(positions)].link);
+    }
+    return link;
+}
+
 bool raft_faults_link(const struct raft_faults *faults, raft_time now, raft_id from, raft_id to,
                       struct raft_link *link)
 {
@@ -80,11 +101,8 @@ bool raft_faults_link(const struct raft_faults *faults, raft_time now, raft_id f
     if (positions == 0 || !find_slots(faults, from, to, slots)) {
         return false;
     }
-    const struct raft_fault *fault;
-    while ((fault = find_on_link(faults, now, slots, &positions)) != NULL) {
-        raft_link_combine(link, &fault->link);
-        positions &= positions - 1; /* Clears the lowest bit, that of this fault. */
-    }
+    positions &= raft_faults_on_link(faults, now, slots[0], slots[1]);
+    *link = raft_faults_combine(faults, positions);
     return raft_link_is_shaped(link);
 }
 

@@ -153,6 +153,7 @@ void raft_fault_print(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
     struct raft_fault_line line = {raft_fault_kind_of(fault), fault->link,
                                    .duration = fault->until != 0 ? fault->until - now : 0,
                                    .adds = true};
+    uint64_t nodes = ~raft_fault_client_slots(fault, ids) & ~RAFT_FAULT_LATER_BIT;
     struct raft_fault_nodes word = raft_fault_nodes(ids, raft_fault_slots(fault));
     char text[sizeof word + RAFT_FAULT_LINE];
     if (line.kind == RAFT_FAULT_PARTITION) {
@@ -171,8 +172,8 @@ void raft_fault_print(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
         break;
     }
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint64_t receivers = fault->row[slot] & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);
-        if (receivers != 0) {
+        uint64_t receivers = fault->row[slot] & nodes & ~(UINT64_C(1) << slot);
+        if (ids[slot] != 0 && receivers != 0) {
             raft_text_format(word.text, sizeof word.text, "n%u>%s", ids[slot],
                              raft_fault_nodes(ids, receivers).text);
             raft_fault_line_write(&line, text, sizeof text);

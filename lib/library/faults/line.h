@@ -15,6 +15,7 @@
 
 #include <stdio.h>
 
+#include "faults/clients.h"
 #include "faults/kinds.h"
 
 enum { RAFT_FAULT_WORDS_MAX = RAFT_NODES_MAX * RAFT_NODES_MAX }; /* a word for each link */
@@ -37,6 +38,7 @@ struct raft_fault_site {
     /* Finds the slots of a target, with RAFT_FAULT_LATER_BIT. It reports its own errors. */
     bool (*find)(void *context, const char *target, uint64_t *slots);
     void *context;
+    struct raft_fault_clients clients; /* `find` may return their slots too */
     uint64_t inner; /* result: a story includes the links among these slots, a command would not */
     char why[600];  /* after a function has returned false: any other error */
 };

@@ -35,9 +35,16 @@ static uint64_t find_all(const struct raft_fault_site *site)
     return slots;
 }
 
+static struct raft_fault_nodes name_slots(const struct raft_fault_site *site, uint64_t slots)
+{
+    struct raft_fault_nodes names = raft_fault_nodes(site->ids, slots);
+    raft_fault_clients_append(&site->clients, slots, ",", names.text, sizeof names.text);
+    return names;
+}
+
 static struct raft_fault_nodes name_present(const struct raft_fault_site *site, uint64_t slots)
 {
-    return raft_fault_nodes(site->ids, slots & ~RAFT_FAULT_LATER_BIT);
+    return name_slots(site, slots & ~RAFT_FAULT_LATER_BIT);
 }
 
 /* Adds a word to a target or a rule. */
@@ -61,7 +68,7 @@ static bool find_side(struct raft_fault_site *site, const char *text, struct sid
     if (!site->find(site->context, text, &side->slots)) {
         return false;
     }
-    side->name = raft_fault_nodes(site->ids, side->slots);
+    side->name = name_slots(site, side->slots);
     return true;
 }
 
@@ -119,7 +126,8 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
     }
     note_inner_links(site, &lists, from.slots, to.slots);
     uint64_t all = find_all(site); /* No target of a story equals it: none has later nodes. */
-    const struct raft_link_ends ends = {.all = all,
+    uint64_t clients = (from.slots | to.slots) & site->clients.slots;
+    const struct raft_link_ends ends = {.all = all | clients,
                                         .from = from.slots == all ? RAFT_LINK_OTHERS : from.slots,
                                         .to = to.slots == all ? RAFT_LINK_OTHERS : to.slots,
                                         .both = lists.both};
@@ -146,7 +154,8 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
 static bool cut_links(struct raft_fault_site *site, const struct raft_partition_spec *spec,
                       struct raft_fault *fault)
 {
-    return raft_partition_make(spec, fault, site->why, sizeof site->why) == RAFT_OK;
+    return raft_partition_with_clients(spec, site->clients.slots, fault, site->why,
+                                       sizeof site->why) == RAFT_OK;
 }
 
 /* Cuts between two sides. If one names all nodes, it means all but those of the other side. */
@@ -222,6 +231,21 @@ static bool cut_given_links(struct raft_fault_site *site, const struct raft_faul
     return true;
 }
 
+/* Writes the target of groups with clients, which the sides of a fault leave out. */
+static void name_groups(const struct raft_fault_site *site, const struct raft_partition_spec *spec,
+                        struct raft_fault *fault)
+{
+    uint64_t unnamed = find_all(site) & ~RAFT_FAULT_LATER_BIT;
+    for (uint32_t i = 0; i < spec->groups_count; i++) {
+        raft_text_append(fault->target, RAFT_FAULT_TEXT, "%s%s", i > 0 ? " | " : "",
+                         name_present(site, spec->groups[i]).text);
+        unnamed &= ~spec->groups[i];
+    }
+    if (unnamed != 0) {
+        raft_text_append(fault->target, RAFT_FAULT_TEXT, " | %s", name_present(site, unnamed).text);
+    }
+}
+
 static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_line *line,
                        struct raft_partition_spec *spec, struct raft_fault *fault)
 {
@@ -232,6 +256,7 @@ static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_lin
     if (line->count - first > RAFT_NODES_MAX) {
         return raft_fault_site_fail(site, "more groups than nodes");
     }
+    uint64_t named = 0;
     for (uint32_t i = first; i < line->count; i++) {
         struct side group;
         if (!find_side(site, line->words[i], &group)) {
@@ -239,6 +264,10 @@ static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_lin
         }
         spec->groups[spec->groups_count++] = group.slots;
         add_word(fault->rule, group.name.text);
+        named |= group.slots;
+    }
+    if ((named & site->clients.slots) != 0) {
+        name_groups(site, spec, fault);
     }
     return cut_links(site, spec, fault);
 }
@@ -327,6 +356,24 @@ static bool add_targets(struct raft_fault_site *site, const struct raft_fault_li
     return raft_fault_site_fail(site, "the list of faults has no faults of processes");
 }
 
+/* Refuses a fault that would not do to a client what it says. */
+static bool check_clients(struct raft_fault_site *site, const struct raft_fault *fault)
+{
+    uint64_t slots = raft_fault_slots(fault);
+    if ((slots & site->clients.slots) == 0) {
+        return true;
+    }
+    if ((slots & ~site->clients.slots) == 0) {
+        return raft_fault_site_fail(site, "a client has links to nodes, not to other clients");
+    }
+    if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL) {
+        return raft_fault_site_fail(site, "the link of a client is a TCP stream, so only delay and "
+                                          "jitter work: to lose a reply, use partition one-way, "
+                                          "then heal --reset");
+    }
+    return true;
+}
+
 bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_line *line,
                           struct raft_fault *fault)
 {
@@ -340,9 +387,9 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     *fault = (struct raft_fault){.link = line->link};
     add_word(fault->rule, row->command);
     if (line->kind == RAFT_FAULT_PARTITION) {
-        return make_partition(site, line, fault);
+        return make_partition(site, line, fault) && check_clients(site, fault);
     }
-    if (!add_targets(site, line, fault)) {
+    if (!add_targets(site, line, fault) || !check_clients(site, fault)) {
         return false;
     }
     char qualities[RAFT_LINK_TEXT];

@@ -10,12 +10,13 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "faults/faults.h"
+#include "faults/clients.h"
 
 /* A partition under construction. Positions (0 to slots_count - 1) are nodes in id order. */
 struct split_plan {
     const struct raft_partition_spec *spec;
-    uint64_t all; /* slots that exist, and RAFT_FAULT_LATER_BIT */
+    uint64_t all;     /* slots of the nodes and of `clients`, and RAFT_FAULT_LATER_BIT */
+    uint64_t clients; /* that the groups name */
     struct raft_fault *fault;
     bool cuts_any_link;
     char *message;
@@ -76,6 +77,13 @@ bool raft_partition_parse(const char *text, enum raft_partition *kind)
 enum raft_error raft_partition_make(const struct raft_partition_spec *spec,
                                     struct raft_fault *fault, char *message, size_t message_bytes)
 {
+    return raft_partition_with_clients(spec, 0, fault, message, message_bytes);
+}
+
+enum raft_error raft_partition_with_clients(const struct raft_partition_spec *spec,
+                                            uint64_t clients, struct raft_fault *fault,
+                                            char *message, size_t message_bytes)
+{
     ASSERT((uint32_t)spec->kind < RAFT_PARTITION_COUNT);
     ASSERT(spec->slots_count <= RAFT_NODES_MAX && spec->groups_count <= RAFT_NODES_MAX);
     struct split_plan plan = {.spec = spec,
@@ -88,9 +96,15 @@ enum raft_error raft_partition_make(const struct raft_partition_spec *spec,
         plan.all |= UINT64_C(1) << spec->slots[i];
     }
     for (uint32_t i = 0; i < spec->groups_count; i++) {
+        plan.clients |= spec->groups[i] & clients;
+        plan.all |= plan.clients;
         if ((spec->groups[i] & ~plan.all) != 0) {
             return refuse(&plan, "a named node is not in this cluster");
         }
+    }
+    if (plan.clients != 0 &&
+        (spec->kind == RAFT_PARTITION_BRIDGE || spec->kind == RAFT_PARTITION_STAR)) {
+        return refuse(&plan, "it needs a node, and not a client");
     }
     enum raft_error error = shapes[spec->kind](&plan);
     if (error == RAFT_OK && !plan.cuts_any_link) {
@@ -155,7 +169,7 @@ static uint64_t mask_around(const struct split_plan *plan, uint32_t position, ui
 /* Returns the slots of the nodes that exist now, without the bit for later ones. */
 static uint64_t find_present(const struct split_plan *plan)
 {
-    return plan->all & ~RAFT_FAULT_LATER_BIT;
+    return plan->all & ~plan->clients & ~RAFT_FAULT_LATER_BIT;
 }
 
 static uint32_t count_bits(uint64_t mask)
@@ -203,7 +217,7 @@ static uint64_t find_largest_group(const struct split_plan *plan, uint64_t named
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t largest = find_present(plan) & ~named;
     for (uint32_t i = spec->groups_count; i-- > 0;) {
-        if (count_bits(spec->groups[i]) > count_bits(largest)) {
+        if (count_bits(spec->groups[i] & ~plan->clients) > count_bits(largest & ~plan->clients)) {
             largest = spec->groups[i];
         }
     }

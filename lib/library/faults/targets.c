@@ -138,6 +138,12 @@ struct raft_target_set raft_target_read(const char *text, const struct raft_rost
         size_t bytes = strcspn(begin, ",");
         text = begin + bytes;
         memcpy(item.text, begin, MIN(bytes, sizeof item.text - 1));
+        uint64_t client =
+            roster->find_client != NULL ? roster->find_client(roster->context, item.text) : 0;
+        if (client != 0) {
+            set.clients = removes ? set.clients & ~client : set.clients | client;
+            continue;
+        }
         if (bytes == 0 || bytes >= sizeof item.text || !read_item(roster, &item)) {
             return (struct raft_target_set){.problem = RAFT_TARGET_MALFORMED, .wrong = item};
         }

@@ -47,6 +47,8 @@ struct raft_roster {
     /* Returns the nodes of a word; for a random choice, those to choose from. NULL = the nodes have
      * no state yet, so the only word is "all". */
     uint64_t (*find_word)(const void *context, enum raft_target_word word);
+    /* Returns the bit of a client's slot (clients.h); 0 = the text names none. May be NULL. */
+    uint64_t (*find_client)(const void *context, const char *name);
     const void *context;
     struct raft_random *random; /* NULL = random choices are refused */
     bool lacks_roles;           /* some roles are not known */
@@ -75,6 +77,7 @@ struct raft_target_item {
 
 struct raft_target_set {
     uint64_t nodes;                   /* after NO_NODE, those that exist */
+    uint64_t clients;                 /* their slots; only its name selects a client */
     bool later;                       /* nodes that are added later belong to it: "all", "!n2" */
     bool picked;                      /* the choice was random */
     enum raft_target_problem problem; /* the first one; wrong syntax comes before all others */

@@ -18,11 +18,13 @@
 #include "base/hash.h"
 #include "base/process.h"
 #include "base/text.h"
+#include "comms/silence.h"
 #include "log/log_journal.h"
 #include "server/http/http.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/open.h"
+#include "shm/clients.h"
 
 enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
 enum { BACKLOG_MAX = 16 }; /* rounds in a row with unread datagrams; then the timers run anyway */
@@ -250,6 +252,17 @@ static void on_space(void *context, bool is_full)
 
 /* -- start and end ------------------------------------------------------------------------------*/
 
+static bool lacks_power(void *context, raft_id id)
+{
+    const struct raft_server *server = context;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (server->faults.ids[slot] == id) {
+            return !raft_shm_has_power(server->options.shm, slot);
+        }
+    }
+    return false;
+}
+
 /* Returns comms that apply the network faults. Their seed differs in each run of a node. */
 static struct raft_comms *wrap_comms(struct raft_server *server)
 {
@@ -260,9 +273,11 @@ static struct raft_comms *wrap_comms(struct raft_server *server)
         .now = &server->now,
         .seed = options->node.seed ^ raft_hash_u64(RAFT_HASH_SEED, options->node.incarnation),
         .serializer = options->serializer,
+        .context = server,
     };
     struct raft_comms *comms = raft_comms_fault_create(options->udp, &faults);
     ASSERT(comms != NULL);
+    raft_comms_fault_silence(comms, lacks_power);
     return comms;
 }
 

@@ -68,7 +68,8 @@ const char *raft_shm_event_type_name(uint32_t type);
     X(UNSURE, 70, "unsure", "")       /* CLUSTER: a majority may not follow it */                  \
     X(PROBED, 71, "probed", "")       /* CLUSTER: probes replace messages */                       \
     X(POWER_CUT, 96, "power_cut", "") /* CLUSTER: what this node has lost by it */                 \
-    X(BEGUN, 97, "begun", "")         /* CLUSTER: the run begins, with these members */
+    X(BEGUN, 97, "begun", "")         /* CLUSTER: the run begins, with these members */            \
+    X(CLIENT, 112, "client", "")      /* CLUSTER: `exec` has named a new client */
 
 enum raft_shm_change {
 #define X(name, number, text, words) RAFT_SHM_CHANGE_##name = number,
@@ -199,8 +200,10 @@ struct raft_shm_event {
             uint64_t exit_signal;
         } process;
         struct {
-            uint64_t id, is_made, unused[2];
-        } fault; /* also EXTENDED */
+            uint64_t id, is_made;
+            uint64_t has_clients;   /* it affects links of clients (faults/clients.h) .. */
+            uint64_t is_of_clients; /* .. and none between two nodes */
+        } fault;                    /* also EXTENDED */
         struct {
             uint64_t pid, unused[3]; /* of its sender; 0 = unknown */
         } command;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "faults/clients.h"
 #include "faults/split.h"
 #include "shm/cuts.h"
 
@@ -61,7 +62,10 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
 {
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_FAULT,
-        .fault = {.id = fault->id, .is_made = change == RAFT_SHM_CHANGE_MADE},
+        .fault = {.id = fault->id,
+                  .is_made = change == RAFT_SHM_CHANGE_MADE,
+                  .has_clients = raft_fault_client_slots(fault, faults->ids) != 0,
+                  .is_of_clients = raft_fault_is_of_clients(fault, faults->ids)},
         .data.change = change};
     memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);

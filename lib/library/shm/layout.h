@@ -131,6 +131,8 @@ struct raft_shm_table {
     struct raft_shm_marks_cell marks[RAFT_NODES_MAX];
     struct raft_shm_ring_cell rings[RAFT_SHM_RINGS];
     alignas(RAFT_SHM_LINE) raft_shm_word messages_until; /* CLOCK_BOOTTIME ns; 0 = never wanted */
+    raft_shm_word without_power;                         /* a bit for each slot (clients.h) */
+    raft_shm_word reset_after; /* the epoch of the faults before the last heal --reset */
     struct raft_shm_messages_cell messages[RAFT_NODES_MAX];
     alignas(RAFT_SHM_LINE) raft_shm_word history[RAFT_SHM_HISTORY][2]; /* column, commit */
 };
@@ -151,6 +153,9 @@ _Static_assert(sizeof(struct raft_shm_clock) == 32, "ABI: clock record");
 _Static_assert(RAFT_WIRE_VERSION == 3, "raise RAFT_SHM_ABI too: a node that is restarted with "
                                        "another wire version would be cut off");
 _Static_assert(offsetof(struct raft_shm_header, next_seq) == RAFT_SHM_LINE, "ABI: header");
+_Static_assert(offsetof(struct raft_shm_table, messages) ==
+                   offsetof(struct raft_shm_table, messages_until) + RAFT_SHM_LINE,
+               "ABI: new words fit into this line");
 _Static_assert(offsetof(struct raft_shm_header, abi) == 8, "all versions read the number there");
 _Static_assert(offsetof(struct raft_shm_table, cluster) % RAFT_SHM_LINE == 0, "alignment");
 

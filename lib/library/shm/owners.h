@@ -28,9 +28,9 @@ struct raft_shm_port {
 struct raft_shm_claim {
     struct in6_addr ip; /* that it is bound to */
     uint64_t made;      /* raft_clock_ns(); 0 = this place and all later ones are unused */
-    raft_id node;
-    pid_t pid;   /* of the node; the claim ends with it. 0 = there is no claim */
-    bool is_any; /* the program has asked for all interfaces */
+    raft_id node;       /* it stays when the node ends */
+    pid_t pid;          /* of the node; the claim ends with it. 0 = there is no claim */
+    bool is_any;        /* the program has asked for all interfaces */
 };
 
 /* Returns false if the file cannot grow. */

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "shm/abilities.h"
+#include "shm/clients.h"
 #include "shm/layout.h"
 
 /* A read fails only if the writer publishes twice in the meantime. After a few tries the reader
@@ -212,6 +213,7 @@ void raft_shm_slot_clear(struct raft_shm *shm, uint32_t slot)
     if (raft_shm_node_read(shm, slot, &(struct raft_shm_node){0})) {
         raft_shm_marks_clear(shm, slot, RAFT_SHM_MARK_VOTE, 1);
     }
+    raft_shm_power_set(shm, slot, true);
     raft_shm_pair_write(&node->pair, node->words[0], &no_node, sizeof no_node, false);
     raft_shm_pair_write(&service->pair, service->words[0], &no_service, sizeof no_service, false);
 }

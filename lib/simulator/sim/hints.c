@@ -16,7 +16,8 @@ void raft_sim_hints_note_packet(struct raft_sim *sim, const struct raft_packet *
 {
     bool is_between_nodes =
         packet->to != 0 && packet->from != 0 && packet->from <= sim->options.nodes;
-    if (!sim->options.fast_failover || !is_between_nodes) {
+    if (!sim->options.fast_failover || !is_between_nodes ||
+        raft_sim_process(sim, packet->to)->lacks_power) {
         return;
     }
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_NETWORK, packet->to);
@@ -28,7 +29,8 @@ void raft_sim_hints_note_packet(struct raft_sim *sim, const struct raft_packet *
 
 void raft_sim_hints_note_crash(struct raft_sim *sim, raft_id id)
 {
-    if (!sim->options.fast_failover || !sim->options.has_connections) {
+    if (!sim->options.fast_failover || !sim->options.has_connections ||
+        raft_sim_process(sim, id)->lacks_power) {
         return;
     }
     for (raft_id other = 1; other <= sim->options.nodes; other++) {

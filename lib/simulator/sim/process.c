@@ -35,6 +35,7 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
         return;
     }
     process->lives++;
+    process->lacks_power = false;
     sim->started_max = MAX(sim->started_max, id);
     process->is_due_valid = false;
     process->timeout_seed =

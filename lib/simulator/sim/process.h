@@ -55,6 +55,7 @@ struct raft_sim_process {
     struct raft_sim_clock clock;
     bool is_due_valid; /* due is valid: neither the node nor its clock has changed since */
     raft_time due;     /* when its timer fires, in the world's time; UINT64_MAX = never */
+    bool lacks_power;  /* until its next start: others get no hint that it is down */
     bool is_frozen;    /* by raft_sim_freeze, alone */
     bool suspended;    /* paused, and its clock stands still */
     bool paused;       /* by raft_sim_pause(): packets wait in the inbox */

@@ -187,6 +187,9 @@ static bool kill_set(struct raft_story *story, raft_story_set set)
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
+        if (kind != RAFT_FAULT_CRASH) {
+            raft_sim_process(raft_story_world(story), id)->lacks_power = true;
+        }
         raft_sim_crash(raft_story_world(story), id, (uint32_t)keep);
         /* Our Raft loses its unfinished writes at each crash. */
         if (kind != RAFT_FAULT_CRASH && guest != NULL && guest->cut_power != NULL) {

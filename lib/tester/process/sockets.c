@@ -37,36 +37,37 @@
 enum { CALL_PIDFD_OPEN = 434, CALL_PIDFD_GETFD = 438, WAIT_KILLABLE = 1 << 5, OF_THREAD = O_EXCL };
 
 /* Instructions of the filter. IF and IF_NOT guard only the next one. */
-#define LOAD(field)     BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define RETURN(action)  BPF_STMT(BPF_RET | BPF_K, action)
-#define IF(value)       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, 1)
-#define IF_NOT(value)   BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0)
-#define NOTIFY_AT(call) IF(call), RETURN(SECCOMP_RET_USER_NOTIF)
+#define LOAD(field)      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
+#define RETURN(action)   BPF_STMT(BPF_RET | BPF_K, action)
+#define IF(value)        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, 1)
+#define IF_NOT(value)    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0)
+#define AT(call, action) IF(call), RETURN(action)
 
 /* The work of the thread of raft_sockets_watch(). A filter applies to one thread and its children,
  * so the other threads of this process stay without it. */
 struct job {
     void (*start)(void *context);
     void *context;
+    bool is_client;
     int calls;           /* delivers the stopped calls; -1 = there is no filter */
     const char *refusal; /* why there is none */
 };
 
 /* Sets the filter for this thread. Returns the descriptor that delivers the stopped calls, or -1.
  * io_uring would bypass the filter, so it gets ENOSYS: then programs use other calls. */
-static int set_filter(void)
+static int set_filter(bool is_client)
 {
+    const uint32_t of_servers = is_client ? SECCOMP_RET_ALLOW : SECCOMP_RET_USER_NOTIF;
     struct sock_filter lines[] = {LOAD(arch),
                                   IF_NOT(OWN_ARCH),
                                   RETURN(SECCOMP_RET_USER_NOTIF),
                                   LOAD(nr),
-                                  IF(SYS_io_uring_setup),
-                                  RETURN(SECCOMP_RET_ERRNO | ENOSYS),
-                                  NOTIFY_AT(SYS_bind),
-                                  NOTIFY_AT(SYS_listen),
-                                  NOTIFY_AT(SYS_connect),
-                                  NOTIFY_AT(SYS_sendmsg),
-                                  NOTIFY_AT(SYS_sendmmsg),
+                                  AT(SYS_io_uring_setup, SECCOMP_RET_ERRNO | ENOSYS),
+                                  AT(SYS_bind, of_servers),
+                                  AT(SYS_listen, of_servers),
+                                  AT(SYS_connect, SECCOMP_RET_USER_NOTIF),
+                                  AT(SYS_sendmsg, of_servers),
+                                  AT(SYS_sendmmsg, of_servers),
                                   IF_NOT(SYS_sendto),
                                   RETURN(SECCOMP_RET_ALLOW),
                                   LOAD(args[5]), /* the length of the address */
@@ -113,19 +114,18 @@ static void *run_job(void *context)
     if (job->refusal == NULL) {
         job->refusal = find_refusal();
     }
-    if (job->refusal == NULL && (job->calls = set_filter()) < 0) {
+    if (job->refusal == NULL && (job->calls = set_filter(job->is_client)) < 0) {
         job->refusal = errno == EBUSY ? "another program already watches the system calls here"
                                       : "they need seccomp filters, on x86-64 or arm64";
     }
-    if (job->start != NULL) {
+    if (job->start != NULL && (job->calls >= 0 || !job->is_client)) {
         job->start(job->context);
     }
     return NULL;
 }
 
-int raft_sockets_watch(void (*start)(void *context), void *context, char *why, size_t why_bytes)
+static int watch(struct job job, char *why, size_t why_bytes)
 {
-    struct job job = {.start = start, .context = context, .calls = -1};
     pthread_t thread;
     if (pthread_create(&thread, NULL, run_job, &job) == 0) {
         pthread_join(thread, NULL);
@@ -137,6 +137,18 @@ int raft_sockets_watch(void (*start)(void *context), void *context, char *why, s
         snprintf(why, why_bytes, "Network faults are off: %s.", job.refusal);
     }
     return job.calls;
+}
+
+int raft_sockets_watch(void (*start)(void *context), void *context, char *why, size_t why_bytes)
+{
+    return watch((struct job){.start = start, .context = context, .calls = -1}, why, why_bytes);
+}
+
+int raft_sockets_watch_client(void (*start)(void *context), void *context, char *why,
+                              size_t why_bytes)
+{
+    const struct job job = {.start = start, .context = context, .is_client = true, .calls = -1};
+    return watch(job, why, why_bytes);
 }
 
 bool raft_sockets_test(char *why, size_t why_bytes)

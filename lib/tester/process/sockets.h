@@ -27,6 +27,11 @@ struct raft_sockets_call {
  * have no filter; `why` then says what forbids it, and what to do. */
 int raft_sockets_watch(void (*start)(void *context), void *context, char *why, size_t why_bytes);
 
+/* The same for a client: only connect and sendto are stopped. Without a filter it does not call
+ * `start`. */
+int raft_sockets_watch_client(void (*start)(void *context), void *context, char *why,
+                              size_t why_bytes);
+
 /* Tries whether raft_sockets_watch() works here. */
 bool raft_sockets_test(char *why, size_t why_bytes);
 

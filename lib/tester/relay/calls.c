@@ -313,6 +313,31 @@ static void resolve_any(struct raft_relay_call *call)
                         : raft_relay_loopback(is_ipv4 || raft_relay_is_ipv4(&own), own.protocol).ip;
 }
 
+/* A client's call is connect() or sendto(). Only TCP to a node goes through the relay. */
+static int64_t make_client_call(struct raft_relay_call *call)
+{
+    int protocol = raft_relay_get_option(call->fd, SOL_SOCKET, SO_PROTOCOL);
+    int family = raft_relay_get_option(call->fd, SOL_SOCKET, SO_DOMAIN);
+    if (!raft_relay_read_name(&call->name, &call->port) || family != call->name.any.sa_family) {
+        return RAFT_SOCKETS_PASS;
+    }
+    call->port.protocol = protocol == IPPROTO_UDP ? RAFT_SHM_UDP : RAFT_SHM_TCP;
+    if (raft_relay_is_any(&call->port)) {
+        resolve_any(call);
+    }
+    const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
+    if (target.node == 0 || !raft_relay_is_local(&call->port)) {
+        return RAFT_SOCKETS_PASS;
+    }
+    if (protocol != IPPROTO_TCP) {
+        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
+                          "faults miss its traffic to port %u of n%u, which is not TCP",
+                          target.port.port, target.node);
+        return RAFT_SOCKETS_PASS;
+    }
+    return call->made.number == SYS_connect ? connect_tcp(call, target) : make_send(call, true);
+}
+
 static int64_t make_socket_call(struct raft_relay_call *call)
 {
     long number = call->made.number;
@@ -385,7 +410,8 @@ static int64_t make_call(struct raft_relay_call *call)
     if (call->fd < 0) {
         return handle_unreadable(call);
     }
-    int64_t result = make_socket_call(call);
+    int64_t result =
+        call->relay->options.is_client ? make_client_call(call) : make_socket_call(call);
     close(call->fd);
     return result;
 }

@@ -121,12 +121,11 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
 static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
                          const struct msghdr *message)
 {
-    struct raft_link link;
     uint64_t id = ++relay->id;
     raft_relay_show_datagram(
         relay, to, id, (struct raft_span){message->msg_iov->iov_base, message->msg_iov->iov_len});
-    bool is_cut = raft_relay_is_cut(relay, relay->options.self, to->node);
-    raft_faults_link(&relay->faults, relay->now, relay->options.self, to->node, &link);
+    bool is_cut = raft_relay_is_cut(relay, relay->options.slot, to->slot);
+    struct raft_link link = raft_relay_find_link(relay, relay->options.slot, to->slot);
     if (is_cut || draw_fault(relay, &link, RAFT_LINK_LOSS) ||
         draw_fault(relay, &link, RAFT_LINK_CORRUPT)) {
         return;
@@ -147,7 +146,7 @@ int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft
     }
     int result = send_to(fd, &to.port, *message);
     to = raft_relay_find_owner(relay, port); /* A peer may have opened the port meanwhile. */
-    if (raft_relay_is_peer(relay, &to) && raft_relay_is_cut(relay, relay->options.self, to.node)) {
+    if (raft_relay_is_peer(relay, &to) && raft_relay_is_cut(relay, relay->options.slot, to.slot)) {
         raft_relay_report(relay, RAFT_RELAY_EARLY,
                           "one datagram may have passed the cut: n%u opened port %u at that moment",
                           to.node, port->port);
@@ -163,11 +162,10 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     const struct raft_relay_target *to = &datagram->to;
     struct raft_relay_note offer = {
         .kind = RAFT_RELAY_OFFER, .id = datagram->id, .bytes = datagram->bytes};
-    struct raft_link link;
-    if (raft_relay_is_cut(relay, relay->options.self, to->node)) {
+    if (raft_relay_is_cut(relay, relay->options.slot, to->slot)) {
         return false;
     }
-    raft_faults_link(&relay->faults, relay->now, relay->options.self, to->node, &link);
+    struct raft_link link = raft_relay_find_link(relay, relay->options.slot, to->slot);
     if (datagram->is_reordered && relay->newest_sent[to->slot] < datagram->id) {
         link.quality[RAFT_LINK_DELAY] += OVERTAKE_US;
     }

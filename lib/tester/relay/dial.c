@@ -6,15 +6,17 @@
  * 2. It connects the program's socket to itself. Its own end of that is `near`.
  * 3. It hands `far` to the other relay, with a socket from which that reads our program's bytes.
  * If the link is cut, or the other relay has not read our earlier notes (peers.c), only step 2 is
- * done at once. raft_relay_dial_late() does the others.
+ * done at once. raft_relay_dial_late() does the others. The relay of a client hands nothing over.
  *
  * In a connection (streams.c), `local` leads to the relay's own program: it is `near` here, and
  * `far` in the other relay. The bytes of the other program come from `remote`.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -32,12 +34,14 @@ static void note_events(struct raft_relay *relay, struct raft_relay_watch *watch
     end->must_drain |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI)) != 0;
 }
 
-static struct raft_relay_connection *add_connection(struct raft_relay *relay, uint64_t id,
+/* Inserts a connection into the relay's list at `at`. */
+static struct raft_relay_connection *add_connection(struct raft_relay *relay,
+                                                    struct raft_relay_connection **at, uint64_t id,
                                                     const struct raft_relay_target *peer, int local)
 {
     struct raft_relay_connection *connection = raft_malloc(sizeof *connection);
     *connection = (struct raft_relay_connection){.relay = relay,
-                                                 .next = relay->connections,
+                                                 .next = *at,
                                                  .id = id,
                                                  .peer = *peer,
                                                  .opener = -1,
@@ -46,7 +50,8 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay, ui
     uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
     setsockopt(local, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     raft_relay_watch(relay, &connection->local.watch, input | EPOLLOUT | EPOLLRDHUP | EPOLLET);
-    relay->connections = connection;
+    connection->faults = raft_relay_find_faults(connection);
+    *at = connection;
     return connection;
 }
 
@@ -62,13 +67,24 @@ static void set_remote(struct raft_relay_connection *connection, int remote, boo
     }
 }
 
-/* Connects to the other program. Returns the socket, or -errno. */
-static int dial(const struct raft_shm_port *source, const struct raft_shm_port *to)
+/* A client may have become another user, whom a node must be able to refuse. */
+static uid_t find_user(const struct raft_relay *relay, int fd)
+{
+    struct stat status;
+    return relay->options.is_client && fstat(fd, &status) == 0 ? status.st_uid : geteuid();
+}
+
+/* Connects to the other program, as this user. Returns the socket, or -errno. */
+static int dial(const struct raft_shm_port *source, const struct raft_shm_port *to, uid_t user)
 {
     bool is_ipv4 = raft_relay_is_ipv4(to);
     int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -errno;
+    }
+    if (user != geteuid() && fchown(fd, user, (gid_t)-1) != 0) {
+        close(fd);
+        return -EACCES;
     }
     if (!raft_relay_is_any(source) && raft_relay_is_ipv4(source) == is_ipv4) {
         raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* It may fail. */
@@ -85,12 +101,38 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
     return error != 0 ? -error : fd;
 }
 
+/* Step 3 of a client: adds the connection that the other relay would have. */
+static void carry_both_ways(struct raft_relay_connection *connection, int far)
+{
+    struct raft_relay *relay = connection->relay;
+    int near_copy = far >= 0 ? fcntl(connection->local.watch.fd, F_DUPFD_CLOEXEC, 0) : -1;
+    int far_copy = near_copy >= 0 ? fcntl(far, F_DUPFD_CLOEXEC, 0) : -1;
+    if (far_copy < 0) {
+        if (far >= 0) {
+            raft_relay_report_too_many(relay, connection->peer.node);
+        }
+        connection->is_reset = true;
+        raft_file_close(&near_copy);
+        raft_file_close(&far);
+        return;
+    }
+    struct raft_relay_connection *outgoing =
+        add_connection(relay, &connection->next, connection->id, &connection->peer, far_copy);
+    outgoing->is_outgoing = true;
+    set_remote(outgoing, near_copy, false);
+    set_remote(connection, far, true);
+}
+
 /* Step 3. Without a decoder, the other relay gets a copy of `near`, and `far` is our `remote`. With
  * one, a socket pair connects the relays instead. Takes over `far`, the result of dial(). Sets
  * connection->is_reset if anything fails. */
 static void hand_over(struct raft_relay_connection *connection, int far)
 {
     struct raft_relay *relay = connection->relay;
+    if (relay->options.is_client) {
+        carry_both_ways(connection, far);
+        return;
+    }
     const struct raft_relay_note note = {.kind = RAFT_RELAY_CONNECTION, .id = connection->id};
     int pair[2] = {-1, -1};
     bool is_decoded = relay->options.decoder != NULL;
@@ -155,9 +197,10 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
 {
     const struct raft_shm_port source = raft_relay_own_port(fd, RAFT_SHM_TCP);
     bool must_wait =
-        raft_relay_is_cut(relay, relay->options.self, to->node) || !raft_relay_can_send(relay, to);
+        raft_relay_is_cut(relay, relay->options.slot, to->slot) || !raft_relay_can_send(relay, to);
     int near = -1;
-    int far = must_wait ? -1 : dial(&source, &to->port);
+    uid_t user = find_user(relay, fd);
+    int far = must_wait ? -1 : dial(&source, &to->port, user);
     if (!must_wait && far < 0) {
         return far;
     }
@@ -171,8 +214,10 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
         raft_file_close(&far);
         return result;
     }
-    struct raft_relay_connection *connection = add_connection(relay, ++relay->id, to, near);
+    struct raft_relay_connection *connection =
+        add_connection(relay, &relay->connections, ++relay->id, to, near);
     connection->source = source;
+    connection->user = user;
     if (raft_relay_only_reads(relay)) {
         connection->decoding =
             relay->options.decoder->open(connection, to->node, to->port.port, true);
@@ -189,13 +234,18 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
                             const int fds[2])
 {
-    set_remote(add_connection(relay, note->id, &note->from, fds[0]), fds[1], false);
+    set_remote(add_connection(relay, &relay->connections, note->id, &note->from, fds[0]), fds[1],
+               false);
 }
 
 void raft_relay_dial_late(struct raft_relay_connection *connection)
 {
     struct raft_relay *relay = connection->relay;
-    if (raft_relay_is_cut(relay, relay->options.self, connection->peer.node)) {
+    bool is_cut = raft_relay_is_cut(relay, relay->options.slot, connection->peer.slot);
+    if (connection->is_reset) { /* by heal --reset */
+        return;
+    }
+    if (is_cut) {
         /* Gives up if the program has closed its socket. A hang-up alone may be a shutdown(), after
          * which it still waits; then `opener` is still ready. */
         connection->is_reset = connection->local.is_hung_up &&
@@ -207,6 +257,6 @@ void raft_relay_dial_late(struct raft_relay_connection *connection)
         connection->is_reset = true;
     } else {
         raft_file_close(&connection->opener);
-        hand_over(connection, dial(&connection->source, &connection->peer.port));
+        hand_over(connection, dial(&connection->source, &connection->peer.port, connection->user));
     }
 }

@@ -12,6 +12,7 @@
 
 #include "process/sockets.h"
 #include "relay/relay.h"
+#include "shm/clients.h"
 #include "shm/owners.h"
 
 enum { RAFT_RELAY_DATAGRAM_BYTES = 65536, RAFT_RELAY_PREVIEW_BYTES = 64 };
@@ -132,8 +133,12 @@ void raft_relay_watch(const struct raft_relay *relay, struct raft_relay_watch *w
 void raft_relay_unwatch(const struct raft_relay *relay, struct raft_relay_watch *watch);
 void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, const char *format,
                        ...) __attribute__((format(printf, 3, 4)));
-/* Reads the time and the faults again, and returns whether this link is cut. */
-bool raft_relay_is_cut(struct raft_relay *relay, raft_id from, raft_id to);
+/* Reads the time and the faults again. After `heal --reset` it sets is_reset in connections. */
+void raft_relay_read_faults(struct raft_relay *relay);
+/* Does that, and returns whether the link between two slots is cut. */
+bool raft_relay_is_cut(struct raft_relay *relay, uint32_t from, uint32_t to);
+/* Returns the delay and the other qualities of that link. */
+struct raft_link raft_relay_find_link(const struct raft_relay *relay, uint32_t from, uint32_t to);
 /* Returns whether data that was sent at the time `sent` has waited for the link's delay. If not,
  * the relay polls again when it has. jitter_draw is a random number that chooses the jitter. */
 bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, raft_time sent,
@@ -228,6 +233,10 @@ void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_no
 
 /* streams.c */
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close);
+/* Call it when the faults have changed. resets_healed: breaks each connection that has lost one. */
+void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed);
+/* Does a client have a connection without a fault on which it may still send? */
+bool raft_relay_is_sending(const struct raft_relay *relay);
 
 /* datagrams.c. Sends from this socket to a local port, now or later. The message has one part and
  * no address; its msg_flags apply unless it goes to another node. Returns 0 or -errno. */

@@ -3,6 +3,7 @@
  * Converts addresses, opens sockets, publishes the ports of this node, and finds the node of a
  * port. A "name" is a socket address. A "claim" is a node's entry for a port in the status table.
  */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -118,16 +119,13 @@ bool raft_relay_is_local(const struct raft_shm_port *port)
 }
 
 /* How well a claim fits an address. The highest rank owns the port. */
-enum { NO_RANK, FALLBACK_RANK, SAME_FAMILY_RANK, SAME_ADDRESS_RANK };
+enum { NO_RANK, FALLBACK_RANK, SAME_FAMILY_RANK, SAME_ADDRESS_RANK, RANKS };
 
 /* Ranks a claim for the address `port`. A claim with another address counts only if the program has
  * asked for all interfaces (is_any). Its socket is bound to ::1 only if it accepts no IPv4. */
-static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_port *port)
+static int rank_address(const struct raft_shm_claim *claim, const struct raft_shm_port *port)
 {
     const struct raft_shm_port bound = {.ip = claim->ip};
-    if (claim->pid == 0 || kill(claim->pid, 0) != 0) { /* released, or its process has ended */
-        return NO_RANK;
-    }
     if (IN6_ARE_ADDR_EQUAL(&claim->ip, &port->ip)) {
         return SAME_ADDRESS_RANK;
     }
@@ -137,6 +135,19 @@ static int rank_claim(const struct raft_shm_claim *claim, const struct raft_shm_
     /* Without is_any, the kernel may have bound it to all interfaces at a send to another host. */
     bool takes_all = claim->is_any ? raft_relay_is_ipv4(&bound) : raft_relay_is_any(&bound);
     return takes_all ? FALLBACK_RANK : NO_RANK;
+}
+
+/* A node that is down keeps its ports while it has no power, and for clients: such connections
+ * wait while the link is cut. Each running node comes before it. */
+static int rank_claim(const struct raft_relay *relay, uint32_t slot,
+                      const struct raft_shm_claim *claim, const struct raft_shm_port *port)
+{
+    int rank = rank_address(claim, port);
+    if (rank != NO_RANK && claim->pid != 0 && kill(claim->pid, 0) == 0) {
+        return RANKS + rank;
+    }
+    bool keeps_ports = relay->options.is_client || !raft_shm_has_power(relay->options.shm, slot);
+    return keeps_ports ? rank : NO_RANK;
 }
 
 struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
@@ -149,7 +160,9 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
         struct raft_shm_claim claim = {.made = 1}; /* made 0 ends the claims of a slot */
         for (uint32_t place = 0; claim.made != 0; place++) {
             claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);
-            int rank = claim.node != ignored ? rank_claim(&claim, port) : NO_RANK;
+            int rank = claim.node != 0 && claim.node != ignored
+                           ? rank_claim(relay, slot, &claim, port)
+                           : NO_RANK;
             bool is_newer_tie = rank != NO_RANK && rank == best_rank && claim.made > best.made;
             if (rank > best_rank || is_newer_tie) {
                 best = claim;
@@ -165,10 +178,39 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
     return target;
 }
 
+/* Does a socket on this host take connections to a local address? A name is taken for all. */
+static bool listens_at(const char *host, const struct raft_shm_port *port)
+{
+    struct raft_shm_port bound = raft_relay_loopback(true, RAFT_SHM_TCP);
+    if (inet_pton(AF_INET, host, bound.ip.s6_addr + IPV4_AT) != 1 &&
+        inet_pton(AF_INET6, host, &bound.ip) != 1) {
+        return true;
+    }
+    if (raft_relay_is_any(&bound)) {
+        return !raft_relay_is_ipv4(&bound) || raft_relay_is_ipv4(port);
+    }
+    return IN6_ARE_ADDR_EQUAL(&bound.ip, &port->ip);
+}
+
+/* raftctl's own nodes claim nothing. The supervisor publishes their HTTP ports. */
+static struct raft_relay_target find_http(const struct raft_relay *relay,
+                                          const struct raft_shm_port *port)
+{
+    for (uint32_t slot = 0; port->protocol == RAFT_SHM_TCP && slot < RAFT_NODES_MAX; slot++) {
+        struct raft_shm_service node;
+        if (raft_shm_service_read(relay->options.shm, slot, &node) && node.http_port != 0 &&
+            node.http_port == port->port && listens_at(node.http_host, port)) {
+            return (struct raft_relay_target){*port, node.id, slot};
+        }
+    }
+    return (struct raft_relay_target){.port = *port};
+}
+
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port)
 {
-    return raft_relay_find_other(relay, port, 0);
+    const struct raft_relay_target target = raft_relay_find_other(relay, port, 0);
+    return target.node == 0 && relay->options.is_client ? find_http(relay, port) : target;
 }
 
 bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target)
@@ -227,8 +269,12 @@ void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
             own->proxy.ready(relay, &own->proxy, 0);
         }
         raft_relay_unwatch(relay, &own->proxy);
-        raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port,
-                             &(struct raft_shm_claim){.pid = 0});
+        struct raft_shm_claim ended = {.pid = 0};
+        if (is_all) { /* The node ends, and stays known as the last owner. */
+            ended = raft_shm_claim_read(relay->options.shm, relay->options.slot, &own->port);
+            ended.pid = 0;
+        }
+        raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port, &ended);
         *at = own->next;
         free(own);
     }

@@ -5,6 +5,7 @@
  */
 #include "relay/relay.h"
 
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,8 +50,9 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
         on_timer, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)};
     raft_relay_watch(relay, &relay->calls, EPOLLIN);
     raft_relay_watch(relay, &relay->timer, EPOLLIN);
+    relay->acceptor.fd = -1;
     *opened = relay;
-    return raft_relay_listen(relay) ? RAFT_OK : RAFT_EXISTS;
+    return options->is_client || raft_relay_listen(relay) ? RAFT_OK : RAFT_EXISTS;
 }
 
 void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate)
@@ -131,6 +133,17 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
     return relay->found;
 }
 
+void raft_relay_flush(struct raft_relay *relay, uint32_t ms)
+{
+    uint64_t end = raft_clock_ms() + ms;
+    struct pollfd ready = {.fd = relay->epoll, .events = POLLIN};
+    raft_relay_unwatch(relay, &relay->calls); /* Without a program it is always ready. */
+    do {
+        (void)raft_relay_poll(relay);
+    } while (raft_relay_is_sending(relay) && raft_clock_ms() < end &&
+             poll(&ready, 1, (int)raft_clock_left_ms(end)) > 0);
+}
+
 uint32_t raft_relay_count_ports(const struct raft_relay *relay)
 {
     return relay->ports_count;
@@ -166,11 +179,29 @@ void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, co
     }
 }
 
-bool raft_relay_is_cut(struct raft_relay *relay, raft_id from, raft_id to)
+void raft_relay_read_faults(struct raft_relay *relay)
 {
-    relay->now = raft_shm_now(relay->options.shm);
-    raft_shm_faults_read(relay->options.shm, &relay->faults_epoch, &relay->faults);
-    return raft_faults_is_cut(&relay->faults, relay->now, from, to);
+    const struct raft_shm *shm = relay->options.shm;
+    uint64_t former = relay->faults_epoch;
+    relay->now = raft_shm_now(shm);
+    if (raft_shm_faults_read(shm, &relay->faults_epoch, &relay->faults)) {
+        raft_relay_follow_faults(relay, raft_shm_has_reset(shm, former));
+    }
+}
+
+bool raft_relay_is_cut(struct raft_relay *relay, uint32_t from, uint32_t to)
+{
+    const struct raft_shm *shm = relay->options.shm;
+    raft_relay_read_faults(relay);
+    uint64_t cuts =
+        raft_faults_on_link(&relay->faults, relay->now, from, to) & ~relay->faults.shaping;
+    return cuts != 0 || !raft_shm_has_power(shm, from) || !raft_shm_has_power(shm, to);
+}
+
+struct raft_link raft_relay_find_link(const struct raft_relay *relay, uint32_t from, uint32_t to)
+{
+    return raft_faults_combine(&relay->faults,
+                               raft_faults_on_link(&relay->faults, relay->now, from, to));
 }
 
 bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, raft_time sent,

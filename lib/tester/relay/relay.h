@@ -10,6 +10,9 @@
  * cut stalls a flow and loses no byte. A datagram leaves through the program's own socket, at once
  * or later, so the receiver sees the true source.
  *
+ * The relay of a client (faults/clients.h) carries both flows of its TCP connections to nodes, so
+ * these pass no gate and no decoder. A node without power is cut off from all.
+ *
  * calls.c makes the calls, ports.c knows the owners, dial.c opens connections, streams.c carries
  * flows, datagrams.c datagrams, and peers.c has the sockets between the relays. missed.c and
  * overlaps.c find what cannot be cut.
@@ -51,9 +54,10 @@ struct raft_relay_decoder {
 };
 
 struct raft_relay_options {
-    raft_id self;
+    bool is_client;
+    raft_id self; /* 0 for a client */
     uint32_t slot;
-    uint32_t slots_count; /* all nodes have a slot below it */
+    uint32_t slots_count; /* all nodes with a relay have a slot below it */
     uint64_t cluster;
     uint64_t seed;
     struct raft_shm *shm;                     /* borrowed */
@@ -80,6 +84,9 @@ enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
 uint32_t raft_relay_poll(struct raft_relay *relay);
 /* Makes the descriptor readable once, at this raft_clock_ns() or before. */
 void raft_relay_poll_at(struct raft_relay *relay, uint64_t at);
+/* For a client whose program has ended. Polls until its last bytes have left, at most so long.
+ * It does not wait for a link with a fault. */
+void raft_relay_flush(struct raft_relay *relay, uint32_t ms);
 /* Returns how often the program has opened a port. */
 uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 

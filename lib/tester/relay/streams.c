@@ -7,6 +7,8 @@
  * Without a decoder, `remote` is a copy of the other relay's `local`. With one, it is a socket
  * between the two relays, and each relay also carries its program's bytes from `local` to `remote`.
  * A decoder reads the messages of a known protocol, such as that of etcd, from these bytes.
+ *
+ * The relay of a client also has the part of the other relay, as an "outgoing" connection.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -81,6 +83,30 @@ static void write_socket(struct stream_socket *end, struct raft_span bytes)
     flush(end);
 }
 
+/* -- heal --reset ------------------------------------------------------------------------------ */
+
+uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection)
+{
+    const struct raft_relay *relay = connection->relay;
+    uint32_t own = relay->options.slot;
+    return raft_faults_on_link(&relay->faults, relay->now, own, connection->peer.slot) |
+           raft_faults_on_link(&relay->faults, relay->now, connection->peer.slot, own);
+}
+
+/* AF_UNSPEC makes the kernel send a TCP reset, also while another relay has the socket open. */
+void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed)
+{
+    const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+    for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+        uint64_t former = at->faults;
+        at->faults = raft_relay_find_faults(at);
+        if (resets_healed && (former & ~at->faults) != 0) {
+            (void)connect(at->local.watch.fd, &nowhere, sizeof nowhere); /* Else close() ends it. */
+            at->is_reset = true;
+        }
+    }
+}
+
 /* -- to the program ---------------------------------------------------------------------------- */
 
 static void free_held_piece(struct piece *piece)
@@ -150,14 +176,15 @@ static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *
 static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
     raft_id peer = connection->peer.node;
-    struct raft_link link;
+    uint32_t from = connection->is_outgoing ? relay->options.slot : connection->peer.slot;
+    uint32_t to = connection->is_outgoing ? connection->peer.slot : relay->options.slot;
     while (connection->first != NULL) {
         struct piece *piece = connection->first;
-        if (raft_relay_is_cut(relay, peer, relay->options.self)) {
+        if (raft_relay_is_cut(relay, from, to) || connection->is_reset) {
             raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
             return;
         }
-        raft_faults_link(&relay->faults, relay->now, peer, relay->options.self, &link);
+        const struct raft_link link = raft_relay_find_link(relay, from, to);
         if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
              link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
             (connection->decoding == NULL || raft_relay_only_reads(relay))) {
@@ -224,7 +251,7 @@ void raft_relay_reset(struct raft_relay_connection *connection)
 bool raft_relay_is_blocked(const struct raft_relay_connection *connection)
 {
     struct raft_relay *relay = connection->relay;
-    return raft_relay_is_cut(relay, relay->options.self, connection->peer.node);
+    return raft_relay_is_cut(relay, relay->options.slot, connection->peer.slot);
 }
 
 uint64_t raft_relay_id(const struct raft_relay_connection *connection)
@@ -259,6 +286,9 @@ struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t
 /* Returns whether the connection is still needed. */
 static bool run_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
+    if (connection->faults != 0 || relay->options.is_client) { /* An idle one is reset too. */
+        raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
+    }
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {
         if (raft_relay_only_reads(relay)) {
             read_from_program(relay, connection);
@@ -304,8 +334,20 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
     free(connection);
 }
 
+bool raft_relay_is_sending(const struct raft_relay *relay)
+{
+    for (const struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+        if (at->is_outgoing && at->faults == 0 &&
+            raft_shm_has_power(relay->options.shm, at->peer.slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close)
 {
+    raft_relay_read_faults(relay);
     for (struct raft_relay_connection **at = &relay->connections; *at != NULL;) {
         struct raft_relay_connection *connection = *at;
         if (!must_close && run_connection(relay, connection)) {

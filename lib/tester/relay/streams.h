@@ -30,7 +30,10 @@ struct raft_relay_connection {
     struct piece *first, *last;         /* that wait for the link */
     size_t bytes;                       /* of all pieces */
     uint32_t held;                      /* pieces at the gate */
-    int opener; /* an epoll set: ready until the program closes the socket; -1 once dialled */
+    int opener;       /* an epoll set: ready until the program closes the socket; -1 once dialled */
+    uid_t user;       /* for whom it is dialled */
+    uint64_t faults;  /* of both directions as bits of raft_faults.used */
+    bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
     bool is_reset;
 };
 
@@ -38,6 +41,9 @@ static inline bool raft_relay_only_reads(const struct raft_relay *relay)
 {
     return relay->options.decoder != NULL && relay->options.decoder->only_reads;
 }
+
+/* Returns the present value for its field `faults`. */
+uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection);
 
 /* Dials the peer of a connection that had to wait, if that is possible. May set is_reset. */
 void raft_relay_dial_late(struct raft_relay_connection *connection);

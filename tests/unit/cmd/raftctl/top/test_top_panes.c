@@ -454,10 +454,26 @@ static int finish(void **state)
     return 0;
 }
 
+static void clients_and_their_faults_have_a_row_below_the_nodes(void **state)
+{
+    struct raft_view *view = &tf_model.view;
+    struct raft_fault fault = {
+        .kind = "link", .target = "job-*", .link.quality[RAFT_LINK_DELAY] = 5000};
+    (void)state;
+    check_shown(80, "clients:", false);
+    view->clients = (struct raft_fault_clients){UINT64_C(3) << 61, {[61] = "job", [62] = "app"}};
+    assert_true(raft_fault_add_links(&fault, UINT64_C(1) << 61, 14));
+    assert_int_equal(raft_faults_add(&view->faults, &fault, false, &fault.id), RAFT_OK);
+    tf_update();
+    check_shown(80, "clients: job (f1 link job-* delay=5ms), app", true);
+    check_shown(180, "  link job", false); /* in the row of a node */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(each_value_is_in_the_row_of_its_node, set_up),
+        cmocka_unit_test_setup(clients_and_their_faults_have_a_row_below_the_nodes, set_up),
         cmocka_unit_test_setup(what_is_unknown_is_a_dash, set_up),
         cmocka_unit_test_setup(only_entries_that_a_node_knows_to_be_committed_are_filled, set_up),
         cmocka_unit_test_setup(an_entry_that_differs_from_the_leader_has_a_star, set_up),

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * exec: runs a command as a named client (faults/clients.h). This process is its relay
+ * (relay/relay.h): it carries the command's connections to the nodes, and applies their faults.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+#include "base/assert.h"
+#include "common/command.h"
+#include "process/foreground.h"
+#include "relay/relay.h"
+
+enum { TIMEOUT_MS = 30000, FLUSH_MS = 2000 };
+
+static int run_exec(struct call *call);
+
+const struct command command_exec = {
+    .name = "exec",
+    .group = GROUP_TOOLS,
+    .summary = "run a named client",
+    .usage = "NAME -- COMMAND..",
+    .details = "Runs a program unchanged. NAME then works in partition, link and heal, for its\n"
+               "TCP connections to the nodes. Input, output, signals and the exit code pass.\n"
+               "  raftctl exec app -- true              makes the name known until down\n"
+               "  raftctl exec app -- ./app \"$(raftctl port)\" &\n"
+               "  raftctl partition isolate app         it reaches no node\n"
+               "  raftctl partition one-way leader:app  its requests arrive, the replies wait\n"
+               "  raftctl heal --reset                  these replies are lost\n"
+               "man 7 raftctl-servers has two tests.",
+    .completes = "clients",
+    .completes_rest = "program",
+    .flags = COMMAND_NO_JSON,
+    .args_max = -1,
+    .run = run_exec,
+};
+
+static const struct call *running; /* for report_missed() */
+
+static void report_missed(uint32_t kind, const char *text)
+{
+    (void)kind;
+    call_warn(running, "%s: %s", running->argv[0], text);
+}
+
+static void check_arguments(const struct call *call)
+{
+    enum raft_partition shape;
+    if (call->options.plain != 1 || call->argc < 2) {
+        fatal(call, EXIT_USAGE, "write a name, then -- and the command: raftctl exec app -- ./app");
+    }
+    const char *name = call->argv[0];
+    if (!raft_spec_is_node_name(name)) {
+        fatal(call, EXIT_USAGE, "\"%s\" is not " RAFT_SPEC_NODE_NAME_RULE, name);
+    }
+    if (raft_partition_parse(name, &shape)) {
+        fatal(call, EXIT_USAGE, "%s is a kind of partition: choose another name", name);
+    }
+    if (getenv(CLIENT_VARIABLE) != NULL) {
+        fatal(call, EXIT_REFUSED, "this process is client %s already: run exec outside of exec",
+              getenv(CLIENT_VARIABLE));
+    }
+}
+
+/* Returns the slot of the client. Only a new name needs the supervisor. */
+static uint32_t find_slot(struct call *call)
+{
+    uint64_t known = raft_fault_clients_find(&call->view->clients, call->argv[0]);
+    if (known != 0) {
+        return (uint32_t)__builtin_ctzll(known);
+    }
+    struct raft_json *request = request_new(call, "client");
+    raft_json_add_string(request, "name", call->argv[0]);
+    int64_t slot =
+        raft_json_integer(must_send_to_supervisor(call, request, TIMEOUT_MS), "slot", -1);
+    ASSERT(slot >= 0 && slot < RAFT_NODES_MAX);
+    return (uint32_t)slot;
+}
+
+static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int calls)
+{
+    const struct raft_view *view = call->view;
+    struct raft_relay_options options = {.is_client = true,
+                                         .slot = slot,
+                                         .seed = raft_random_system(),
+                                         .shm = call->shm,
+                                         .report = report_missed};
+    bool has_claims = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    for (uint32_t i = 0; has_claims && i < view->nodes_count; i++) {
+        options.slots_count = MAX(options.slots_count, view->nodes[i].slot + 1);
+    }
+    struct rlimit
+        files; /* A connection needs four descriptors here. The command keeps its limit. */
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+        files.rlim_cur = files.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &files); /* The relay reports a lack of them. */
+    }
+    struct raft_relay *relay;
+    running = call;
+    enum raft_error error = raft_relay_open(&options, calls, &relay);
+    ASSERT(error == RAFT_OK); /* It opens no socket for other relays. */
+    return relay;
+}
+
+/* Runs the relay until the command has ended. */
+static void serve(const struct call *call, const struct raft_foreground *command,
+                  struct raft_relay *relay)
+{
+    enum { RELAY, SIGNALS, END, COUNT };
+    struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
+                                  [SIGNALS] = {.fd = command->signals, .events = POLLIN},
+                                  [END] = {.fd = command->socket, .events = POLLIN}};
+    struct raft_shm_cluster cluster = {.going_down = 0};
+    while (ready[END].revents == 0) {
+        (void)raft_relay_poll(relay); /* Its result is for servers. */
+        if (cluster.going_down == 0 && raft_shm_cluster_read(call->shm, &cluster) &&
+            cluster.going_down != 0) {
+            call_warn(call, "cluster %s goes down: after the next up, faults miss this run of %s",
+                      call->paths.name, call->argv[0]);
+        }
+        if (poll(ready, COUNT, -1) > 0 && ready[SIGNALS].revents != 0) {
+            raft_foreground_pass_signals(command);
+        }
+    }
+}
+
+static int pass_end(const struct call *call, struct raft_foreground_end end)
+{
+    if (end.start_error == ENOENT) {
+        fatal(call, EXIT_NO_COMMAND, "cannot run %s: it or its interpreter is not found%s",
+              call->argv[1], strchr(call->argv[1], '/') == NULL ? " in PATH" : "");
+    }
+    if (end.start_error != 0) {
+        fatal(call, EXIT_NOT_PERMITTED, "cannot run %s: %s", call->argv[1],
+              strerror(end.start_error));
+    }
+    if (WIFSIGNALED(end.status)) {
+        raft_foreground_raise(WTERMSIG(end.status));
+        return EXIT_SIGNAL + WTERMSIG(end.status);
+    }
+    return WEXITSTATUS(end.status);
+}
+
+static int run_exec(struct call *call)
+{
+    struct raft_foreground command;
+    char why[512];
+    check_arguments(call);
+    must(call_open(call, false));
+    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+        fatal(call, EXIT_REFUSED, "cluster %s runs elsewhere, so faults cannot reach its clients",
+              call->paths.name);
+    }
+    uint32_t slot = find_slot(call);
+    if (setenv(CLIENT_VARIABLE, call->argv[0], 1) != 0) {
+        fatal(call, EXIT_FALSE, "cannot set " CLIENT_VARIABLE ": %s", strerror(errno));
+    }
+    if (!raft_foreground_start((char *const *)(uintptr_t)(call->argv + 1), &command, why,
+                               sizeof why)) {
+        fatal(call, EXIT_REFUSED, "%s", why);
+    }
+    struct raft_relay *relay = open_relay(call, slot, command.calls);
+    serve(call, &command, relay);
+    const struct raft_foreground_end end = raft_foreground_finish(&command);
+    raft_relay_flush(relay, FLUSH_MS);
+    raft_relay_close(&relay);
+    return pass_end(call, end);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The verb `client`: gives a name a slot in the matrix of faults (faults/clients.h).
+ */
+#include "control/control.h"
+#include "shm/clients.h"
+#include "supervisor/requests.h"
+
+static struct raft_json *answer_slot(uint64_t seq, uint32_t slot)
+{
+    struct raft_json *answer = raft_control_ok(seq);
+    raft_json_add_count(answer, "slot", slot);
+    return answer;
+}
+
+struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
+                                      struct raft_client_request *request,
+                                      const struct raft_json *json)
+{
+    (void)request;
+    const char *name = raft_json_string(json, "name", "");
+    if (!raft_spec_is_node_name(name)) {
+        return raft_control_error(EXIT_USAGE, "a client needs " RAFT_SPEC_NODE_NAME_RULE);
+    }
+    const struct raft_spec_node *node = raft_spec_find_name(&supervisor->spec, name);
+    if (node != NULL) {
+        return raft_control_error(EXIT_USAGE, "%s is the name of n%u: choose another one", name,
+                                  node->id);
+    }
+    struct raft_fault_clients clients;
+    raft_shm_clients_read(supervisor->shm, &clients);
+    uint64_t known = raft_fault_clients_find(&clients, name);
+    if (known != 0) {
+        return answer_slot(raft_shm_seq(supervisor->shm), (uint32_t)__builtin_ctzll(known));
+    }
+    for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) { /* Nodes take the lowest free slot. */
+        if (supervisor->faults.ids[slot] == 0 && (clients.slots >> slot & 1) == 0) {
+            const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                                 .data.change = RAFT_SHM_CHANGE_CLIENT};
+            raft_shm_client_add(supervisor->shm, slot, name);
+            return answer_slot(raft_supervisor_report(supervisor, &event, "new client %s", name),
+                               slot);
+        }
+    }
+    return raft_control_error(EXIT_FALSE,
+                              "no room for client %s: cluster %s has %d nodes and clients. Use a "
+                              "name again; raftctl down forgets all names",
+                              name, supervisor->spec.name, RAFT_NODES_MAX);
+}

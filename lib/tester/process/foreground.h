@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs a command as if the user had started it in place of this process, but with the filter for
+ * clients (sockets.h). It has our descriptors, terminal and process group, and gets our signals.
+ *
+ * A guard process is its parent. When the command or this process has ended, also by kill -9, the
+ * guard kills all that the command has started. If the guard is killed, this process does that.
+ */
+#ifndef RAFT_PROGRAM_FOREGROUND_H
+#define RAFT_PROGRAM_FOREGROUND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+struct raft_foreground {
+    pid_t guard;
+    int socket;  /* to the guard; readable when the command has ended */
+    int signals; /* a signalfd */
+    int calls;   /* of sockets.h; the caller closes it */
+};
+
+struct raft_foreground_end {
+    int start_error; /* the errno if the command was not started, else 0 */
+    int status;      /* as waitpid() tells it */
+};
+
+/* Starts argv, which ends with NULL. Signals stay blocked in this process. False: nothing was
+ * started, and `why` has the reason. */
+bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
+                           size_t why_bytes);
+
+/* Passes the signals on that have arrived. */
+void raft_foreground_pass_signals(const struct raft_foreground *command);
+
+/* Waits until no process of the command is left. Closes `socket` and `signals`. */
+struct raft_foreground_end raft_foreground_finish(struct raft_foreground *command);
+
+/* Ends this process by the signal that has ended the command. A shell stops a loop only then. */
+void raft_foreground_raise(int number);
+
+#endif
