@@ -69,72 +69,69 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
     }
 }
 
-static void take_process(struct raft_elections *elections, const struct raft_shm_event *event,
-                         uint64_t time)
+/* Returns the last term that the node has shown; 0 = none. */
+static raft_term find_term(const struct raft_elections *elections, raft_id id)
+{
+    const struct raft_reading_node *node = raft_reading_find(&elections->reading, id);
+    return node != NULL ? node->state.term : 0;
+}
+
+static void take_process(struct raft_elections *elections, const struct raft_reading_node *node,
+                         const struct raft_shm_event *event, uint64_t time)
 {
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
-    uint64_t process = event->process.state;
-    /* A simulated node has neither. */
-    bool has_pid_or_signal = event->process.pid != 0 || event->process.exit_signal != 0;
-    if (process == RAFT_SHM_PROCESS_PAUSED) {
+    if (node->state.process == RAFT_SHM_PROCESS_PAUSED) {
         ending.kind = RAFT_ENDING_PAUSED;
-    } else if (process == RAFT_SHM_PROCESS_DOWN || process == RAFT_SHM_PROCESS_BACKOFF) {
+    } else if (node->state.process == RAFT_SHM_PROCESS_DOWN) {
         ending.kind = RAFT_ENDING_PROCESS;
-    } else if (process != RAFT_SHM_PROCESS_UP) {
-        return;
     }
-    if (has_pid_or_signal) {
+    /* A simulated node has neither a pid nor a signal. */
+    if (ending.kind != RAFT_ENDING_NONE &&
+        (event->process.pid != 0 || event->process.exit_signal != 0)) {
         raft_shm_event_text(event, ending.text, sizeof ending.text);
     }
-    end_or_pause(elections, event->node, time, &ending);
+    end_or_pause(elections, node->id, time, &ending);
 }
 
-/* Probes show no traces, and may miss a role. So a candidacy or the time of a leader also ends when
- * the node shows a state that does not fit it. */
-static void take_role(struct raft_elections *elections, const struct raft_shm_event *event,
-                      uint64_t time)
+/* A leader whose role is known again, in the same term, has led all the time. */
+static void resume_leader(struct raft_elections *elections, raft_id id, raft_term term)
 {
-    const struct raft_candidacy *last = find_last(elections, event->node);
-    uint64_t role = event->role.to;
-    raft_term term = event->role.term;
-    bool has_led = last != NULL ? last->is_elected : elections->leader.id == event->node;
-    struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
-    if (role == RAFT_ROLE_FOLLOWER) {
-        ending.kind = RAFT_ENDING_ROLE;
-    } else if (role == RAFT_ROLE_CANDIDATE && has_led) {
-        ending.kind = RAFT_ENDING_UNSEEN;
-    } else if (last != NULL && term > last->term) {
-        ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
-    }
-    if (ending.kind != RAFT_ENDING_NONE) {
-        end_or_pause(elections, event->node, time, &ending);
-    }
-    if (role == RAFT_ROLE_LEADER) {
-        elections->leader = (struct raft_elected){.id = event->node, .term = term};
-    }
-}
-
-/* The role of a probed server becomes unknown, or is known again. */
-static void take_role_known(struct raft_elections *elections, const struct raft_shm_event *event,
-                            uint64_t time)
-{
-    struct raft_candidacy *last = find_last(elections, event->node);
+    struct raft_candidacy *last = find_last(elections, id);
     struct raft_elected *leader = &elections->leader;
-    bool leads = event->leader.role_news == RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
-    raft_term term = event->leader.term;
-    if (event->leader.role_news == RAFT_SHM_ROLE_UNKNOWN) {
-        end_or_pause(elections, event->node, time,
-                     &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
-    }
-    /* A leader of the same term has led all the time. */
-    if (leads && last != NULL && last->is_elected && last->term == term &&
+    if (last != NULL && last->is_elected && last->term == term &&
         last->ending.kind == RAFT_ENDING_UNKNOWN) {
         last->ending.kind = RAFT_ENDING_NONE;
         last->until = 0;
     }
-    if (leads && leader->id == event->node && leader->term == term &&
-        leader->ending.kind == RAFT_ENDING_UNKNOWN) {
+    if (leader->id == id && leader->term == term && leader->ending.kind == RAFT_ENDING_UNKNOWN) {
         leader->ending.kind = RAFT_ENDING_NONE;
+    }
+}
+
+/* Probes show no traces, and may miss a role. So a candidacy or the time of a leader also ends when
+ * the node shows a state that does not fit it. */
+static void take_role(struct raft_elections *elections, const struct raft_reading_node *node,
+                      uint64_t time)
+{
+    const struct raft_reading_state *state = &node->state;
+    const struct raft_candidacy *last = find_last(elections, node->id);
+    bool has_led = last != NULL ? last->is_elected : elections->leader.id == node->id;
+    struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
+    if (state->role == RAFT_READING_UNKNOWN) {
+        ending.kind = RAFT_ENDING_UNKNOWN;
+    } else if (state->role == RAFT_READING_FOLLOWER) {
+        ending.kind = RAFT_ENDING_ROLE;
+    } else if (raft_reading_is_candidate(state) && has_led) {
+        ending.kind = RAFT_ENDING_UNSEEN;
+    } else if (last != NULL && state->term > last->term) {
+        ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
+    }
+    if (ending.kind != RAFT_ENDING_NONE) {
+        end_or_pause(elections, node->id, time, &ending);
+    }
+    if (state->role == RAFT_READING_LEADER) {
+        resume_leader(elections, node->id, state->term);
+        elections->leader = (struct raft_elected){.id = node->id, .term = state->term};
     }
 }
 
@@ -300,7 +297,7 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_e
     for (size_t i = 0; i < elections->count && node->is_full; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
         struct raft_answered *vote =
-            candidacy->term == node->term && candidacy->end == 0
+            candidacy->term == find_term(elections, node->id) && candidacy->end == 0
                 ? (struct raft_answered *)raft_elections_answer(candidacy, node->id, false)
                 : NULL;
         if (vote != NULL && vote->answer == RAFT_ANSWER_GRANTED) {
@@ -318,9 +315,6 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     struct raft_answered answer = {.voter = event->node, .is_pre = event->trace.is_pre};
     if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
-        if (!answer.is_pre) {
-            voter->term = event->trace.term;
-        }
         store_answer_in_term(elections, (raft_id)event->trace.peer, (uint32_t)event->trace.term,
                              &answer);
         note_full_disk(elections, voter);
@@ -334,12 +328,10 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     }
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
-    /* A paused leader counts too (is_open): its answer may be reported before the end of its
-     * pause. */
     answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
-    if (candidate != NULL && can_answer(candidate, &answer, voter->term)) {
+    if (candidate != NULL && can_answer(candidate, &answer, find_term(elections, event->node))) {
         store_answer(candidate, &answer);
     }
 }
@@ -382,7 +374,7 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
 static struct raft_candidacy *find_present(struct raft_elections *elections, raft_id id)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    return last != NULL && last->term >= find_or_add_node(elections, id)->term ? last : NULL;
+    return last != NULL && last->term >= find_term(elections, id) ? last : NULL;
 }
 
 /* `own` is the winner's candidacy; NULL = its beginning was not seen. */
@@ -465,9 +457,6 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
     case RAFT_TRACE_WON:
         take_win(elections, own, event, time);
         break;
-    case RAFT_TRACE_TERM_SEEN:
-        node->term = event->trace.term;
-        break;
     case RAFT_TRACE_STEPPED_DOWN:
         end_or_pause(elections, event->node, time, &ending);
         break;
@@ -480,7 +469,8 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
                           uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
-    bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
+    raft_reading_event(&elections->reading, event);
+    const struct raft_reading_node *read = raft_reading_find(&elections->reading, event->node);
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
     if (event->data.change == RAFT_SHM_CHANGE_MEMBER ||
@@ -502,17 +492,14 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
         node->commanded = time;
     }
-    if (is_role || event->type == RAFT_SHM_EVENT_LEADER || event->type == RAFT_SHM_EVENT_SUBSTATE) {
-        node->term = raft_shm_term_of(event);
+    if (read != NULL && read->state.process != read->before.process) {
+        take_process(elections, read, event, time);
     }
     if (event->type == RAFT_SHM_EVENT_TRACE) {
         take_trace(elections, event, time);
-    } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
-        take_process(elections, event, time);
-    } else if (is_role) {
-        take_role(elections, event, time);
-    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
-        take_role_known(elections, event, time);
+    } else if (read != NULL && raft_reading_runs(&read->state) &&
+               (event->type == RAFT_SHM_EVENT_ROLE || read->state.role != read->before.role)) {
+        take_role(elections, read, time);
     }
     elections->has_changed |= elections->changes > 0;
 }

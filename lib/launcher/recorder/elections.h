@@ -11,7 +11,7 @@
 #ifndef RAFT_RECORDER_ELECTIONS_H
 #define RAFT_RECORDER_ELECTIONS_H
 
-#include "view/view.h"
+#include "view/reading.h"
 
 enum raft_answer {
     RAFT_ANSWER_NONE,
@@ -98,6 +98,7 @@ struct raft_candidacy {
 };
 
 struct raft_elections {
+    struct raft_reading reading;
     size_t count;
     size_t room;
     struct raft_candidacy *list; /* by their beginning */
@@ -119,7 +120,6 @@ struct raft_elections {
         uint32_t voter_since;  /* it was no voter while `changes` was lower */
         uint64_t commanded;    /* when `campaign` was last sent to it; 0 = never */
         bool is_full;          /* its disk is known to be full */
-        raft_term term;        /* the last one that it showed; 0 = none */
     } * nodes;                 /* owned */
 };
 

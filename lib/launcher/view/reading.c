@@ -293,14 +293,15 @@ static void take_trace(struct raft_reading_node *node, const struct raft_shm_eve
 {
     struct raft_reading_state *state = &node->state;
     uint64_t code = event->trace.code;
-    bool follows = state->role == RAFT_READING_FOLLOWER;
+    bool follows = !raft_reading_is_candidate(state) && state->role != RAFT_READING_LEADER;
     if (code == RAFT_TRACE_ELECTION_STARTED && raft_reading_is_candidate(state)) {
         set_role(node, RAFT_READING_CANDIDATE, event->trace.term);
         state->vote = node->id;
-    } else if (code == RAFT_TRACE_TERM_SEEN && follows) { /* Other roles get an event ROLE. */
-        set_term(state, event->trace.term);
+    } else if (code == RAFT_TRACE_TERM_SEEN) {
+        set_role(node, RAFT_READING_FOLLOWER, event->trace.term);
     } else if (code == RAFT_TRACE_VOTE_GRANTED && !event->trace.is_pre &&
-               event->trace.term == state->term) {
+               (event->trace.term == state->term || (follows && event->trace.term > state->term))) {
+        set_term(state, event->trace.term);
         state->vote = (raft_id)event->trace.peer;
     } else if (code == RAFT_TRACE_WON || code == RAFT_TRACE_CONFIG_ADOPTED ||
                code == RAFT_TRACE_CONFIG_DROPPED) {

@@ -40,7 +40,9 @@ static struct truth {
     struct raft_leadership leader;
     struct hearing replies[RAFT_NODES_MAX + 1];    /* at the leader, by id */
     struct hearing heartbeats[RAFT_NODES_MAX + 1]; /* at the followers */
+    uint64_t lives;                                /* of its process */
     raft_time elected;
+    raft_time heard; /* when a majority has last heard it */
     raft_time contact;
     raft_time fault;        /* 0 = there was none */
     raft_time unanswered;   /* the same fault, until a majority has replied again */
@@ -157,7 +159,7 @@ static void follow_leader(struct raft_sim *sim)
 {
     struct raft_sim_process *process = &sim->processes[truth.leader.id - 1];
     struct raft_node_status status;
-    if (!runs(process)) {
+    if (!runs(process) || process->lives != truth.lives) {
         note_fault(sim->now);
         return;
     }
@@ -173,6 +175,10 @@ static void follow_leader(struct raft_sim *sim)
         raft_time at = id == 0 ? sim->now : truth.replies[id].at; /* now: for a lone voter */
         if (at > truth.contact && has_heard(&record, truth.replies, at)) {
             truth.contact = at;
+        }
+        at = truth.heartbeats[id].at;
+        if (at > truth.heard && has_heard(&record, truth.heartbeats, at)) {
+            truth.heard = at;
         }
     }
     if (status.core.durable == status.core.last || status.core.durable != truth.durable) {
@@ -225,6 +231,7 @@ static bool is_true(const struct raft_sim *sim, const struct raft_failover *fail
 {
     bool is_exact = failover->timing == RAFT_FAILOVER_EXACT;
     raft_time begin = failover->begin.cluster_us;
+    raft_time timeout = sim->options.election_timeout;
     raft_time heartbeat = sim->options.heartbeat_interval;
     if (failover->cause == RAFT_FAILOVER_DISK) {
         return is_exact && is_near(begin, MAX(truth.progress, truth.elected), heartbeat);
@@ -235,7 +242,7 @@ static bool is_true(const struct raft_sim *sim, const struct raft_failover *fail
                is_near(begin, truth.transfer, heartbeat);
     }
     return failover->timing == RAFT_FAILOVER_APPROXIMATE &&
-           is_near(begin, truth.contact, sim->options.election_timeout);
+           (is_near(begin, truth.contact, timeout) || is_near(begin, truth.heard, timeout));
 }
 
 struct counts {
@@ -289,6 +296,7 @@ static void play(uint64_t seed, struct counts *counts)
         }
         if (leader.term != truth.leader.term) {
             truth = (struct truth){.leader = leader,
+                                   .lives = sim->processes[leader.id - 1].lives,
                                    .elected = sim->now,
                                    .contact = sim->now,
                                    .own_progress =
