@@ -27,7 +27,8 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: raftctl-guide(7)" {
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
-  run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 5/--times 1/; s/1\.\.20/1..2/'
+  local LUCKY='number: term|failovers: median' LONG='nodes=|interval'
+  run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/; s/1\.\.20/1..2/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'
   assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(sed -n '/^load/,$p' first.bats)"
