@@ -6,6 +6,8 @@
 
 GET /status; GET, PUT /kv/KEY; PUT /kv/KEY?old=VALUE. It prints each change of its role. The mistakes:
   local-read   each node answers a read from its own store
+  leader-read  a leader answers a read from its own store
+  early-ack    a leader acknowledges a put before a majority has it
   two-leaders  each candidate counts its own vote as a majority
 """
 import http.client
@@ -88,13 +90,16 @@ class Node:
                 self.changed.notify_all()
 
     def submit(self, command):
-        if MISTAKE == "local-read" and command[0] == "get":
+        is_local = MISTAKE == "local-read" or (MISTAKE == "leader-read" and self.role == "leader")
+        if is_local and command[0] == "get":
             return (200, self.store[command[1]]) if command[1] in self.store else (404, "")
         if self.role != "leader":
             return 421, "not the leader"
         place = len(self.log), self.term
         self.results[place] = None
         self.append(command)
+        if MISTAKE == "early-ack" and command[0] == "put":
+            return 200, "done"
         self.changed.wait_for(lambda: self.results[place], 2)
         return self.results.pop(place) or (504, "not committed in time")
 

@@ -6,6 +6,10 @@
   round        correct: its term is called "round"
   two-leaders  wrong: each candidate leads, without asking for votes
   refusals     wrong: all votes are refused, and each refusal counts as a vote
+  needs-all    wrong: a candidate needs the votes of all nodes
+  alone        wrong: a candidate that gets no answer leads
+  mute         wrong: after a restart it neither sends nor reads
+  forgets-term wrong: it starts again in term 0
   forgets-log  wrong: it starts again with an empty log
 """
 import json
@@ -83,6 +87,39 @@ class ForgetsLog(Node):
         super().count_votes()
 
 
+class NeedsAll(Node):
+    def is_majority(self, count):
+        return count == len(self.peers) + 1
+
+
+class Alone(Node):
+    is_heard = True
+
+    def campaign(self):
+        was_heard, self.is_heard = self.is_heard, False
+        super().campaign()
+        if not was_heard and len(self.log) > 1:
+            self.votes = {self.name, *self.peers}
+            self.count_votes()
+
+    def receive(self, message):
+        self.is_heard = True
+        super().receive(message)
+
+
+class Mute(Node):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        if self.term > 0:
+            self.receive = self.send = lambda *_, **__: None
+
+
+class ForgetsTerm(Node):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.term, self.vote = 0, ""
+
+
 class TwoLeaders(Node):
     def send(self, peer, kind, **fields):
         if kind != "request_vote":
@@ -95,7 +132,8 @@ class TwoLeaders(Node):
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 udp.bind(parse_address(sys.argv[2]))
 kind = {"pre-vote": PreVote, "groups": Grouped, "round": Round, "two-leaders": TwoLeaders, "refusals": Refusals,
-        "forgets-log": ForgetsLog}[VARIANT]
+        "forgets-log": ForgetsLog, "needs-all": NeedsAll, "alone": Alone, "mute": Mute,
+        "forgets-term": ForgetsTerm}[VARIANT]
 nodes = [kind(udp, sys.argv[3].split(","), f"state{i}.json") for i in range(2 if KEY else 1)]
 while True:
     due = min(nodes, key=lambda node: node.deadline)

@@ -261,16 +261,12 @@ static void add_request(const struct client_request *request, struct raft_json *
     raft_json_add_known(json, "expected", operation->expected != 0, (int64_t)operation->expected);
     raft_json_add_known(json, "value", operation->argument != 0, (int64_t)operation->argument);
     raft_json_add_string(json, "answer", request->result);
-    append(lines, LINES_BYTES, "\n%.3f s to %.3f s  ", (double)request->begin_ms / 1000,
-           (double)request->end_ms / 1000);
-    client_request_name(operation, false, lines, LINES_BYTES);
-    const char *objection = "";
+    client_request_print(request, lines, LINES_BYTES);
     if (operation->expected == CHAOS_NO_VALUE) {
-        objection = " (the key never had the expected value)";
+        append(lines, LINES_BYTES, " (the key never had the expected value)");
     } else if (request->is_wrongly_refused) {
-        objection = " (but no accepted write had changed the value)";
+        append(lines, LINES_BYTES, " (but no accepted write had changed the value)");
     }
-    append(lines, LINES_BYTES, " at n%u: %s%s", request->node, request->result, objection);
 }
 
 static uint32_t find_signs(const struct client_request *request, raft_id first_node)

@@ -183,6 +183,14 @@ static bool find_event(const struct chaos *chaos, struct raft_archive *record, c
     return false;
 }
 
+bool chaos_foreign_find_event(const struct chaos *chaos, char *text)
+{
+    struct raft_archive *record = chaos_record_open(chaos, chaos->test_seq);
+    bool is_found = find_event(chaos, record, text);
+    raft_archive_close(&record);
+    return is_found;
+}
+
 void chaos_foreign_begin(struct chaos *chaos)
 {
     call_refresh(chaos->call);
@@ -197,9 +205,7 @@ int chaos_foreign_judge(const struct chaos *chaos)
     if (find_present(chaos, text)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: %s", text);
     }
-    struct raft_archive *record = chaos_record_open(chaos, chaos->test_seq);
-    bool is_event = find_event(chaos, record, text);
-    raft_archive_close(&record);
+    bool is_event = chaos_foreign_find_event(chaos, text);
     if (!is_event && !chaos->is_excused) {
         if (find_link(chaos, true, text)) {
             say(chaos->call, "%s. A cluster must work with such a link", text);

@@ -14,6 +14,10 @@
 /* Call it when a test begins. Reads the view, and sets foreign, is_excused and test_seq. */
 void chaos_foreign_begin(struct chaos *chaos);
 
+/* Describes the first fault after chaos->test_seq that may explain a standstill. This function may
+ * be called during a fault of the run. text has CHAOS_FOREIGN_BYTES. */
+bool chaos_foreign_find_event(const struct chaos *chaos, char *text);
+
 /* Call it when this test ends in a standstill. Names a foreign fault, if there is one. Returns
  * EXIT_INCONCLUSIVE if it can explain the standstill, otherwise EXIT_NOT_LIVE. */
 int chaos_foreign_judge(const struct chaos *chaos);

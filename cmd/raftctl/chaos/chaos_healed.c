@@ -142,9 +142,7 @@ static bool has_several_leaders(const struct chaos *chaos)
     return chaos->recipe != NULL && leaders > 1;
 }
 
-/* Returns whether the recipe reads the roles from a log file. A former leader then stays a leader
- * for ever if the recipe misses the line in which it steps down. */
-static bool has_roles_from_log(const struct raft_recipe *recipe)
+bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
 {
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
         if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
@@ -196,7 +194,7 @@ static int await_stable(struct chaos *chaos)
                         chaos_name_cluster(chaos));
     }
     if (code == EXIT_DONE && has_several_leaders(chaos) &&
-        (works || has_roles_from_log(chaos->recipe))) {
+        (works || chaos_has_roles_from_log(chaos->recipe))) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: several nodes of the %s say that they lead. "
                         "Either a former leader does not step down, or the rule for role misses it",

@@ -15,4 +15,8 @@ int chaos_demand_work(struct chaos *chaos);
  * become leader. After an error or a signal, a fault may be left. */
 int chaos_try_leaders(struct chaos *chaos);
 
+/* Returns whether the recipe reads the roles from a log file. A former leader then stays a leader
+ * for ever if the recipe misses the line in which it steps down. */
+bool chaos_has_roles_from_log(const struct raft_recipe *recipe);
+
 #endif

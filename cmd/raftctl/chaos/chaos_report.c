@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "chaos/chaos_disks.h"
 #include "chaos/chaos_record.h"
+#include "chaos/chaos_situations.h"
 #include "chaos/fault_make.h"
 #include "status/status_json.h"
 
@@ -15,9 +16,16 @@ static void write_repeat_command(const struct chaos *chaos, char *text, size_t b
 {
     const struct options *options = &chaos->call->options;
     const char *cluster = options_text(options, "cluster", NULL);
-    (void)snprintf(text, bytes, "raftctl %s%s%schaos --seed %" PRIu64 " --for %s",
-                   cluster != NULL ? "-c " : "", cluster != NULL ? cluster : "",
-                   cluster != NULL ? " " : "", chaos->seed, options_text(options, "for", "60"));
+    (void)snprintf(text, bytes, "raftctl ");
+    if (cluster != NULL) {
+        append(text, bytes, "-c %s ", cluster);
+    }
+    if (chaos->plays_only_situations) {
+        append(text, bytes, "chaos --situations");
+    } else {
+        append(text, bytes, "chaos --seed %" PRIu64 " --for %s", chaos->seed,
+               options_text(options, "for", "60"));
+    }
     if (options_given(options, "faults")) {
         append(text, bytes, " --faults %s", options_text(options, "faults", ""));
     }
@@ -251,6 +259,17 @@ static void print_checks(const struct chaos *chaos)
     }
 }
 
+static void report_only_situations(const struct chaos *chaos, int code, struct raft_json *json)
+{
+    report_missed_traffic(chaos, raft_json_get(json, "not_checked"));
+    if (chaos->call->json) {
+        print_object(json);
+        return;
+    }
+    chaos_situations_conclude(chaos, code);
+    raft_json_free(&json);
+}
+
 void chaos_report(struct chaos *chaos, int code)
 {
     const uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
@@ -272,6 +291,11 @@ void chaos_report(struct chaos *chaos, int code)
     if (!call->json) {
         print_checks(chaos);
     }
+    chaos_situations_report(chaos, json);
+    if (chaos->plays_only_situations) {
+        report_only_situations(chaos, code, json);
+        return;
+    }
     report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
     if (chaos->plan.disks != 0) {
         report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", CHAOS_DISKS);
@@ -279,6 +303,11 @@ void chaos_report(struct chaos *chaos, int code)
     }
     if (chaos->clients != NULL) {
         report_answers(chaos, code, json);
+    } else if (chaos->puts.is_used) {
+        char text[96] = "";
+        append(text, sizeof text, "the recipe has no get; %" PRIu64 " writes were acknowledged",
+               chaos->puts.acked);
+        report_fact(chaos, not_checked, "not checked:", "answers", text);
     } else {
         report_fact(chaos, not_checked, "not checked:", "answers",
                     chaos->recipe != NULL ? "the recipe lacks put or get"
@@ -307,6 +336,9 @@ void chaos_report(struct chaos *chaos, int code)
         coverage_print(&coverage, "also tried", "not tried");
     }
     chaos_print_verdict(chaos, code, json);
+    if (chaos_situations_count(chaos, CHAOS_FAILED) > 0) {
+        chaos_situations_conclude(chaos, code);
+    }
     if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,
                faults == 1 ? "fault; the same one" : "faults; the same ones", again);

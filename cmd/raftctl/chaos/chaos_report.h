@@ -8,6 +8,7 @@
 
 #include "chaos/chaos_clients.h"
 #include "chaos/chaos_plan.h"
+#include "chaos/chaos_puts.h"
 #include "chaos/chaos_restore.h"
 #include "common/coverage.h"
 #include "spec/recipe.h"
@@ -15,6 +16,17 @@
 
 enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
 enum { CHAOS_FOREIGN_BYTES = 320 };
+
+enum { CHAOS_SITUATIONS = 8 };
+enum chaos_result { CHAOS_OPEN, CHAOS_OK, CHAOS_FAILED, CHAOS_NOT_TRIED };
+
+/* The result of a planned situation (chaos_situations.h). */
+struct chaos_row {
+    enum chaos_result result;
+    uint64_t ms;          /* that it took, if it is ok */
+    char text[400];       /* what was seen, or why it was not tried */
+    const char *commands; /* that play it by hand, each with a line end */
+};
 
 struct chaos {
     struct call *call;
@@ -24,6 +36,7 @@ struct chaos {
     struct raft_view_checks checks;
     struct chaos_clients *clients; /* NULL = the cluster needs none */
     struct chaos_writes *writes;   /* NULL = no keys are written only once */
+    struct chaos_puts puts;
     enum app_kind app;
     bool has_digests; /* our own nodes: their stores are compared without reads */
     struct {
@@ -42,6 +55,7 @@ struct chaos {
     uint64_t seed;
     uint64_t faults;                 /* mask of those that may be drawn */
     uint64_t made[RAFT_FAULT_KINDS]; /* faults so far */
+    uint64_t planned;                /* those of them that the situations have made */
     uint64_t drawn;                  /* those of them that were drawn at random */
     uint64_t broken_ms;              /* when a check failed */
     uint64_t counted_ms;             /* when nodes[].sent was noted */
@@ -62,6 +76,10 @@ struct chaos {
     char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (chaos_foreign.h); "" = none */
     bool is_excused;                         /* that fault can explain a standstill */
     uint64_t situations_before[RAFT_SITUATION_COUNT]; /* see chaos_record_begin() */
+    bool plays_only_situations;
+    bool has_seen_followers; /* all nodes but the leader, at the beginning of a situation */
+    bool has_rows;           /* the planned situations were played */
+    struct chaos_row rows[CHAOS_SITUATIONS];
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */
@@ -78,6 +96,9 @@ uint64_t chaos_count_faults(const struct chaos *chaos); /* that were made so far
 
 /* Returns "healed cluster", or "cluster" if a member is halted or the test had a foreign fault. */
 const char *chaos_name_cluster(const struct chaos *chaos);
+
+/* Whether a node that follows the leader would be seen to do so. */
+bool chaos_shows_followers(const struct chaos *chaos);
 
 /* Returns true for servers of which no rule of Raft, no read and no write was checked. */
 bool chaos_is_safety_unknown(const struct chaos *chaos);

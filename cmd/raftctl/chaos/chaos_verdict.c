@@ -5,6 +5,7 @@
 
 #include "chaos/chaos_disks.h"
 #include "chaos/chaos_report.h"
+#include "chaos/chaos_situations.h"
 #include "cluster/lab.h"
 #include "view/traffic.h"
 
@@ -39,6 +40,10 @@ int chaos_judge_run(struct chaos *chaos, int code, int signal)
     }
     if (code == EXIT_DONE && signal != 0) {
         code = EXIT_SIGNAL + signal;
+    }
+    if (chaos->plays_only_situations) {
+        bool has_tried = chaos_situations_count(chaos, CHAOS_OK) > 0;
+        return code == EXIT_DONE && !has_tried ? EXIT_INCONCLUSIVE : code;
     }
     uint64_t count =
         answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
@@ -91,9 +96,12 @@ static void warn_of_short_run(const struct chaos *chaos)
     if (chaos->drawn < FAULTS_ENOUGH ||
         (chaos->leader != 0 && chaos->leader_changes < CHANGES_ENOUGH)) {
         printf("  but little was tried: %" PRIu64 " fault%s", all, all == 1 ? "" : "s");
-        if (all > chaos->drawn) {
-            printf(" (%" PRIu64 " at random, %" PRIu64 " in the last tests)", chaos->drawn,
-                   all - chaos->drawn);
+        uint64_t last = all - chaos->drawn - chaos->planned;
+        if (chaos->planned > 0) {
+            printf(" (%" PRIu64 " planned, %" PRIu64 " at random, %" PRIu64 " in the last tests)",
+                   chaos->planned, chaos->drawn, last);
+        } else if (last > 0) {
+            printf(" (%" PRIu64 " at random, %" PRIu64 " in the last tests)", chaos->drawn, last);
         }
         if (chaos->leader != 0) {
             printf(", %u change%s of the leader or its term before the last tests",
@@ -118,6 +126,15 @@ const char *chaos_name_cluster(const struct chaos *chaos)
     return has_fault ? "cluster" : "healed cluster";
 }
 
+bool chaos_shows_followers(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    if (chaos->recipe == NULL) {
+        return true;
+    }
+    return raft_view_reads_traffic(view) || chaos->has_seen_followers;
+}
+
 /* A pass needs only a majority, so it names the nodes that do not keep up. */
 static void warn_of_nodes(const struct chaos *chaos)
 {
@@ -131,7 +148,7 @@ static void warn_of_nodes(const struct chaos *chaos)
             printf("  but n%u is out_of_sync at the end: it has refused an append of the leader. "
                    "raftctl status shows whether it catches up\n",
                    node->id);
-        } else if (node->cause.kind == RAFT_SHM_CAUSE_APART && chaos->recipe == NULL) {
+        } else if (node->cause.kind == RAFT_SHM_CAUSE_APART && chaos_shows_followers(chaos)) {
             printf("  but n%u is not seen to follow the leader at the end. raftctl status shows "
                    "whether it catches up\n",
                    node->id);
@@ -199,6 +216,10 @@ static void print_passed(const struct chaos *chaos)
     printf("%s", chaos->lacks_files ? "; no node was killed" : "");
     printf("%s", chaos->foreign[0] != 0 ? "; it had a fault that this run has not made" : "");
     printf("%s", chaos->lacks_links ? "; no link was cut" : "");
+    uint32_t left = chaos_situations_count(chaos, CHAOS_NOT_TRIED);
+    if (left > 0) {
+        printf("; not tried: %u of %d situations", left, CHAOS_SITUATIONS);
+    }
     printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,
            RAFT_LIVE_COUNT - 1);
     const struct raft_view *view = chaos->call->view;

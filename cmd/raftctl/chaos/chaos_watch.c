@@ -116,6 +116,14 @@ static bool is_killed_by_breakpoint(const struct chaos *chaos, const struct raft
     return is_killed;
 }
 
+const char *chaos_explain_end(int code)
+{
+    if (code == EXIT_VIOLATED) {
+        return "a check has failed before";
+    }
+    return code == EXIT_NODE_DIED ? "a node has died before" : "the run has ended before";
+}
+
 int chaos_look_for_deaths(const struct chaos *chaos)
 {
     for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {

@@ -27,6 +27,9 @@ void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers
 void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
                   uint64_t ms);
 
+/* Returns why the rest of a run is left out: for this exit code, or for a signal if it is 0. */
+const char *chaos_explain_end(int code);
+
 /* Complains if a node has died, and no command caused that. Returns an exit code. */
 int chaos_look_for_deaths(const struct chaos *chaos);
 /* Waits briefly, and runs all checks. Returns an exit code. */

@@ -189,13 +189,17 @@ void chaos_writes_note_fault(struct chaos_writes *writes)
     }
 }
 
+uint64_t chaos_writes_settle_ms(const struct chaos *chaos)
+{
+    return MIN(SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos), READING_MS_MAX / 2);
+}
+
 static void start_readers(struct chaos *chaos)
 {
     struct chaos_writes *writes = chaos->writes;
     bool is_stale = chaos->clients->answers.has_stale_reads;
-    uint64_t settle_ms = SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos);
     writes->nodes = chaos->before.nodes;
-    writes->settled_ms = raft_clock_ms() + (is_stale ? MIN(settle_ms, READING_MS_MAX / 2) : 0);
+    writes->settled_ms = raft_clock_ms() + (is_stale ? chaos_writes_settle_ms(chaos) : 0);
     raft_acked_begin(&writes->acked, is_stale ? UINT64_MAX >> (64 - writes->nodes.count) : 0);
     for (uint32_t i = 0; i < writes->nodes.count; i++) {
         if (writes->nodes.ids[i] == chaos->call->view->leader) {
@@ -252,7 +256,7 @@ static int accuse(struct chaos *chaos)
     }
     raft_acked_describe(acked, text, sizeof text);
     chaos_causes_of_loss(chaos, causes);
-    chaos_accuse(chaos, text, "an acknowledged write is never lost", causes, first->ms);
+    chaos_accuse(chaos, text, CHAOS_NO_LOSS, causes, first->ms);
     return chaos_watch(chaos); /* It saves the evidence. */
 }
 

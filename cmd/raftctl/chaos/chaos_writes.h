@@ -12,6 +12,11 @@
 
 #include "chaos/chaos_report.h"
 
+#define CHAOS_NO_LOSS "an acknowledged write is never lost"
+
+/* Returns after how long a read that may be stale must have each acknowledged write. */
+uint64_t chaos_writes_settle_ms(const struct chaos *chaos);
+
 /* Sets chaos->writes, for faults that last for_ms. chaos->clients must outlive it. */
 void chaos_writes_start(struct chaos *chaos, uint64_t for_ms);
 

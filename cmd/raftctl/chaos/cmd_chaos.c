@@ -3,8 +3,9 @@
  * chaos: kills and pauses nodes and breaks their network, as a seed says, and checks the safety of
  * the cluster meanwhile (view/checks.h). At the end the cluster must work again.
  *
- * run_chaos() prepares the run, run_faults() makes the faults of the plan (chaos_plan.h), and
- * finish() undoes them and runs the last tests (chaos_healed.h). chaos_report.h has struct chaos.
+ * run_chaos() prepares the run and plays the planned situations (chaos_situations.h), run_faults()
+ * makes the faults of the plan (chaos_plan.h), and finish() undoes them and runs the last tests
+ * (chaos_healed.h). chaos_report.h has struct chaos.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,6 +20,7 @@
 #include "chaos/chaos_healed.h"
 #include "chaos/chaos_progress.h"
 #include "chaos/chaos_record.h"
+#include "chaos/chaos_situations.h"
 #include "chaos/chaos_trial.h"
 #include "chaos/chaos_watch.h"
 #include "chaos/chaos_writes.h"
@@ -53,27 +55,32 @@ static const struct option_row chaos_options[] = {
      .help = "how long the healed cluster may stand still (60 or more)"},
     TEXT_OPTION(0, "save", "FILE", "files",
                 "where the evidence of a failed check goes (chaos-S.json)"),
+    {.kind = OPTION_FLAG,
+     .name = "situations",
+     .since = 6,
+     .help = "play only the planned situations, without a time limit"},
     {.kind = OPTION_END},
 };
 
 const struct command command_chaos = {
     .name = "chaos",
     .group = GROUP_FAULTS,
-    .summary = "random faults from a seed",
+    .summary = "planned and random faults",
     .usage = "",
     .details = "Kills and pauses nodes, cuts links and makes them bad, while the checks of\n"
                "raftctl check run. At its end, also after ^C, it starts and resumes the nodes\n"
                "that ran before and heals its faults. Then the cluster must work again.\n"
-               "With --clients, and for a program or server, it writes keys above 1000000 and\n"
-               "checks the answers. At the end it kills and starts all nodes: each must catch\n"
-               "up, and no acknowledged write may be lost. -v shows each check.\n"
+               "A program or server first gets planned situations, for at most half of --for.\n"
+               "For them, and with --clients, it writes keys above 1000000 and checks the\n"
+               "answers. At the end it kills and starts all nodes: each must catch up, and no\n"
+               "acknowledged write may be lost. -v shows each check.\n"
                "faults: crash pause partition loss duplicate reorder corrupt. The default is\n"
                "all, but without crash while the nodes have written no file, and for a server\n"
                "without duplicate and corrupt. After up --disk-faults also: power hold delay,\n"
                "and torn if the list names it.\n"
                "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
-               "judged, 12 the healed cluster does not work, 20 a node died by itself or\n"
-               "by a breakpoint.",
+               "judged, 12 a leader or follower is missing or the healed cluster does not\n"
+               "work, 20 a node died by itself or by a breakpoint.",
     .options = chaos_options,
     .args_max = 1, /* for a better error */
     .run = run_chaos,
@@ -96,17 +103,20 @@ static void count_leader_change(struct chaos *chaos)
     chaos->leader = leader->id;
 }
 
+/* The times of the plan count from now, so the seed draws the same faults as without situations. */
 static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
+    uint64_t begin_ms = chaos->has_rows ? chaos_now_ms(chaos) : 0;
+    chaos->planned = chaos_count_faults(chaos);
     /* Consul and ZooKeeper never sync some files of their first start. */
     int code =
         (chaos->plan.disks & CHAOS_CUTS) != 0 ? chaos_act(chaos, "disk all sync") : EXIT_DONE;
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
         uint32_t count = chaos->plan.count;
         code = chaos_revive_nodes(chaos, false);
-        if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos)) {
+        if (code == EXIT_DONE && chaos->next.at_ms <= chaos_now_ms(chaos) - begin_ms) {
             code = chaos_make_next(chaos);
-            chaos->drawn = chaos_count_faults(chaos);
+            chaos->drawn = chaos_count_faults(chaos) - chaos->planned;
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
         int watch_code = chaos_watch(chaos);
@@ -206,14 +216,16 @@ static int finish(struct chaos *chaos, int code)
         code = restore_code;
     }
 
-    if (code == EXIT_DONE && signal == 0) {
+    bool has_last_tests = !chaos->plays_only_situations;
+    if (code == EXIT_DONE && signal == 0 && has_last_tests) {
         code = chaos_demand_work(chaos);
     }
     if (signal == 0) {
         signal = chaos->child.signal;
     }
-    if (code == EXIT_DONE && signal == 0 && chaos->clients != NULL) {
-        code = test_with_clients(chaos);
+    if (code == EXIT_DONE && signal == 0 && has_last_tests &&
+        (chaos->clients != NULL || chaos->recipe != NULL)) {
+        code = chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos);
         signal = chaos->child.signal;
         chaos->child.signal = 0;
         /* If this test ends early, it may leave a fault. After a failed command (EXIT_FALSE), that
@@ -234,7 +246,8 @@ static int finish(struct chaos *chaos, int code)
     if (is_restored) {
         chaos_guard_end(&chaos->guard);
     }
-    if (code == EXIT_DONE && signal == 0 && chaos->clients != NULL && chaos->recipe == NULL) {
+    if (code == EXIT_DONE && signal == 0 && has_last_tests &&
+        (chaos->clients != NULL || chaos->recipe != NULL) && chaos_shows_followers(chaos)) {
         code = await_followers(chaos);
         signal = chaos->child.signal;
     }
@@ -321,7 +334,10 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
               " (examples: crash,pause or all,-crash)",
               faults);
     }
-    if (options_number(&call->options, "for", 1) == 0) {
+    chaos->plays_only_situations = options_given(&call->options, "situations");
+    if (chaos->plays_only_situations) {
+        call_warn_ignored(call, "--situations", "for seed clients");
+    } else if (options_number(&call->options, "for", 1) == 0) {
         fatal(call, EXIT_USAGE, "--for: 0 would end at once: give a time (30s, 10m)");
     }
 }
@@ -331,6 +347,9 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
 static uint32_t choose_clients(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
+    if (chaos->plays_only_situations) { /* They have clients of their own. */
+        return 0;
+    }
     bool lacks_steps = chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
     uint64_t count = options_number(&call->options, "clients",
                                     chaos->has_digests || lacks_steps ? 0 : CHAOS_CLIENTS);
@@ -342,6 +361,51 @@ static uint32_t choose_clients(struct chaos *chaos)
               call->view->cluster.app);
     }
     return (uint32_t)count;
+}
+
+/* Tries the requests of a recipe, and starts the clients. */
+static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
+{
+    const struct raft_recipe *recipe = chaos->recipe;
+    int code = EXIT_DONE;
+    if (recipe != NULL && chaos_has_data(recipe)) {
+        chaos_foreign_begin(chaos);
+        code = chaos_trial(chaos);
+    }
+    if (count > 0) {
+        chaos->clients =
+            chaos_clients_start(chaos->call, &chaos->before.nodes, recipe, chaos->app, count);
+        chaos_writes_start(chaos, for_ms);
+    } else if (recipe != NULL && recipe->put.source != RAFT_RECIPE_NONE &&
+               !chaos_has_data(recipe)) {
+        chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
+    }
+    chaos->begin_ms = raft_clock_ms(); /* The clients have waited for a disk. */
+    return code;
+}
+
+static int play(struct chaos *chaos, uint64_t for_ms)
+{
+    if (chaos->plays_only_situations) {
+        return chaos_situations_play(chaos, UINT64_MAX);
+    }
+    int code = chaos->has_digests ? EXIT_DONE : chaos_situations_play(chaos, for_ms / 2);
+    return code == EXIT_DONE ? run_faults(chaos, for_ms) : code;
+}
+
+static void announce(const struct chaos *chaos)
+{
+    const struct call *call = chaos->call;
+    char what[32] = "planned situations";
+    if (!chaos->plays_only_situations) {
+        (void)snprintf(what, sizeof what, "seed %" PRIu64, chaos->seed);
+    }
+    say(call, "%s, %u node%s%s", what, chaos->plan.count, chaos->plan.count == 1 ? "" : "s",
+        chaos->plan.count < call->view->nodes_count ? "; the others do not run and stay so" : "");
+    if (options_number(&call->options, "timeout", UINT64_MAX) < chaos_patience_ms(chaos)) {
+        say(call, "--timeout is raised to %g s: a healthy cluster may need so long",
+            (double)chaos_patience_ms(chaos) / 1000);
+    }
 }
 
 static int run_chaos(struct call *call)
@@ -359,13 +423,7 @@ static int run_chaos(struct call *call)
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
     chaos_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
-    say(call, "seed %" PRIu64 ", %u node%s%s", chaos.seed, chaos.plan.count,
-        chaos.plan.count == 1 ? "" : "s",
-        chaos.plan.count < call->view->nodes_count ? "; the others do not run and stay so" : "");
-    if (options_number(&call->options, "timeout", UINT64_MAX) < chaos_patience_ms(&chaos)) {
-        say(call, "--timeout is raised to %g s: a healthy cluster may need so long",
-            (double)chaos_patience_ms(&chaos) / 1000);
-    }
+    announce(&chaos);
     raft_view_checks_init(&chaos.checks);
     raft_view_checks_keep(&chaos.checks, call->shm); /* Earlier passes do not count for this run. */
     raft_view_checks_read(&chaos.checks, call->shm);
@@ -377,16 +435,11 @@ static int run_chaos(struct call *call)
     }
     chaos.begin_ms = raft_clock_ms();
     int code = chaos_revive_nodes(&chaos, true);
-    if (code == EXIT_DONE && clients > 0) {
-        if (chaos.recipe != NULL) {
-            chaos_foreign_begin(&chaos);
-            code = chaos_trial(&chaos);
-        }
-        chaos.clients =
-            chaos_clients_start(call, &chaos.before.nodes, chaos.recipe, chaos.app, clients);
-        chaos_writes_start(&chaos, for_ms);
+    if (code == EXIT_DONE) {
+        code = start_clients(&chaos, clients, for_ms);
     }
-    code = finish(&chaos, code == EXIT_DONE ? run_faults(&chaos, for_ms) : code);
+    code = finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
+    chaos_puts_stop(&chaos.puts);
     chaos_writes_stop(&chaos.writes);
     chaos_clients_stop(&chaos.clients);
     raft_view_checks_keep(&chaos.checks, call->shm);

@@ -68,6 +68,15 @@ enum traffic_progress explain_traffic_progress(const struct call *call)
     return progress;
 }
 
+bool explain_traffic_is_whole(const struct call *call)
+{
+    struct traffic_notes notes = read_notes(call);
+    bool is_whole = find_text(&notes, "format") != NULL && find_text(&notes, "unread") == NULL &&
+                    find_text(&notes, "mixed") == NULL;
+    free_notes(&notes);
+    return is_whole;
+}
+
 /* Returns whether there was any. */
 static bool print_hints(const struct call *call, const struct traffic_notes *notes)
 {

@@ -14,4 +14,7 @@ enum traffic_progress explain_traffic_progress(const struct call *call);
 /* Prints what is understood, or else what is not and what to add. */
 void explain_traffic(const struct call *call);
 
+/* Whether messages of Raft are understood, and no traffic of any node was left unread. */
+bool explain_traffic_is_whole(const struct call *call);
+
 #endif

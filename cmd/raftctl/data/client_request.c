@@ -106,6 +106,14 @@ void client_request_name(const struct raft_history_operation *operation, bool wi
     }
 }
 
+void client_request_print(const struct client_request *request, char *text, size_t bytes)
+{
+    append(text, bytes, "\n%.3f s to %.3f s  ", (double)request->begin_ms / 1000,
+           (double)request->end_ms / 1000);
+    client_request_name(&request->facts, false, text, bytes);
+    append(text, bytes, " at n%u: %s", request->node, request->result);
+}
+
 void client_request_describe(char text[CLIENT_SAID_BYTES], bool is_done,
                              const struct raft_client_answer *answer)
 {

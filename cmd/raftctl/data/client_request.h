@@ -44,6 +44,9 @@ bool client_request_read(struct client_request *request, const struct raft_clien
 void client_request_name(const struct raft_history_operation *operation, bool with_key, char *text,
                          size_t bytes);
 
+/* Appends a line end and "1.200 s to 1.250 s  put 101 at n1: ok". */
+void client_request_print(const struct client_request *request, char *text, size_t bytes);
+
 /* Writes "ok", or why a request was not executed. */
 void client_request_describe(char text[CLIENT_SAID_BYTES], bool is_done,
                              const struct raft_client_answer *answer);

@@ -481,6 +481,21 @@ function showChecks() {
   }
 }
 
+function showSituations() {
+  const words = { ok: "✓ ok", failed: "✗ failed", not_tried: "- not tried" };
+  const rows = data.situations ?? [];
+  const failed = rows.filter((row) => row.result === "failed");
+  $("situations").hidden = rows.length === 0;
+  for (const row of rows) {
+    const line = add($("situations"), "p");
+    add(line, "span", words[row.result], { ok: "good", failed: "bad" }[row.result]);
+    add(line, "b", ` ${row.title} `);
+    line.append([row.ms !== null && duration(row.ms), row.text].filter(Boolean).join(", "));
+    if (row.commands.length > 0) add($("situations"), "pre", row.commands.join("\n"));
+  }
+  if (failed.length > 0) add($("summary"), "p", `Failed in chaos: ${failed.map((row) => row.title).join("; ")}.`, "bad");
+}
+
 // Paper cannot be clicked: everything is shown.
 function openAll() {
   document.querySelectorAll(".more").forEach((more) => more.click());
@@ -508,6 +523,7 @@ if (data.nodes) {
   showCharts();
   showFaults();
   showChecks();
+  showSituations();
   listenToZoom();
   zoom(0, data.length_ms);
   if (/^#\d+\.\d+$/.test(location.hash)) $("player").scrollIntoView();

@@ -189,6 +189,10 @@ static int run_report(struct call *call)
         report.recordings, NULL,
         raft_recording_json(recording.recording, call->paths.name, NULL, RECORDING_BYTES));
     raft_recording_table_free(&recording);
+    if (call->shm != NULL && !options_given(&call->options, "previous")) {
+        report.situations =
+            raft_view_note(call->shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_SITUATIONS_NOTE);
+    }
     int code = report_save(call, &report, call->view, call->paths.name, results, call->argv[0]);
     raft_view_checks_finish(&checks);
     report_free(&report);

@@ -491,6 +491,9 @@ int report_save(const struct call *call, struct report *report, const struct raf
     report->is_cut = raft_timeline_known(&report->timeline) > report->timeline.begin;
     report->timeline.begin = raft_timeline_known(&report->timeline);
     struct raft_json *json = make_data(report, view, title, checks);
+    raft_json_add(json, "situations",
+                  report->situations != NULL ? report->situations : raft_json_array());
+    report->situations = NULL;
     raft_json_add(json, "recordings", report->recordings);
     report->recordings = NULL;
     return report_save_page(call, (const char *)report_page, json, path);

@@ -21,9 +21,6 @@
 #include "shm/notes.h"
 #include "view/traffic.h"
 
-/* The number of the note that raft_view_checks_keep() writes. It follows those of the verdicts. */
-enum { PASSED_COUNTS_NOTE = RAFT_LIVE_COUNT };
-
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
 
 void raft_view_checks_init(struct raft_view_checks *checks)
@@ -158,7 +155,7 @@ void raft_view_checks_keep(const struct raft_view_checks *checks, const struct r
                             result.state == RAFT_LIVE_OK ? result.judged : 0);
     }
     char *note = raft_json_text(passed);
-    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, PASSED_COUNTS_NOTE, note);
+    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_PASSED_NOTE, note);
     free(note);
     raft_json_free(&passed);
 }
@@ -166,7 +163,7 @@ void raft_view_checks_keep(const struct raft_view_checks *checks, const struct r
 /* Tells the checks how many comparisons each has passed in an earlier command. */
 static void load_passed_counts(struct raft_live *live, const struct raft_shm *shm)
 {
-    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, PASSED_COUNTS_NOTE);
+    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_PASSED_NOTE);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         raft_live_chaos_passed(live, check,
                                (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));

@@ -14,6 +14,12 @@
 #include "view/view.h"
 #include "json/json.h"
 
+/* Numbers of the notes FOUND that follow those of the verdicts. */
+enum {
+    RAFT_VIEW_PASSED_NOTE = RAFT_LIVE_COUNT, /* see raft_view_checks_keep() */
+    RAFT_VIEW_SITUATIONS_NOTE                /* the planned situations of the last `chaos` */
+};
+
 struct raft_view_checks {
     struct raft_live *live;
     struct raft_shm_cursor cursor; /* of the next event */

@@ -46,6 +46,10 @@ bool raft_process_signal(int pidfd, int signal);
  * direct children, because it has a meaning for a keeper (process/keeper.h). */
 void raft_process_signal_below(pid_t pid, int signal);
 
+/* Returns how long the present threads of a process and its descendants have waited for a
+ * processor, in sum. It is 0 if the kernel does not tell. */
+uint64_t raft_process_waited_ns(pid_t pid);
+
 /* Closes the descriptors from first to last that are open; INT_MAX: all from first on. A child may
  * call it before it runs its program. */
 void raft_process_close(int first, int last);

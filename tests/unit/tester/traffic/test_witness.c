@@ -156,7 +156,8 @@ static void a_term_goes_back(void **state)
 {
     static const struct row rows[] = {
         {WINS(1, 2, 5, 0) "2 restarts;" "2>3" ASK(1, 0, ""),
-         "n2 had reached term 5, but after a restart it asks for votes in term 1 (n2 to n1,n2 to n3,) the term is not stored"},
+         "n2 had reached term 5, but after a restart it asks for votes in term 1 (n2 to n1,n2 to "
+         "n3,) the term is not stored"},
         {WINS(1, 2, 5, 0) "2 restarts;" "3>2" ASK(2, 0, "") "2>3" VOTE(2, true),
          "n2 had reached term 5, but after a restart it votes in term 2"},
         {WINS(1, 2, 5, 0) "2 restarts;" "2>3" ASK(6, 0, ""), ""},
@@ -165,7 +166,8 @@ static void a_term_goes_back(void **state)
         /* A candidate may ask before it has stored its term. */
         {"2>3" ASK(5, 0, "") "2 restarts;" "2>3" ASK(5, 0, ""), ""},
         /* Two groups. */
-        {"1>2" ASK(5, 0, ",'g':1") "2>1" VOTE(5, true) "1>2" LOG(5, 0, 0, "", 0, ",'g':1") "2>1" ACK(5, true)
+        {"1>2" ASK(5, 0, ",'g':1") "2>1" VOTE(5, true) "1>2" LOG(5, 0, 0, "", 0, ",'g':1") "2>1"
+         ACK(5, true)
          "2 restarts;" "2>3" ASK(1, 0, ",'g':2"), "doubt: n2 had reached"}};
     (void)state;
     CHECK(rows);
@@ -198,20 +200,25 @@ static void a_leader_lacks_its_votes(void **state)
 #define ASKS "1>2" ASK(5, 0, "") "1>3" ASK(5, 0, "")
     static const struct row rows[] = {
         {ASKS "2>1" VOTE(5, false) "1>2" BEAT(5),
-         "n1 leads term 5 with 1 vote, its own included (n1 to n2,n2 to n1,n1 to n2,) a candidate leads although"},
-        {ASKS "1>2" BEAT(5), "n1 leads term 5 with 1 vote, its own included (n1 to n2,n1 to n2,) a candidate leads before"},
+         "n1 leads term 5 with 1 vote, its own included (n1 to n2,n2 to n1,n1 to n2,) a "
+         "candidate leads although"},
+        {ASKS "1>2" BEAT(5), "n1 leads term 5 with 1 vote, its own included (n1 to n2,n1 to n2,) "
+         "a candidate leads before"},
         {ASKS "2>1" VOTE(5, true) "1>2" BEAT(5), ""},
         {ASKS "2>1" VOTE(4, true) "1>2" BEAT(5), ""},
         {ASKS "2>1 {'type':'yes'};" "1>2" BEAT(5), ""},
         {ASKS "1 misses;" "1>2" BEAT(5), ""},
         /* A late refusal of a pre-vote is taken for the reply to the real request. */
-        {"1>2" ASK(5, 0, ",'pre_vote':true") ASKS "2>1" VOTE(5, false) "2>1" VOTE(5, true) "1>2" BEAT(5), ""},
+        {"1>2" ASK(5, 0, ",'pre_vote':true") ASKS "2>1" VOTE(5, false) "2>1" VOTE(5, true) "1>2"
+         BEAT(5), ""},
         {WINS(1, 2, 5, 0) "1>2" BEAT(6),
-         "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to n2,) a former leader"},
+         "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to "
+         "n2,) a former leader"},
         {WINS(1, 2, 5, 0) "1>2 {'type':'take_over','term':6};" "1>2" BEAT(6), ""},
         {WINS(1, 2, 5, 0) "1>2" ASK(6, 0, ",'urgent':true") "1>2" BEAT(6), ""},
         {"1>2" BEAT(1) "1>2" BEAT(2), ""}, /* a fixed leader */
-        {WINS(1, 2, 5, 0) "3>2" BEAT(5), "n1 and n3 both lead term 5 (n1 to n2,n3 to n2,) a node becomes leader without"}};
+        {WINS(1, 2, 5, 0) "3>2" BEAT(5), "n1 and n3 both lead term 5 (n1 to n2,n3 to n2,) a node "
+         "becomes leader without"}};
     (void)state;
     CHECK(rows);
 }
@@ -221,9 +228,11 @@ static void a_leader_lacks_committed_entries(void **state)
 #define COMMITS WINS(1, 2, 5, 0) "1>2" LOG(5, 4, 5, "", 4, "") "2>1" ACK(5, true)
     static const struct row rows[] = {
         {COMMITS WINS(3, 2, 6, 2),
-         "n3 leads term 6 with a log that ended at 2, but n1 had committed entry 4 in term 5 (n1 to n2,n3 to n2,n3 to n2,) a voter"},
+         "n3 leads term 6 with a log that ended at 2, but n1 had committed entry 4 in term 5 (n1 "
+         "to n2,n3 to n2,n3 to n2,) a voter"},
         {COMMITS "1 restarts;" WINS(1, 2, 6, 0),
-         "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 to n2,n1 to n2,n1 to n2,) the node had"},
+         "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 "
+         "to n2,n1 to n2,n1 to n2,) the node had"},
         {COMMITS WINS(3, 2, 6, 3), ""}, /* The commit index may be a length. */
         {COMMITS "3>2" ASK(6, 0, "") "2>3" VOTE(6, false), ""},
         /* The first append of an earlier leader has waited in a buffer. */
@@ -238,10 +247,12 @@ static void a_former_leader_accepts_what_does_not_fit(void **state)
 #define MISFIT "3>1" LOG(6, 3, 6, "4", 0, "")
     static const struct row rows[] = {
         {WRITES MISFIT "1>3" ACK(6, true),
-         "n1 wrote entry 3 in term 5, but accepts entries that follow one of term 6 there (n1 to n2,n3 to n1,n1 to n3,)"},
+         "n1 wrote entry 3 in term 5, but accepts entries that follow one of term 6 there (n1 to "
+         "n2,n3 to n1,n1 to n3,)"},
         {WRITES MISFIT "1>3" ACK(6, false) "3>1" LOG(6, 0, 0, "1,2,3", 0, "") "1>3" ACK(6, true)
          MISFIT "1>3" ACK(6, true), ""},
-        {WRITES "3>1" LOG(6, 0, 0, "1,2,3", 0, "") MISFIT "1>3" ACK(6, true) "1>3" ACK(6, true), ""},
+        {WRITES "3>1" LOG(6, 0, 0, "1,2,3", 0, "") MISFIT "1>3" ACK(6, true) "1>3" ACK(6, true),
+         ""},
         {WRITES "3>1 {'type':'snapshot'};" MISFIT "1>3" ACK(6, true), ""},
         {WRITES "3>1" LOG(6, 3, 5, "4", 0, "") "1>3" ACK(6, true), ""},
         {WRITES "3>1" LOG(6, 3, 6, "", 0, "") "1>3" ACK(6, true), ""}};

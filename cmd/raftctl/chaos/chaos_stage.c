@@ -1,0 +1,511 @@
+/* SPDX-License-Identifier: MIT */
+/* Makes and repairs the faults of a planned situation, and waits for what must follow. */
+#include "chaos/chaos_stage.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/process.h"
+#include "chaos/chaos_faults.h"
+#include "chaos/chaos_foreign.h"
+#include "chaos/chaos_healed.h"
+#include "chaos/chaos_record.h"
+#include "chaos/chaos_watch.h"
+#include "common/explain_traffic.h"
+#include "view/contact.h"
+#include "view/traffic.h"
+
+/* An election may take so many election timeouts and so much time more. */
+enum { PATIENCE_TIMEOUTS = 10, PATIENCE_MS = 5000 };
+enum {
+    FIRST_ELECTION_MS_MAX = 12000, /* A later one has waited for something else than a timer. */
+    STEADY_MS = 300,               /* A leader counts as steady after so long. */
+    SAMPLE_MS = 250,               /* between two measurements of the load */
+    SAMPLE_MS_MAX = 1000,          /* After a longer one, the machine has stood still. */
+    BUSY_FACTOR = 4                /* A wait gives up after so many times its length. */
+};
+
+/* The adapter estimates a program's timeout from its heartbeats, which may be far more frequent.
+ * The time until the first election shows the timer itself. */
+static uint64_t measure_first_election(const struct chaos *chaos)
+{
+    struct raft_archive *record = chaos_record_open(chaos, 0);
+    struct raft_shm_event event;
+    raft_time started = 0;
+    uint64_t ms = 0;
+    while (ms == 0 && chaos_record_next(record, &event)) {
+        if (event.type == RAFT_SHM_EVENT_PROCESS && started == 0) {
+            started = event.time;
+        } else if (event.type == RAFT_SHM_EVENT_ROLE && event.role.to != RAFT_ROLE_FOLLOWER &&
+                   event.time > started) {
+            ms = (event.time - started) / 1000 + 1;
+        }
+    }
+    raft_archive_close(&record);
+    return MIN(ms, FIRST_ELECTION_MS_MAX);
+}
+
+uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage)
+{
+    return MAX(chaos_timeout_ms(stage->chaos), stage->slowest_ms / 3);
+}
+
+uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
+{
+    uint64_t timeout_ms = MAX(chaos_stage_timeout_ms(stage), stage->first_election_ms);
+    uint64_t given_ms = options_number(&stage->chaos->call->options, "timeout", 0);
+    return MAX(PATIENCE_TIMEOUTS * timeout_ms + PATIENCE_MS, given_ms);
+}
+
+static const struct raft_view_node *node_at(const struct chaos_stage *stage, uint32_t position)
+{
+    return raft_view_find(stage->chaos->call->view, stage->chaos->before.nodes.ids[position]);
+}
+
+raft_term chaos_stage_term(const struct chaos_stage *stage, raft_id id)
+{
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
+    bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
+    return is_known ? node->node.term : 0;
+}
+
+/* -- results ----------------------------------------------------------------------------------- */
+
+static void set_result(struct chaos_row *row, enum chaos_result result, const char *format,
+                       va_list arguments) __attribute__((format(printf, 3, 0)));
+
+static void set_result(struct chaos_row *row, enum chaos_result result, const char *format,
+                       va_list arguments)
+{
+    if (row->result == CHAOS_OPEN || (row->result == CHAOS_OK && result == CHAOS_FAILED)) {
+        row->result = result;
+        (void)vsnprintf(row->text, sizeof row->text, format, arguments);
+    }
+}
+
+bool chaos_stage_skip(struct chaos_stage *stage, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    set_result(stage->row, CHAOS_NOT_TRIED, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+bool chaos_stage_fail(struct chaos_stage *stage, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    set_result(stage->row, CHAOS_FAILED, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+bool chaos_stage_accuse(struct chaos_stage *stage, enum raft_live_check check, const char *text,
+                        const struct raft_view_rule *rule)
+{
+    struct chaos *chaos = stage->chaos;
+    (void)chaos_stage_fail(stage, "%.*s", (int)strcspn(text, "\n"), text);
+    raft_view_checks_accuse(&chaos->checks, chaos->call->shm, check, text, rule);
+    stage->code = chaos_watch(chaos); /* It saves the evidence. */
+    return false;
+}
+
+/* The row in which a check fails is to blame only if it has made its fault. */
+static bool end_for_code(struct chaos_stage *stage)
+{
+    const struct raft_view_checks *checks = &stage->chaos->checks;
+    if (stage->code == EXIT_NODE_DIED && stage->fault_ms != 0) {
+        return chaos_stage_fail(stage, "a node died by itself");
+    }
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        const struct raft_live_result result = check_result(checks, check);
+        if (result.state == RAFT_LIVE_BROKEN && stage->fault_ms != 0) {
+            return chaos_stage_fail(stage, "%.*s", (int)strcspn(result.text, "\n"), result.text);
+        }
+    }
+    return chaos_stage_skip(stage, "%s", chaos_explain_end(stage->code));
+}
+
+static bool goes_on(struct chaos_stage *stage)
+{
+    return (stage->code == EXIT_DONE && stage->chaos->child.signal == 0) || end_for_code(stage);
+}
+
+/* -- waiting ----------------------------------------------------------------------------------- */
+
+static bool is_cut_in_force(const struct chaos_stage *stage)
+{
+    const struct raft_faults *faults = &stage->chaos->call->view->faults;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (faults->list[i].id == stage->cut_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool chaos_stage_look(struct chaos_stage *stage)
+{
+    struct chaos *chaos = stage->chaos;
+    uint32_t count = chaos->before.nodes.count;
+    stage->code = chaos_watch(chaos);
+    if (!goes_on(stage)) {
+        return false;
+    }
+    bool is_changed =
+        chaos->before.nodes.count != count || (stage->cut_off != 0 && !is_cut_in_force(stage));
+    for (uint32_t i = 0; i < count && !is_changed; i++) {
+        is_changed = (stage->halted >> i & 1) != 0 && raft_view_is_up(node_at(stage, i));
+    }
+    return !is_changed || chaos_stage_skip(stage, "someone else has changed the cluster meanwhile");
+}
+
+/* Returns the longest time that one running node has waited for a processor since the last call. */
+static uint64_t measure_delay_ms(const struct chaos_stage *stage, uint64_t *waited_ns)
+{
+    uint64_t longest_ns = 0;
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node = node_at(stage, i);
+        if (node != NULL && raft_view_is_up(node)) {
+            uint64_t ns = raft_process_waited_ns((pid_t)node->service.pid);
+            longest_ns = MAX(longest_ns, ns - MIN(ns, waited_ns[i])); /* A thread may have ended. */
+            waited_ns[i] = ns;
+        }
+    }
+    return longest_ns / 1000000;
+}
+
+enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
+                                  bool (*holds)(struct chaos_stage *stage, void *context),
+                                  void *context)
+{
+    uint64_t waited_ns[RAFT_NODES_MAX] = {0};
+    uint64_t begin_ms = raft_clock_ms();
+    uint64_t sampled_ms = begin_ms;
+    uint64_t counted_ms = 0;
+    (void)measure_delay_ms(stage, waited_ns);
+    while (chaos_stage_look(stage)) {
+        if (holds(stage, context)) {
+            return CHAOS_MET;
+        }
+        uint64_t now = raft_clock_ms();
+        uint64_t passed_ms = now - sampled_ms;
+        if (counted_ms >= ms) {
+            return CHAOS_MISSED;
+        }
+        if (now - begin_ms > BUSY_FACTOR * ms + SAMPLE_MS_MAX) {
+            (void)chaos_stage_skip(stage,
+                                   "the machine was too busy: the nodes could run for %.1f of "
+                                   "%.0f s (try again with less load)",
+                                   (double)counted_ms / 1000, (double)(now - begin_ms) / 1000);
+            return CHAOS_ENDED;
+        }
+        if (passed_ms >= SAMPLE_MS) {
+            uint64_t delay_ms = measure_delay_ms(stage, waited_ns);
+            if (passed_ms <= SAMPLE_MS_MAX && delay_ms < passed_ms) {
+                counted_ms += passed_ms - delay_ms;
+            }
+            sampled_ms = now;
+        }
+    }
+    return CHAOS_ENDED;
+}
+
+bool chaos_stage_is_undisturbed(struct chaos_stage *stage)
+{
+    char text[CHAOS_FOREIGN_BYTES];
+    return !chaos_foreign_find_event(stage->chaos, text) ||
+           chaos_stage_skip(stage, "someone else has made a fault meanwhile: %s", text);
+}
+
+/* Messages show when a follower has answered. A probe shows only whom it follows. */
+static bool follows_since(const struct raft_view_node *leader, const struct raft_view_node *node,
+                          raft_time since)
+{
+    if (node == NULL || !raft_view_follows(leader, node)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
+        if (leader->node.peers[i].id == node->id && leader->node.peers[i].heard > since) {
+            return true;
+        }
+    }
+    return raft_view_is_polled(node);
+}
+
+/* Returns the leader and the nodes that have followed it since this time; 0 without a leader. */
+static uint64_t find_team(const struct chaos_stage *stage, raft_time since)
+{
+    const struct raft_view *view = stage->chaos->call->view;
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    uint64_t team = 0;
+    for (uint32_t i = 0; leader != NULL && i < stage->chaos->before.nodes.count; i++) {
+        if (node_at(stage, i) == leader || follows_since(leader, node_at(stage, i), since)) {
+            team |= UINT64_C(1) << i;
+        }
+    }
+    return team;
+}
+
+static uint64_t find_bit(const struct chaos_stage *stage, raft_id id)
+{
+    uint64_t bits = 0;
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
+        if (id == 0 || stage->chaos->before.nodes.ids[i] == id) {
+            bits |= UINT64_C(1) << i;
+        }
+    }
+    return bits;
+}
+
+/* Followers that never answer, or that no probe shows, get two election timeouts. */
+static bool is_steady(struct chaos_stage *stage, uint64_t *since_ms)
+{
+    const struct raft_view *view = stage->chaos->call->view;
+    raft_term term = chaos_stage_term(stage, view->leader);
+    if (view->leader == 0 || view->leader != stage->leader || term != stage->term) {
+        stage->leader = view->leader;
+        stage->term = term;
+        *since_ms = raft_clock_ms();
+        return false;
+    }
+    uint64_t team = find_team(stage, view->now - MIN(view->now, view->patience));
+    uint64_t ms = STEADY_MS;
+    if (team != find_bit(stage, 0)) {
+        ms += 2 * chaos_timeout_ms(stage->chaos);
+    }
+    stage->followers = team & ~find_bit(stage, stage->leader);
+    return raft_clock_ms() >= *since_ms + ms;
+}
+
+static bool shows_all(const struct chaos_stage *stage)
+{
+    return (stage->followers | find_bit(stage, stage->leader)) == find_bit(stage, 0);
+}
+
+bool chaos_stage_settle(struct chaos_stage *stage, uint64_t ms)
+{
+    uint64_t since_ms = 0;
+    uint64_t end_ms = raft_clock_ms() + ms;
+    stage->leader = 0;
+    stage->fault_ms = 0;
+    while (chaos_stage_look(stage)) {
+        if (is_steady(stage, &since_ms)) {
+            stage->chaos->has_seen_followers |= shows_all(stage);
+            if (stage->first_election_ms == 0 && !stage->chaos->has_digests) {
+                stage->first_election_ms = measure_first_election(stage->chaos);
+            }
+            return true;
+        }
+        if (raft_clock_ms() > end_ms) {
+            stage->lacks_leader = true;
+            return chaos_stage_skip(stage,
+                                    "no steady leader was seen in %.3g s (raftctl status says why)",
+                                    (double)ms / 1000);
+        }
+    }
+    return false;
+}
+
+/* -- faults ------------------------------------------------------------------------------------ */
+
+/* The events after the last command of a situation are not its own. */
+static bool end_command(struct chaos_stage *stage)
+{
+    call_refresh(stage->chaos->call);
+    stage->chaos->test_seq = stage->chaos->call->view->seq;
+    if (stage->code == EXIT_FALSE && chaos_look_for_deaths(stage->chaos) != EXIT_DONE) {
+        stage->code = EXIT_NODE_DIED; /* A start fails if the program dies. */
+    }
+    return goes_on(stage);
+}
+
+bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id)
+{
+    struct chaos *chaos = stage->chaos;
+    uint64_t nodes = find_bit(stage, id);
+    char names[512];
+    struct raft_fault_line line = {kind, .adds = true};
+    chaos_write_nodes(&chaos->before, nodes, names, sizeof names);
+    if (kind == RAFT_FAULT_PARTITION) {
+        call_refresh(chaos->call);
+        stage->cut_id = chaos->call->view->faults.next_id;
+        stage->cut_off = id;
+        line.words[line.count++] = "isolate";
+    } else {
+        stage->halted |= nodes;
+    }
+    for (uint32_t i = 0; i < chaos->before.nodes.count && kind != RAFT_FAULT_PARTITION; i++) {
+        if ((nodes >> i & 1) != 0) {
+            chaos->nodes[i].until_ms = UINT64_MAX;
+            chaos->nodes[i].is_killed = kind == RAFT_FAULT_CRASH;
+        }
+    }
+    line.words[line.count++] = names;
+    stage->code = chaos_make(chaos, &line);
+    if (stage->fault_ms == 0) {
+        stage->fault_ms = raft_clock_ms();
+    }
+    return end_command(stage);
+}
+
+static bool has_successor(struct chaos_stage *stage, void *context)
+{
+    raft_id leader = stage->chaos->call->view->leader;
+    (void)context;
+    return leader != 0 && leader != stage->leader;
+}
+
+/* Returns a node that may be the successor although no leader is seen; 0 = none. A server whose
+ * whole traffic is read cannot win an election unseen. */
+static raft_id find_possible_successor(const struct chaos_stage *stage)
+{
+    const struct call *call = stage->chaos->call;
+    bool reads_all = raft_view_reads_traffic(call->view) && explain_traffic_is_whole(call);
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node = node_at(stage, i);
+        bool is_unknown = !raft_view_knows(node, RAFT_KNOWN_ROLE) && !reads_all;
+        if (node->id != stage->leader && raft_view_is_voter(node) &&
+            (is_unknown || raft_view_has_role(node, RAFT_ROLE_LEADER))) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
+/* Writes what the nodes show: "n1 is candidate in term 7, n3 is follower in term 7". */
+static void describe_nodes(const struct chaos_stage *stage, uint64_t nodes, char *text,
+                           size_t bytes)
+{
+    text[0] = 0;
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node = node_at(stage, i);
+        if ((nodes >> i & 1) == 0) {
+            continue;
+        }
+        append(text, bytes, "%sn%u ", text[0] != 0 ? ", " : "", node->id);
+        if (!raft_view_is_current(node) || !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+            append(text, bytes, "shows no role");
+            continue;
+        }
+        append(text, bytes, "is %s", raft_role_name((enum raft_role)node->node.role));
+        if (chaos_stage_term(stage, node->id) != 0) {
+            append(text, bytes, " in term %" PRIu64, node->node.term);
+        }
+    }
+}
+
+bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded)
+{
+    uint64_t patience_ms = chaos_stage_patience_ms(stage);
+    char nodes[160];
+    enum chaos_wait wait = chaos_stage_await(stage, patience_ms, has_successor, NULL);
+    if (wait == CHAOS_MET) {
+        stage->row->ms = raft_clock_ms() - stage->fault_ms;
+        stage->slowest_ms = MAX(stage->slowest_ms, stage->row->ms);
+        return true;
+    }
+    if (wait == CHAOS_ENDED || !chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+    describe_nodes(stage, ~find_bit(stage, stage->leader), nodes, sizeof nodes);
+    raft_id possible = find_possible_successor(stage);
+    if (possible != 0) {
+        return chaos_stage_skip(stage, "it is not known whether n%u leads: %s (a probe can tell)",
+                                possible, nodes);
+    }
+    if (!is_demanded) {
+        return chaos_stage_skip(stage, "it needs a new leader, and none was elected");
+    }
+    return chaos_stage_fail(stage, "no new leader in %.3g s%s: %s", (double)patience_ms / 1000,
+                            raft_view_premise(stage->chaos->call->view), nodes);
+}
+
+bool chaos_stage_revive(struct chaos_stage *stage)
+{
+    if (stage->halted == 0) {
+        return true;
+    }
+    stage->halted = 0;
+    stage->code = chaos_revive_nodes(stage->chaos, true);
+    return end_command(stage);
+}
+
+/* If all followers were seen, the former leader must be seen as one too. */
+static uint64_t find_missing(const struct chaos_stage *stage)
+{
+    uint64_t wanted = shows_all(stage) ? find_bit(stage, 0) : stage->followers;
+    return wanted & ~find_team(stage, stage->repaired);
+}
+
+static bool have_rejoined(struct chaos_stage *stage, void *context)
+{
+    (void)context;
+    return stage->chaos->call->view->leader != 0 && find_missing(stage) == 0;
+}
+
+static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repaired)
+{
+    const struct chaos *chaos = stage->chaos;
+    /* A log need not have a line for a node that gives up its campaign or its role. */
+    bool is_provable = chaos->recipe == NULL || !chaos_has_roles_from_log(chaos->recipe);
+    uint64_t patience_ms = is_provable ? chaos_patience_ms(chaos) : chaos_stage_patience_ms(stage);
+    uint64_t begin_ms = raft_clock_ms();
+    char nodes[160];
+    enum chaos_wait wait = chaos_stage_await(stage, patience_ms, have_rejoined, NULL);
+    if (wait == CHAOS_MET) {
+        stage->row->ms = MAX(stage->row->ms, raft_clock_ms() - begin_ms);
+        stage->repairs++;
+        return stage->followers != 0 ||
+               !chaos_stage_skip(stage, "no node is seen to follow (a probe can show it)");
+    }
+    if (wait == CHAOS_ENDED || !chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+    raft_id leader = chaos->call->view->leader;
+    bool is_leader_unknown = leader == 0 && chaos->call->view->health == RAFT_HEALTH_UNKNOWN;
+    bool is_unread =
+        raft_view_reads_traffic(chaos->call->view) && !explain_traffic_is_whole(chaos->call);
+    describe_nodes(stage, leader != 0 ? find_missing(stage) : UINT64_MAX, nodes, sizeof nodes);
+    if (!is_provable || is_leader_unknown || is_unread) {
+        return chaos_stage_skip(stage, "it is not known whether all follow: %s", nodes);
+    }
+    stage->row->commands = repaired->commands;
+    if (leader == 0) {
+        return chaos_stage_fail(stage, "no leader %.3g s after a repair: %s",
+                                (double)patience_ms / 1000, nodes);
+    }
+    return chaos_stage_fail(stage, "%.3g s after a repair n%u leads, but %s",
+                            (double)patience_ms / 1000, leader, nodes);
+}
+
+bool chaos_stage_repair(struct chaos_stage *stage)
+{
+    struct chaos_row *own = stage->row;
+    char heal[32];
+    if (stage->fault_ms == 0 || !goes_on(stage) || !chaos_stage_revive(stage)) {
+        return false; /* The end of the run undoes the faults. */
+    }
+    if (stage->cut_off != 0 && is_cut_in_force(stage)) {
+        (void)snprintf(heal, sizeof heal, "heal f%" PRIu64, stage->cut_id);
+        stage->code = chaos_act(stage->chaos, heal);
+    }
+    stage->cut_off = 0;
+    if (!end_command(stage)) {
+        return false;
+    }
+    stage->repaired = stage->chaos->call->view->now;
+    const struct chaos_row before = *stage->rejoin;
+    stage->row = stage->rejoin;
+    bool has_rejoined = judge_rejoin(stage, own);
+    stage->row = own;
+    if (stage->code != EXIT_DONE) { /* A rule was broken by this situation, not by the repairs. */
+        *stage->rejoin = before;
+        return end_for_code(stage);
+    }
+    return has_rejoined;
+}

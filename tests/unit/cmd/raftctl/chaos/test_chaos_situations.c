@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The planned situations of `chaos` on the cluster of chaos_fixture.h. Its nodes are servers whose
+ * probes show role, term and leader. They have no put.
+ */
+#include <poll.h>
+
+#include "base/process.h"
+#include "chaos/chaos_situations.h"
+#include "data/ask.h"
+#include "unit/cmd/raftctl/chaos/chaos_fixture.h"
+
+enum { CUT, PAUSED, LONE, KILLED, LOGS, READ, CRASH, REJOIN };
+
+static struct servers {
+    bool never_elects; /* without all nodes */
+    bool elects_alone;
+    bool forgets_term;
+    raft_id mute;    /* this node follows no leader after a restart */
+    bool is_starved; /* the nodes wait for a processor nine tenths of the time */
+    bool is_healed_by_user;
+    uint64_t election_ms; /* how long an election takes */
+    uint64_t lost_ms;     /* when the leader was lost; 0 = it is not */
+    raft_term term;
+    raft_id leader;
+} servers;
+
+int poll(struct pollfd *watched, nfds_t count, int ms)
+{
+    (void)watched, (void)count, (void)ms;
+    return 0;
+}
+
+int ask_open_client(struct call *of, const struct client_id *id, struct raft_client **client)
+{
+    (void)of, (void)id;
+    *client = NULL;
+    return EXIT_DONE;
+}
+
+uint64_t raft_process_waited_ns(pid_t pid)
+{
+    (void)pid;
+    return servers.is_starved ? world.ms * 900000 : 0;
+}
+
+static raft_id find_cut_off(void)
+{
+    const char *last = NULL;
+    for (const char *at = world.commands; (at = strstr(at, "isolate n")) != NULL; at++) {
+        last = at;
+    }
+    bool is_cut = view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0;
+    return is_cut && last != NULL ? (raft_id)strtoul(last + strlen("isolate n"), NULL, 10) : 0;
+}
+
+static bool is_present(raft_id id)
+{
+    return raft_view_is_up(node_of(id)) && id != find_cut_off();
+}
+
+static void elect(void)
+{
+    uint32_t present = 0;
+    raft_id first = 0;
+    for (uint32_t i = NODES; i-- > 0;) {
+        if (is_present(ids[i])) {
+            present++;
+            first = ids[i];
+        }
+    }
+    if (present == 0 && servers.forgets_term) {
+        servers.term = 0;
+    }
+    if (servers.leader != 0 && !is_present(servers.leader)) {
+        servers.leader = 0;
+        servers.lost_ms = world.ms;
+    }
+    if (servers.leader == 0 && world.ms >= servers.lost_ms + servers.election_ms &&
+        present >= (servers.never_elects ? NODES : view.quorum)) {
+        servers.leader = first;
+        servers.term++;
+    }
+}
+
+static void run_servers(void)
+{
+    if (servers.is_healed_by_user) {
+        memset(view.faults.list, 0, sizeof view.faults.list);
+    }
+    elect();
+    set_leader(servers.leader);
+    for (uint32_t i = 0; i < NODES; i++) {
+        struct raft_shm_node *node = &view.nodes[i].node;
+        bool is_mute = ids[i] == servers.mute && strstr(world.commands, "start") != NULL;
+        node->unknown = RAFT_SHM_POLLED;
+        node->term = servers.term;
+        node->leader = is_present(ids[i]) && !is_mute ? servers.leader : 0;
+        if (servers.elects_alone && ids[i] == find_cut_off() && servers.leader != 0) {
+            node->role = RAFT_ROLE_LEADER;
+        }
+    }
+}
+
+static int open_servers(void **state)
+{
+    (void)open_world(state);
+    servers = (struct servers){.election_ms = 700, .term = 3, .leader = 4};
+    chaos.recipe = &recipe;
+    view.voters = NODES;
+    view.cluster.lacks = RAFT_CAN_SHOW_VOTERS | RAFT_CAN_USE_TRANSPORT | RAFT_CAN_SHOW_AT_ONCE;
+    world.change = run_servers;
+    return 0;
+}
+
+static uint64_t limit_ms;
+
+static int play_and_print(struct chaos *of)
+{
+    struct raft_json *json = raft_json_object();
+    int code = chaos_situations_play(of, limit_ms);
+    chaos_situations_report(of, json);
+    chaos_situations_conclude(of, code);
+    raft_json_free(&json);
+    return code;
+}
+
+/* `results` has a letter for each row: o = ok, F = failed, - = not tried. */
+static void play(uint64_t limit, int code, const char *results)
+{
+    static const char letters[] = {[CHAOS_OK] = 'o', [CHAOS_FAILED] = 'F', [CHAOS_NOT_TRIED] = '-'};
+    char seen[CHAOS_SITUATIONS + 1] = "";
+    limit_ms = limit;
+    int exit = run_part(play_and_print);
+    for (int i = 0; i < CHAOS_SITUATIONS; i++) {
+        seen[i] = letters[chaos.rows[i].result];
+    }
+    assert_string_equal(seen, results);
+    assert_int_equal(exit, code);
+    assert_false(world.has_misfit);
+}
+
+static void correct_servers_pass_and_no_fault_is_drawn(void **state)
+{
+    const struct chaos_plan plan = chaos.plan;
+    (void)state;
+    play(UINT64_MAX, 0, "oooo--oo");
+    assert_string_equal(world.commands,
+                        "partition --add isolate n4;heal f1;pause n2;resume n2;"
+                        "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
+                        "start n2;start n4;start n5;start n7;start n9;");
+    assert_memory_equal(&plan, &chaos.plan, sizeof plan);
+    expect_output("PASSED: 6 of 8 situations; 2 were not tried\n");
+}
+
+static void a_leader_that_is_not_replaced_fails(void **state)
+{
+    (void)state;
+    servers.never_elects = true;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF--oo");
+    expect_output("no new leader in 10 s if all nodes vote: n2 is follower in term 3,");
+    expect_output("  raftctl pause $old\n");
+    expect_output("FAILED: 3 of 8 situations; 2 were not tried\n");
+}
+
+static void a_busy_machine_accuses_nobody(void **state)
+{
+    (void)state;
+    servers.never_elects = servers.is_starved = true;
+    play(UINT64_MAX, 0, "------oo");
+    expect_output("the machine was too busy: the nodes could run for 4.");
+}
+
+static void a_longer_timeout_gives_slow_servers_more_time(void **state)
+{
+    (void)state;
+    servers.election_ms = 15000;
+    give_options("--timeout=20");
+    play(UINT64_MAX, 0, "oooo--oo");
+}
+
+static void a_follower_that_elects_itself_breaks_a_rule(void **state)
+{
+    (void)state;
+    servers.elects_alone = true;
+    chaos.faults = RAFT_FAULT_BIT(PARTITION);
+    play(UINT64_MAX, EXIT_VIOLATED, "o-F----o");
+    expect_output("n9 became leader while it was cut off, and n2 still led");
+}
+
+static void a_term_that_goes_back_breaks_a_rule(void **state)
+{
+    (void)state;
+    servers.forgets_term = true;
+    play(UINT64_MAX, EXIT_VIOLATED, "oooo--Fo");
+    expect_output("n2 led term 6, and after a crash of all nodes n2 leads term 1");
+}
+
+static void a_node_that_does_not_come_back_fails(void **state)
+{
+    (void)state;
+    servers.mute = 4;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo---F");
+    expect_output("60 s after a repair n2 leads, but n4 is follower in term 6");
+    expect_output("to play \"after each repair every node follows\" by hand:\n"
+                  "  old=$(raftctl status leader -o id)\n  raftctl kill $old\n");
+}
+
+static void a_fault_that_the_user_ends_accuses_nobody(void **state)
+{
+    (void)state;
+    servers.is_healed_by_user = true;
+    chaos.faults = RAFT_FAULT_BIT(PARTITION);
+    play(UINT64_MAX, 0, "-------o");
+    expect_output("someone else has changed the cluster meanwhile");
+}
+
+static void none_begins_without_time_or_with_a_node_down(void **state)
+{
+    (void)state;
+    play(3000, 0, "o------o");
+    expect_output("no time was left");
+    memset(chaos.rows, 0, sizeof chaos.rows);
+    run_on_nodes("kill", "n9");
+    play(UINT64_MAX, 0, "--------");
+    assert_string_equal(world.commands, "");
+    expect_output("n9 does not run");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_servers, close_world)
+    const struct CMUnitTest tests[] = {
+        TEST(correct_servers_pass_and_no_fault_is_drawn),
+        TEST(a_leader_that_is_not_replaced_fails),
+        TEST(a_busy_machine_accuses_nobody),
+        TEST(a_longer_timeout_gives_slow_servers_more_time),
+        TEST(a_follower_that_elects_itself_breaks_a_rule),
+        TEST(a_term_that_goes_back_breaks_a_rule),
+        TEST(a_node_that_does_not_come_back_fails),
+        TEST(a_fault_that_the_user_ends_accuses_nobody),
+        TEST(none_begins_without_time_or_with_a_node_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
