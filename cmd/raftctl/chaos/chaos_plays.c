@@ -449,7 +449,7 @@ static bool read_late(struct situation_clients *clients, enum raft_fault_kind ki
         clients->waiting[i] = make_get(clients, puts[0].facts.object);
     }
     start_waiting(clients);
-    if (!chaos_stage_look(stage) || !chaos_stage_revive(stage) ||
+    if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage) ||
         chaos_stage_await(stage, chaos_timeout_ms(stage->chaos), have_all_ended, clients) ==
             CHAOS_ENDED) {
         return false;

@@ -5,9 +5,11 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/process.h"
 #include "base/text.h"
 #include "base/words.h"
 #include "common/exit_watcher.h"
@@ -137,6 +139,18 @@ void chaos_guard_end(struct raft_process *guard)
     close(guard->ready);
 }
 
+/* A server may still be stopped below a node that runs: see chaos_stage_resume_with_requests(). */
+static void continue_servers(const struct call *call, const struct chaos_before *before)
+{
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
+        if (node != NULL && raft_view_is_up(node) &&
+            !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
+            raft_process_signal_below((pid_t)node->service.pid, SIGCONT);
+        }
+    }
+}
+
 static int run_restore(struct call *call)
 {
     struct chaos_before before;
@@ -151,6 +165,7 @@ static int run_restore(struct call *call)
     }
     script_child_open(call, &child);
     code = chaos_restore(call, &child, &before);
+    continue_servers(call, &before);
     script_child_close(&child);
     return code;
 }

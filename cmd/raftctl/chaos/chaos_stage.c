@@ -3,11 +3,13 @@
 #include "chaos/chaos_stage.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/process.h"
 #include "chaos/chaos_faults.h"
 #include "chaos/chaos_foreign.h"
@@ -433,6 +435,30 @@ bool chaos_stage_revive(struct chaos_stage *stage)
     stage->halted = 0;
     stage->code = chaos_revive_nodes(stage->chaos, true);
     return end_command(stage);
+}
+
+static bool never_holds(struct chaos_stage *stage, void *context)
+{
+    (void)stage, (void)context;
+    return false;
+}
+
+/* A pause also stops raftserver, which passes the requests on. So it goes on alone for a moment. */
+bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
+{
+    struct chaos *chaos = stage->chaos;
+    pid_t pid = (pid_t)raft_view_find(chaos->call->view, stage->leader)->service.pid;
+    int pidfd = chaos->recipe != NULL ? raft_process_open(pid) : -1;
+    uint64_t halted = stage->halted;
+    if (pidfd >= 0) {
+        stage->halted = 0;
+        (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */
+        (void)chaos_stage_await(stage, 1, never_holds, NULL);
+        raft_process_signal_below(pid, SIGCONT);
+        stage->halted = halted;
+    }
+    raft_file_close(&pidfd);
+    return goes_on(stage) && chaos_stage_revive(stage);
 }
 
 /* If all followers were seen, the former leader must be seen as one too. */

@@ -71,6 +71,9 @@ bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_
 /* Waits until another node than stage->leader leads. Skips the row if none does, or with
  * is_demanded fails it. */
 bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded);
+/* Resumes the paused leader. Before that, the requests that wait for it reach its server, as those
+ * of a real client do during a pause. */
+bool chaos_stage_resume_with_requests(struct chaos_stage *stage);
 /* Starts or resumes the nodes that the situation has halted. */
 bool chaos_stage_revive(struct chaos_stage *stage);
 /* Ends all faults of the situation, and judges whether the nodes follow again. */

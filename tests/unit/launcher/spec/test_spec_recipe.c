@@ -80,11 +80,13 @@ static void words_are_replaced_and_other_braces_stay(void **state)
     assert_string_equal(spec.nodes[0].endpoint.host, "127.0.0.1");
 }
 
-static void only_a_command_with_port_makes_a_recipe(void **state)
+static void only_a_command_with_ports_makes_a_recipe(void **state)
 {
     (void)state;
-    use("program: env {id} ${port} {peers}");
+    use("program: env {id} ${port} print({peers})");
     assert_string_equal(spec.recipe, "");
+    use("program: env --peers={peers}");
+    assert_string_equal(spec.recipe, "{}");
     use("program: env --port={port}");
     assert_string_equal(spec.recipe, "{}");
 }
@@ -444,7 +446,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(words_are_replaced_and_other_braces_stay),
-        cmocka_unit_test(only_a_command_with_port_makes_a_recipe),
+        cmocka_unit_test(only_a_command_with_ports_makes_a_recipe),
         cmocka_unit_test(the_text_of_a_client_stays_one_value),
         cmocka_unit_test(a_request_has_one_random_word_and_the_next_has_another),
         cmocka_unit_test(a_start_writes_missing_files_and_makes_the_command),
