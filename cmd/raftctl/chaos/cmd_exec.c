@@ -74,10 +74,18 @@ static uint32_t find_slot(struct call *call)
     if (known != 0) {
         return (uint32_t)__builtin_ctzll(known);
     }
+    if (raft_target_is_well_formed(call->argv[0], call->view)) {
+        fatal(call, EXIT_USAGE, "%s is the name of a node: choose another one", call->argv[0]);
+    }
     struct raft_json *request = request_new(call, "client");
     raft_json_add_string(request, "name", call->argv[0]);
-    int64_t slot =
-        raft_json_integer(must_send_to_supervisor(call, request, TIMEOUT_MS), "slot", -1);
+    int code = send_to_supervisor(call, request, TIMEOUT_MS, &call->answer);
+    if (code == EXIT_USAGE) { /* The name is valid, so the verb is not known. */
+        fatal(call, EXIT_REFUSED, "an older version has started cluster %s: run down, then up",
+              call->paths.name);
+    }
+    must(code);
+    int64_t slot = raft_json_integer(call->answer, "slot", -1);
     ASSERT(slot >= 0 && slot < RAFT_NODES_MAX);
     return (uint32_t)slot;
 }

@@ -17,15 +17,9 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
                                       struct raft_client_request *request,
                                       const struct raft_json *json)
 {
-    (void)request;
     const char *name = raft_json_string(json, "name", "");
-    if (!raft_spec_is_node_name(name)) {
-        return raft_control_error(EXIT_USAGE, "a client needs " RAFT_SPEC_NODE_NAME_RULE);
-    }
-    const struct raft_spec_node *node = raft_spec_find_name(&supervisor->spec, name);
-    if (node != NULL) {
-        return raft_control_error(EXIT_USAGE, "%s is the name of n%u: choose another one", name,
-                                  node->id);
+    if (!raft_spec_is_node_name(name) || raft_spec_find_name(&supervisor->spec, name) != NULL) {
+        return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
     }
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);

@@ -230,6 +230,8 @@ static void the_state_is_that_of_the_present_process(void **state)
 static void a_node_shows_only_its_own_faults(void **state)
 {
     (void)state;
+    memcpy(view.faults.ids, (raft_id[]){1, 0, 3, 0, 0, 2}, 6 * sizeof(raft_id));
+    view.faults.list[4] = (struct raft_fault){.id = 6, .row[62] = 1 << 5}; /* of a client */
     view.faults.list[0] = (struct raft_fault){.id = 7, .row[5] = 1};
     view.faults.list[1] = (struct raft_fault){.id = 8, .row[2] = 1};
     view.faults.list[2] = (struct raft_fault){.id = 0, .row[5] = 1};

@@ -2,6 +2,8 @@
  *
  * The parts of a relay that need no program: addresses, owners of ports, and faults on datagrams.
  */
+#include <errno.h>
+
 #include "unit/tester/relay/relay_fixture.h"
 
 #include "shm/gate.h"
@@ -124,6 +126,79 @@ static void a_cut_drops_the_datagrams_of_one_direction(void **state)
     send_from(0, 'd');
     expect_at(1, 'd');
     assert_int_equal(reports, 0);
+}
+
+/* Lets n2 listen, and returns the socket. */
+static int listen_at_n2(struct raft_shm_port *port)
+{
+    *port = raft_relay_loopback(true, RAFT_SHM_TCP);
+    int listener = raft_relay_open_socket(port);
+    assert_int_equal(listen(listener, 1), 0);
+    *port = raft_relay_own_port(listener, RAFT_SHM_TCP);
+    raft_relay_claim(relays[1], port, false);
+    return listener;
+}
+
+static int connect_from_n1(const struct raft_shm_port *port)
+{
+    const struct raft_relay_target target = raft_relay_find_owner(relays[0], port);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(target.node, 2);
+    int result = raft_relay_open_stream(relays[0], fd, &target);
+    assert_true(result == 0 || result == -EINPROGRESS);
+    return fd;
+}
+
+/* Runs the relay of n1 until its program can read, and returns the result of that or -errno. */
+static ssize_t read_at_n1(int fd)
+{
+    struct pollfd ready[] = {{fd, POLLIN, 0}, {raft_relay_fd(relays[0]), POLLIN, 0}};
+    while (ready[0].revents == 0) {
+        (void)raft_relay_poll(relays[0]);
+        assert_true(poll(ready, 2, ARRIVAL_MS) > 0);
+    }
+    return recv(fd, &(char){0}, 1, 0) < 0 ? -errno : 0;
+}
+
+static void a_node_without_power_neither_closes_nor_refuses(void **state)
+{
+    struct raft_shm_port port;
+    (void)state;
+    int listener = listen_at_n2(&port);
+    int earlier = connect_from_n1(&port);
+    raft_shm_power_set(shm, 1, false);
+    close(listener);
+    raft_relay_close(&relays[1]);
+    int later = connect_from_n1(&port);
+    (void)raft_relay_poll(relays[0]);
+    assert_int_equal(poll((struct pollfd[]){{earlier, POLLIN, 0}, {later, POLLIN, 0}}, 2, 0), 0);
+    raft_shm_power_set(shm, 1, true);
+    assert_int_equal(read_at_n1(earlier), 0);
+    assert_int_equal(read_at_n1(later), 0);
+    assert_int_equal(raft_relay_find_owner(relays[0], &port).node, 0);
+    close(earlier);
+    close(later);
+}
+
+static void only_a_heal_with_reset_breaks_a_connection(void **state)
+{
+    struct raft_shm_port port;
+    (void)state;
+    int listener = listen_at_n2(&port);
+    int fd = connect_from_n1(&port);
+    set_fault(true, RAFT_LINK_DELAY, 0);
+    (void)raft_relay_poll(relays[0]);
+    set_fault(false, RAFT_LINK_DELAY, 0);
+    (void)raft_relay_poll(relays[0]);
+    raft_shm_reset_announce(shm); /* for a fault of another link */
+    set_fault(true, RAFT_LINK_DELAY, 0);
+    (void)raft_relay_poll(relays[0]);
+    assert_int_equal(poll(&(struct pollfd){fd, POLLIN, 0}, 1, 0), 0);
+    raft_shm_reset_announce(shm);
+    set_fault(false, RAFT_LINK_DELAY, 0);
+    assert_int_equal(read_at_n1(fd), -ECONNRESET);
+    close(fd);
+    close(listener);
 }
 
 static void a_delayed_datagram_leaves_on_time_unless_the_link_is_cut(void **state)
@@ -272,6 +347,10 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_delayed_datagram_is_lost_if_another_node_has_its_port,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_node_without_power_neither_closes_nor_refuses, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(only_a_heal_with_reset_breaks_a_connection, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_full_queue_is_reported_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(datagrams_are_doubled_corrupted_and_reordered, set_up,
                                         tear_down),
