@@ -22,7 +22,7 @@
 #include "process/family.h"
 #include "process/sockets.h"
 
-struct launch {
+struct guard_launch {
     char *const *argv;
     sigset_t mask;  /* that the command starts with */
     int sockets[2]; /* the caller's end, and the guard's */
@@ -36,7 +36,7 @@ _Noreturn static void report_end(int socket, struct raft_foreground_end end)
     _exit(0);
 }
 
-_Noreturn static void run_command(const struct launch *launch, pid_t guard)
+_Noreturn static void run_command(const struct guard_launch *launch, pid_t guard)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != guard) {
@@ -76,7 +76,7 @@ static int await_command(int socket, pid_t command)
     }
 }
 
-_Noreturn static void run_guard(const struct launch *launch)
+_Noreturn static void run_guard(const struct guard_launch *launch)
 {
     int socket = launch->sockets[1];
     pid_t self = getpid();
@@ -98,7 +98,7 @@ _Noreturn static void run_guard(const struct launch *launch)
 
 static void start_guard(void *context)
 {
-    struct launch *launch = context;
+    struct guard_launch *launch = context;
     launch->guard = fork();
     launch->error = errno;
     if (launch->guard == 0) {
@@ -123,7 +123,7 @@ static int catch_signals(sigset_t *former)
 bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
                            size_t why_bytes)
 {
-    struct launch launch = {.argv = argv, .guard = -1};
+    struct guard_launch launch = {.argv = argv, .guard = -1};
     *command = (struct raft_foreground){.signals = catch_signals(&launch.mask)};
     if (command->signals < 0 ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, launch.sockets) != 0) {
