@@ -13,3 +13,4 @@ probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{value}', ok: '^true$'}
 get: {http: 'GET {port2}/v1/kv/{key}?raw&consistent', value: '(?s)\A(.*)', missing: '404'}
 reads: linearizable
+sync_at_up: true

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "probes.h"
 
 enum { SECRET_BYTES_MIN = 4 }; /* A shorter value would be found in any text. */
@@ -14,6 +15,22 @@ static const char *choose(const char *text, const char *otherwise)
     return text != NULL && text[0] != 0 ? text : otherwise;
 }
 
+/* As the last request has sent them. "" = none, or its value of `setup` is still missing. */
+static char headers[RAFT_RECIPE_HEADERS_MAX]
+                   [sizeof probes.recipe.headers[0] + RAFT_RECIPE_VALUE_BYTES];
+
+/* A header without a value of `setup` is sent as it is written. */
+static void fill_header(size_t i)
+{
+    const struct raft_recipe_words words = {&probes.recipe, &server.parts->spec, server.parts->self,
+                                            .folder = adapter.common.folder};
+    const char *written = probes.recipe.headers[i];
+    char *filled = strstr(written, "{setup.") != NULL ? raft_recipe_header(&words, written)
+                                                      : raft_strdup(written);
+    (void)snprintf(headers[i], sizeof headers[i], "%s", choose(filled, ""));
+    free(filled);
+}
+
 void access_add(struct raft_probe_request *request)
 {
     static char token[RAFT_HTTP_TOKEN_MAX + 32];
@@ -21,8 +38,11 @@ void access_add(struct raft_probe_request *request)
     const struct raft_spec *spec = &server.parts->spec;
     const struct raft_recipe *recipe = &probes.recipe;
     size_t count = 0;
-    for (; count < RAFT_RECIPE_HEADERS_MAX && recipe->headers[count][0] != 0; count++) {
-        request->headers[count] = recipe->headers[count];
+    for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
+        fill_header(i);
+        if (headers[i][0] != 0) {
+            request->headers[count++] = headers[i];
+        }
     }
     (void)snprintf(token, sizeof token, "Authorization: Bearer %s", spec->http_token);
     (void)snprintf(cluster, sizeof cluster, "X-Raft-Cluster: %s", recipe->identity);
@@ -44,7 +64,7 @@ static size_t measure_secret(const char *at, size_t left)
     for (size_t i = 0; i <= RAFT_RECIPE_HEADERS_MAX; i++) {
         const char *secret = server.parts->spec.http_token;
         if (i < RAFT_RECIPE_HEADERS_MAX) {
-            secret = choose(strrchr(probes.recipe.headers[i], ' '), " ") + 1;
+            secret = choose(strrchr(headers[i], ' '), " ") + 1;
         }
         size_t bytes = strlen(secret);
         if (bytes >= SECRET_BYTES_MIN && bytes > longest && bytes <= left &&

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns put, get and cas of raftctl's clients into the requests of the recipe, and runs `setup`. A
+ * Turns put, get and cas of raftctl's clients into the requests of the recipe. A
  * "step" is the recipe's description of one such request. Its "rules", such as `ok`, test the
  * answer. A request goes through begin_request(), send_command(), take_answer() and finish(). For a
  * server that runs elsewhere, confirm_cluster() comes before and after the command.
@@ -32,8 +32,7 @@ enum {
     REST_BYTES = 4096 /* A longer answer to a REST step is dropped. */
 };
 /* Indexes of `steps`, beside those of enum raft_kv_op. REST serves `member` and `transfer`. */
-enum { SETUP = 0, REST = RAFT_KV_CAS + 1, STEPS };
-enum { SETUP_PATIENCE_MS = 10000 }; /* then an event says why it has not succeeded */
+enum { REST = RAFT_KV_CAS + 1, STEPS };
 
 struct kv_request {
     bool is_open;        /* It waits for the server. */
@@ -47,21 +46,18 @@ struct kv_request {
     struct raft_span kept; /* a copy of the command or result, during confirm_cluster() */
 };
 
-static const char *const verbs[STEPS] = {"setup", "put", "get", "del", "cas", "PUT"};
+static const char *const verbs[STEPS] = {"", "put", "get", "del", "cas", "PUT"};
 static const struct raft_recipe_step no_step;
 static const struct raft_recipe_step rest_step = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
                                                   .body = "{value}",
                                                   .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
 static const struct raft_recipe_step *const steps[STEPS] = {
-    &probes.recipe.setup, &probes.recipe.put, &probes.recipe.get, &no_step,
-    &probes.recipe.cas,   &rest_step};
+    &no_step, &probes.recipe.put, &probes.recipe.get, &no_step, &probes.recipe.cas, &rest_step};
 static struct raft_probe_rules rules[STEPS];
 /* A ring. Finished writes stay in it, so that a copy of their packet does not run again. */
 static struct kv_request requests[REQUESTS_MAX];
 static uint32_t next_request;
 static uint32_t open_count;
-static bool is_setting_up;
-static uint64_t setup_event_ms; /* when a failure is reported; 0 = `setup` was not tried yet */
 
 enum raft_error clients_open(struct parts *parts)
 {
@@ -125,9 +121,8 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
     return is_filled;
 }
 
-/* Describes an answer for the user. is_raw: does not escape it, because the client does that. */
-static void describe_answer(int step, const struct raft_probe_answer *answer, bool is_raw,
-                            char text[TEXT_BYTES])
+void clients_describe(const char *verb, const struct raft_probe_answer *answer, bool is_raw,
+                      char text[TEXT_BYTES])
 {
     char status[32] = "";
     char said[120];
@@ -141,10 +136,10 @@ static void describe_answer(int step, const struct raft_probe_answer *answer, bo
     }
     const char *failure = answer->text.has_hit_limit ? RAFT_PROBE_LIMIT : answer->failure;
     if (failure != NULL) {
-        (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verbs[step], adapter.common.id, failure);
+        (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verb, adapter.common.id, failure);
     } else {
-        (void)snprintf(text, TEXT_BYTES, "n%u answered %s with %s'%s'", adapter.common.id,
-                       verbs[step], status, said);
+        (void)snprintf(text, TEXT_BYTES, "n%u answered %s with %s'%s'", adapter.common.id, verb,
+                       status, said);
     }
 }
 
@@ -153,42 +148,6 @@ static bool matches(int step, enum raft_recipe_rule rule, struct raft_probe_answ
 {
     return answer->failure == NULL && !answer->text.has_hit_limit &&
            raft_probe_field_holds(rules[step].fields[rule], &answer->text);
-}
-
-static void on_setup_answer(void *context, struct raft_probe_answer *answer)
-{
-    char text[2 * TEXT_BYTES] = "setup has failed, but counts as done because ok matches: ";
-    bool is_done = matches(SETUP, RAFT_RECIPE_OK, answer); /* An error may say "already exists". */
-    (void)context;
-    is_setting_up = false;
-    probes.is_set_up |= is_done;
-    bool is_overdue = !probes.is_set_up && raft_clock_ms() >= setup_event_ms;
-    if (is_overdue || (is_done && !answer->is_success)) {
-        setup_event_ms = UINT64_MAX; /* It is overdue only once. */
-        describe_answer(SETUP, answer, false, is_done ? text + strlen(text) : text);
-        adapter_tell(&adapter.common, 0, text);
-    }
-}
-
-void clients_set_up(void)
-{
-    const struct raft_spec *spec = &server.parts->spec;
-    const struct raft_probe_request request = {
-        .is_write = true, .until = rules[SETUP].until, .done = on_setup_answer};
-    struct raft_shm_service service;
-    char why[TEXT_BYTES];
-    /* Only the first node runs `setup`, once all nodes are up. */
-    bool is_due = !probes.is_set_up && !is_setting_up && server.parts->self == spec->nodes;
-    for (uint32_t i = 0; is_due && i < spec->nodes_count; i++) {
-        is_due = raft_shm_service_read(adapter.shm, spec->nodes[i].slot, &service) &&
-                 service.process == RAFT_SHM_PROCESS_UP;
-    }
-    if (is_due) {
-        if (setup_event_ms == 0) {
-            setup_event_ms = raft_clock_ms() + SETUP_PATIENCE_MS;
-        }
-        is_setting_up = clients_ask(steps[SETUP], (struct raft_recipe_words){0}, request, why);
-    }
 }
 
 /* -- answers ----------------------------------------------------------------------------------- */
@@ -360,7 +319,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     request->is_open = false;
     request->is_sent = answer->is_sent;
     open_count--;
-    describe_answer(step, answer, false, text);
+    clients_describe(verbs[step], answer, false, text);
     bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
     if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
@@ -377,17 +336,17 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (step != RAFT_KV_GET && answer->is_success && matches(step, RAFT_RECIPE_OK, answer)) {
         finish_with_result(request, RAFT_KV_OK, empty);
     } else if (step != RAFT_KV_GET && is_rejection(answer)) {
-        describe_answer(step, answer, true, text);
+        clients_describe(verbs[step], answer, true, text);
         finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
     } else if (step != RAFT_KV_GET) {
-        describe_answer(step, answer, false, text); /* A rule may have hit a limit. */
+        clients_describe(verbs[step], answer, false, text); /* A rule may have hit a limit. */
         finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
     } else if (answer->text.has_hit_limit || !finish_get(request, answer)) {
         /* NULL = try again. A too large answer is final, and its text says so itself. */
         bool is_too_large = answer->is_too_large || answer->text.has_hit_limit;
         const char *why = is_too_large ? "" : find_lasting_failure(answer->text.status);
         if (why != NULL) {
-            describe_answer(step, answer, true, text);
+            clients_describe(verbs[step], answer, true, text);
             refuse_get(request, why, text);
         } else {
             finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});

@@ -247,7 +247,7 @@ static void read_notes(void)
         raft_json_free(&note);
     }
     (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
-    if (probes.is_set_up && probes.recipe.setup.source != RAFT_RECIPE_NONE &&
+    if (probes.is_set_up && probes.recipe.setup.count > 0 &&
         access(path, F_OK) != 0) { /* After an error, a later start repeats `setup`. */
         (void)raft_file_replace(path, (struct raft_span){"", 0}, 0);
     }
@@ -452,11 +452,11 @@ void probes_poll(void)
         noted_ms = now;
         probes_write_note();
         read_notes();
-        clients_set_up();
+        setup_poll();
         members_ask();
         stale_check(&told);
     }
-    if (probes.recipe.probes_count > 0 || !probes.is_set_up) {
+    if (probes.recipe.probes_count > 0 || !setup_is_done()) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
     tell_observers();
@@ -512,6 +512,9 @@ enum raft_error probes_open(struct parts *parts)
     if (error == RAFT_OK) {
         error = clients_open(parts);
     }
+    if (error == RAFT_OK) {
+        error = setup_open(parts);
+    }
     probes.asker = error == RAFT_OK ? raft_probe_open() : NULL;
     if (probes.asker == NULL) {
         return error != RAFT_OK ? error
@@ -519,8 +522,8 @@ enum raft_error probes_open(struct parts *parts)
                                                  "cannot start the probes: %s", strerror(errno));
     }
     (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
-    probes.is_set_up = probes.recipe.setup.source == RAFT_RECIPE_NONE ||
-                       parts->spec.program[0] == 0 || access(path, F_OK) == 0;
+    probes.is_set_up =
+        probes.recipe.setup.count == 0 || parts->spec.program[0] == 0 || access(path, F_OK) == 0;
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
     if (!probes.recipe.reads_traffic) {
         probes_note_unchecked();
@@ -534,6 +537,7 @@ void probes_close(void)
 {
     raft_probe_close(&probes.asker);
     clients_close();
+    setup_close();
     raft_json_free(&probes.members);
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         raft_probe_rules_finish(&reading->sources[i].rules);

@@ -9,7 +9,7 @@
  * - A "rule" finds one field, such as the role or the term, in the answer to a probe.
  * - The "cluster probe" has the rule `cluster`, which shows that the right server answers. An
  *   answer is "early" if this is not confirmed yet. It is not used, and its probe is repeated.
- * - `setup` is a step of the recipe that must succeed once for the whole cluster.
+ * - `setup` has the steps of the recipe that must succeed once for the whole cluster.
  * - "Wire facts" are a state that is read from the server's messages, not from probes.
  * - The mask `unknown` of a status has a bit for each field that is NOT known (raft/known.h). Its
  *   RAFT_SHM_* bits are flags, such as "a probe fails" (shm/cause.h).
@@ -135,6 +135,15 @@ void access_add(struct raft_probe_request *request);
 /* Copies the beginning of an answer into text, with *** for each secret. Returns the copy. */
 struct raft_span access_quote(struct raft_span answer, char *text, size_t bytes);
 
+/* -- setup.c ----------------------------------------------------------------------------------- */
+
+enum raft_error setup_open(struct parts *parts) RAFT_MUST_USE;
+void setup_close(void);
+/* Sends the steps that are due: those of `after_start`, and at the first node those of `setup`,
+ * when all nodes are up. */
+void setup_poll(void);
+bool setup_is_done(void); /* both sequences */
+
 /* -- clients.c --------------------------------------------------------------------------------- */
 
 enum raft_error clients_open(struct parts *parts) RAFT_MUST_USE;
@@ -144,8 +153,9 @@ void clients_close(void);
  * so. */
 bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
                  struct raft_probe_request request, char why[256]);
-/* Runs `setup` at the first node, when all nodes are up, until it succeeds. */
-void clients_set_up(void);
+/* Describes an answer for the user. is_raw: does not escape it, because the client does that. */
+void clients_describe(const char *verb, const struct raft_probe_answer *answer, bool is_raw,
+                      char text[256]);
 void clients_receive(const struct raft_packet *packet, const struct raft_address *from);
 void clients_submit(struct raft_node *node, const struct raft_session_name *name,
                     struct raft_span command, raft_node_done done, void *context);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -165,6 +166,18 @@ static void drop_etcd_settings(void)
     }
 }
 
+static void drop_variables(const char *prefix)
+{
+    for (size_t i = 0; environ[i] != NULL;) {
+        char name[256];
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(environ[i], "="), environ[i]);
+        bool is_ignored = strncmp(name, prefix, strlen(prefix)) == 0 && getenv(name) != NULL;
+        if (!is_ignored || unsetenv(name) != 0) { /* Else the next one has moved to this place. */
+            i++;
+        }
+    }
+}
+
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
@@ -179,6 +192,9 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     if (probes.recipe.is_etcd) {
         drop_etcd_settings();
+    }
+    if (probes.recipe.ignore_env[0] != 0) {
+        drop_variables(probes.recipe.ignore_env);
     }
     lines_block_sigterm();
     int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);

@@ -59,6 +59,9 @@ void voters_status(struct raft_node_status *status)
 {
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_status *core = &status->core;
+    if (source != NULL && probes.recipe.all_vote) {
+        status->unknown |= RAFT_SHM_ALL_VOTE;
+    }
     if (has_outside_voters(source)) {
         /* The leader may be an outside voter, which no probe reads. With an unknown role at this
          * node, readers do not conclude that there is no leader. */

@@ -148,7 +148,7 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   cluster_up 3
   # shellcheck disable=SC2016 # This client needs a second after the fault.
   raftctl bench failover --times 1 --json -- sh -c \
-    '"$0" assert "up all" || { [ -e slept ] || sleep 1; touch slept; }; "$0" put a 1' "$RAFTCTL_BIN" > result.json
+    '"$0" assert "up all" || { [ -e waited ] || "$0" wait frozen -t 1; touch waited; }; "$0" put a 1' "$RAFTCTL_BIN" > result.json
   holds 'r["command_outage_ms"] > 1000 and not r["over"]'
   assert_equal "$(json '["clients"]' < result.json)" "{'next_write': 'raftctl', 'command_outage': 'sh'}"
   run -0 raftctl bench failover --times 1 --timeout 2 -- "$RAFTCTL_BIN" assert 'up all'
@@ -173,7 +173,7 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
 @test "bench failover ends all processes of a command, also after kill -9" {
   cluster_up 3
   mkfifo held
-  "$RAFTCTL_BIN" bench failover -- sh -c '(echo runs; sleep 600) > held & wait' 3>&- &
+  "$RAFTCTL_BIN" bench failover -- sh -c '(echo runs; tail -f /dev/null) > held & wait' 3>&- &
   exec 8< held
   read -r -u 8
   kill -KILL $!

@@ -22,6 +22,22 @@ up_with() {
 
 headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_pause; done; }
 
+@test "voters: with all_vote, converged and healthy wait for each vote" {
+  up_with ', voters: .voters' '[1]'
+  raftctl wait converged healthy
+  raftctl down
+  echo 'all_vote: true' >> recipe.yaml
+  cluster_up -f recipe.yaml
+  headline_has 'quorum 1'
+  for condition in converged healthy; do
+    run -1 raftctl assert "$condition"
+    assert_output --regexp 'n2 [a-z (]*no vote yet'
+  done
+  for node in n2 n3; do show "$node" follower '[1, 2, 3]'; done
+  show n1 leader '[1, 2, 3]'
+  raftctl wait converged healthy
+}
+
 @test "voters: the last voter leads alone, and a node without a vote makes no quorum" {
   up_with ', voters: .voters' '[1, 2, 3]'
   headline_has 'quorum 2'

@@ -99,8 +99,12 @@ static void check_recipe(const struct raft_spec *spec)
     static const char value[] = "a b\"'\r\n{id}";
     const struct raft_recipe_words words = {
         &recipe, spec, spec->nodes, "/n1", {"k", 1}, {value, sizeof value - 1}, {"7", 1}};
-    const struct raft_recipe_step *steps[] = {recipe.probes, &recipe.put, &recipe.get, &recipe.cas,
-                                              &recipe.setup};
+    const struct raft_recipe_step *steps[] = {recipe.probes,
+                                              &recipe.put,
+                                              &recipe.get,
+                                              &recipe.cas,
+                                              &recipe.setup.steps[0],
+                                              &recipe.after_start.steps[0]};
     char message[512];
     ASSERT(raft_recipe_read(spec, "recipe", &recipe, message, sizeof message) == RAFT_OK);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # servers [SECONDS [NAME..]]
-#     each installed recipe (etcd consul nats zookeeper): faults, restarts, then chaos (600)
+#     each installed recipe (etcd consul nats vault zookeeper): faults, restarts, then chaos (600);
+#     micromamba installs consul and vault if they are missing
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -42,6 +43,11 @@ check_settings_of() {
   zookeeper)
     { echo conf >&0 && grep -x maxSessionTimeout=40000; } <> "/dev/tcp/$("$raftctl" port n1 --format '{host}/{port}')" ||
       fail "servers: ZooKeeper shortens the timeouts of its clients"
+    ;;
+  vault) # It must be unsealed after each start, and step down after each pause.
+    VAULT_ADDR=$("$raftctl" port n2) VAULT_TOKEN=$("$raftctl" port n1 --format '{setup.token}') \
+      vault kv get -field value kv/colour | grep -qx green || fail "servers: Vault's own client does not get the value"
+    "$raftctl" bench failover --times 6 --by pause || fail "servers: Vault has not recovered from a pause"
     ;;
   nats) # One of the nodes leads the stream.
     for node in n1 n2 n3; do
@@ -88,9 +94,13 @@ soak_server() {
 
 seconds=${1:-600}
 names=("${@:2}")
-[[ ${#names[@]} -gt 0 ]] || names=(etcd consul nats zookeeper)
+[[ ${#names[@]} -gt 0 ]] || names=(etcd consul nats vault zookeeper)
 export RAFTCTL_HOME=$work/home RAFTCTL_CLUSTER=servers
 for name in "${names[@]}"; do
+  if [[ $name =~ ^(consul|vault)$ ]] && ! type -P "$name" >/dev/null; then
+    micromamba create -y -q -p "$work/$name" -c conda-forge "$name" || fail "servers: $name is not installed"
+    PATH=$work/$name/bin:$PATH
+  fi
   soak_server "$name" "$seconds"
   echo "servers: $name held"
 done

@@ -55,7 +55,8 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     if (!raft_paths_is_name(like) || !find_node_program(name, path, sizeof path) ||
         realpath(path, real_path) == NULL) {
         fatal(call, EXIT_USAGE,
-              "no recipe \"%s\" is installed: raftctl comes with etcd, consul, nats and zookeeper, "
+              "no recipe \"%s\" is installed: raftctl comes with etcd, consul, nats, vault and "
+              "zookeeper, "
               "and -f FILE reads yours (man raftctl-servers)",
               like);
     }

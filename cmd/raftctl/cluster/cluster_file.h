@@ -33,8 +33,8 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX]);
 void cluster_file_protect(const struct call *call);
 
 #define LIKE_OPTION                                                                                \
-    ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|zookeeper",                                 \
-                "an installed recipe: etcd, consul, nats or zookeeper")
+    ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|vault|zookeeper",                           \
+                "an installed recipe: etcd, consul, nats, vault or zookeeper")
 
 /* Returns the path of -f, else ./raftctl.yaml; NULL = none. */
 const char *cluster_file_path(const struct call *call);

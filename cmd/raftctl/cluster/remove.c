@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "spec/data_copy.h"
+#include "spec/recipe.h"
 #include "spec/running.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
@@ -23,10 +24,11 @@ static const char *skip_node_name(const char *name)
  * followed by one of `endings`. */
 static bool is_raftctl_file(const char *name)
 {
-    static const char *const names[] = {"cluster.json", "unchecked", "start.json", "key",
-                                        "clients",      "place",     "lock",       "supervisor.log",
-                                        "running",      "ctl",       "lab",        "learnt-fields",
-                                        "record",       "origin",    "client-keys"};
+    static const char *const names[] = {
+        "cluster.json", "unchecked", "start.json",  "key",
+        "clients",      "place",     "lock",        "supervisor.log",
+        "running",      "ctl",       "lab",         "learnt-fields",
+        "record",       "origin",    "client-keys", RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
     const char *ending = skip_node_name(name);

@@ -53,6 +53,9 @@ bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_n
 /* For a program that did not start: says if its command line seems meant for a server. */
 void up_hint_at_recipes(const struct call *call);
 
+/* Does `disk all sync` if the recipe has sync_at_up, and the cluster has disk faults. */
+void up_sync_disks(struct call *call);
+
 /* Whether two recipes differ at most in how raftctl asks the servers for their state and data. */
 bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stored);
 

@@ -7,7 +7,10 @@
 
 #include "base/assert.h"
 #include "base/quote.h"
+#include "common/disk_faults.h"
 #include "spec/recipe.h"
+
+enum { SYNC_MS = 30000 };
 
 /* Copies an option into the field of the same name, which has `bytes` with its NUL. */
 static void add_option(const struct up *up, struct raft_json *recipe, const char *name,
@@ -100,14 +103,42 @@ void up_hint_at_recipes(const struct call *call)
     }
 }
 
+static bool has_same_setup(const struct raft_recipe *a, const struct raft_recipe *b)
+{
+    bool is_same =
+        a->setup.count == b->setup.count && memcmp(a->kept, b->kept, sizeof a->kept) == 0;
+    for (uint32_t i = 0; i < a->setup.count; i++) {
+        const struct raft_recipe_step *one = &a->setup.steps[i];
+        const struct raft_recipe_step *other = &b->setup.steps[i];
+        is_same &= strcmp(one->target, other->target) == 0 && strcmp(one->body, other->body) == 0 &&
+                   strcmp(one->send, other->send) == 0;
+    }
+    return is_same;
+}
+
 static bool starts_same_servers(const struct raft_recipe *a, const struct raft_recipe *b)
 {
     return strcmp(a->each, b->each) == 0 && strcmp(a->join, b->join) == 0 &&
            memcmp(&a->files, &b->files, sizeof a->files) == 0 &&
            memcmp(a->base_ports, b->base_ports, sizeof a->base_ports) == 0 &&
-           a->is_etcd == b->is_etcd && a->has_udp == b->has_udp &&
-           strcmp(a->setup.target, b->setup.target) == 0 &&
-           strcmp(a->setup.body, b->setup.body) == 0 && strcmp(a->setup.send, b->setup.send) == 0;
+           a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);
+}
+
+void up_sync_disks(struct call *call)
+{
+    static struct raft_spec spec;
+    static struct raft_recipe recipe;
+    struct raft_target nodes;
+    char why[256];
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    if (recipe.sync_at_up && disk_faults_are_on(call)) {
+        struct raft_json *request = request_new(call, "sync");
+        must(call_target(call, "all", &nodes));
+        request_add_nodes(request, &nodes);
+        (void)must_send_to_supervisor(call, request,
+                                      SYNC_MS); /* It ends the program on an error. */
+    }
 }
 
 bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stored)

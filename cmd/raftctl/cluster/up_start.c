@@ -315,6 +315,9 @@ int up_start(struct up *up, uint64_t *seq)
         raft_view_can(call->view, RAFT_CAN_REPORT)) {
         start_empty_nodes(call);
     }
+    if (code == EXIT_DONE && !up->runs && runs_servers(call->view)) {
+        up_sync_disks(call);
+    }
     if (code == EXIT_DONE && !up->runs && call->view->frozen) {
         struct raft_target parked;
         if (raft_view_can(call->view, RAFT_CAN_REPORT)) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Parses and checks recipes. A "step" is one request to the server: a probe, which asks for its
- * state, or put, get, cas or setup. It has a "source" (http, tcp, command or file), and "rules"
- * that find values in the answer. A "word" is a placeholder in a text, such as {port}. Two tables
- * (tree/fields.h) describe the keys of a recipe and of a step. raft_spec_take_recipe() copies them
- * from a cluster file into spec->recipe as JSON; raft_recipe_read() parses that.
+ * state, or put, get, cas or a part of a sequence. It has a "source" (http, tcp, command or file),
+ * and "rules" that find values in the answer. A "word" is a placeholder in a text, such as {port}.
+ * Two tables (tree/fields.h) describe the keys of a recipe and of a step. raft_spec_take_recipe()
+ * copies them from a cluster file into spec->recipe as JSON; raft_recipe_read() parses that.
  */
 #include "spec/recipe.h"
 
@@ -26,7 +26,7 @@
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
-enum { IN_PROBE = 1, IN_CLIENT = 2 };
+enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4 };
 
 static bool is_not_empty(const char *text)
 {
@@ -37,7 +37,7 @@ static const struct raft_fields_row step_rows[] = {
 #define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE},
     RAFT_RECIPE_PROBE_RULES(X)
 #undef X
-#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_CLIENT},
+#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_CLIENT | IN_SEQUENCE},
         RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP},
@@ -47,7 +47,9 @@ static const struct raft_fields_row step_rows[] = {
     {"body", STEP(body)},
     {"send", STEP(send)},
     {"until", RULE(until)},
-    {"base64", RAFT_FIELD_BOOL, IN_CLIENT, RAFT_FIELD_MEMBER(raft_recipe_step, is_base64)},
+    {"base64", RAFT_FIELD_BOOL, IN_CLIENT | IN_SEQUENCE,
+     RAFT_FIELD_MEMBER(raft_recipe_step, is_base64)},
+    {"keep", .forms = IN_SEQUENCE}, /* see take_kept() */
 };
 
 /* The first rows are the rules, in the order of their enum. */
@@ -105,7 +107,7 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
 
 /* Checks that the keys of a step fit its source, and that the step has its rule (read_step). */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
-                       const struct raft_recipe_step *step, const char *needed_rule)
+                       const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
     bool is_tcp = step->source == RAFT_RECIPE_TCP;
     bool has_rule = false;
@@ -118,7 +120,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
         }
         bool is_target = strcmp(at->text, step->target) == 0; /* http, tcp, command or file */
         if (is_body || is_send || is_target) {
-            bool is_client_request = needed_rule != NULL && strcmp(map->key, "setup") != 0;
+            bool is_client_request = form == IN_CLIENT;
             raft_recipe_check_value(fields, at,
                                     (is_client_request ? RAFT_RECIPE_IN_CLIENT : 0) |
                                         (is_send ? RAFT_RECIPE_IN_SEND : 0) | RAFT_RECIPE_IN_NODE);
@@ -137,12 +139,12 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
 
 /* needed_rule: the rule that the step must have; NULL = it is a probe, and any rule will do. */
 static void read_step(struct raft_fields *fields, const struct raft_tree *map,
-                      struct raft_recipe_step *step, const char *needed_rule)
+                      struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
     struct raft_fields inner = *fields;
     inner.into = step;
     inner.given = 0;
-    inner.form = needed_rule != NULL ? IN_CLIENT : IN_PROBE;
+    inner.form = form;
     fields->failed = !raft_fields_read(
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
@@ -154,36 +156,85 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
     step->source = (enum raft_recipe_source)__builtin_ctz(inner.given);
     step->line = map->line;
     check_target(fields, map, step);
-    check_step(fields, map, step, needed_rule);
+    check_step(fields, map, step, form, needed_rule);
 }
 
 static void take_probes(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
     if (value->kind != RAFT_TREE_LIST) {
-        read_step(fields, value, &recipe->probes[recipe->probes_count++], NULL);
+        read_step(fields, value, &recipe->probes[recipe->probes_count++], IN_PROBE, NULL);
     } else if (value->count > RAFT_RECIPE_STEPS_MAX) {
         raft_fields_complain(fields, value, "more than %d probes", RAFT_RECIPE_STEPS_MAX);
     } else {
         for (const struct raft_tree *at = value->first; at != NULL; at = at->next) {
-            read_step(fields, at, &recipe->probes[recipe->probes_count++], NULL);
+            read_step(fields, at, &recipe->probes[recipe->probes_count++], IN_PROBE, NULL);
         }
     }
 }
 
-/* Reads put, get, cas or setup. */
+/* Reads put, get or cas. */
 static void take_request(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
-    struct raft_recipe_step *step = &recipe->setup;
-    if (strcmp(value->key, "put") == 0) {
-        step = &recipe->put;
-    } else if (strcmp(value->key, "get") == 0) {
-        step = &recipe->get;
-    } else if (strcmp(value->key, "cas") == 0) {
-        step = &recipe->cas;
+    if (strcmp(value->key, "get") == 0) {
+        read_step(fields, value, &recipe->get, IN_CLIENT, "value");
+    } else {
+        read_step(fields, value, strcmp(value->key, "put") == 0 ? &recipe->put : &recipe->cas,
+                  IN_CLIENT, "ok");
     }
-    read_step(fields, value, step, step == &recipe->get ? "value" : "ok");
+}
+
+/* Reads `keep` of the newest step of `setup`. A name becomes the name of a file. */
+static void take_kept(struct raft_fields *fields, const struct raft_tree *map)
+{
+    struct raft_recipe *recipe = fields->into;
+    if (map->kind != RAFT_TREE_MAP || recipe->kept_count + map->count > RAFT_RECIPE_KEPT_MAX) {
+        raft_fields_expect(fields, map,
+                           "a map such as {token: .root_token}, with at most %d names in all steps",
+                           RAFT_RECIPE_KEPT_MAX);
+    }
+    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+        struct raft_recipe_kept *kept = &recipe->kept[recipe->kept_count];
+        size_t bytes = strspn(at->key, "abcdefghijklmnopqrstuvwxyz0123456789_");
+        char word[sizeof kept->name + 16];
+        raft_text_format(word, sizeof word, "{setup.%s}", at->key);
+        if (bytes == 0 || bytes >= sizeof kept->name || at->key[bytes] != 0) {
+            raft_fields_complain(fields, at,
+                                 "expected a name of at most 31 small letters, digits and _");
+        } else if (raft_recipe_find_kept(recipe, word) != NULL) {
+            raft_fields_complain(fields, at, "an earlier step keeps this name");
+        } else if (at->kind != RAFT_TREE_TEXT || at->bytes == 0 || at->bytes >= sizeof kept->rule) {
+            raft_fields_expect(fields, at, "a JSON path or a regular expression of 1 to 255 bytes");
+        } else {
+            memcpy(kept->name, at->key, bytes + 1);
+            memcpy(kept->rule, at->text, at->bytes + 1);
+            kept->step = recipe->setup.count - 1;
+            recipe->kept_count++;
+        }
+    }
+}
+
+/* Reads setup or after_start: a step or a list. */
+static void take_sequence(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    bool is_setup = strcmp(value->key, "setup") == 0;
+    bool is_list = value->kind == RAFT_TREE_LIST;
+    struct raft_recipe_sequence *sequence = is_setup ? &recipe->setup : &recipe->after_start;
+    if (is_list && value->count > RAFT_RECIPE_STEPS_MAX) {
+        raft_fields_complain(fields, value, "more than %d steps", RAFT_RECIPE_STEPS_MAX);
+    }
+    for (const struct raft_tree *at = is_list ? value->first : value; !fields->failed && at != NULL;
+         at = is_list ? at->next : NULL) {
+        read_step(fields, at, &sequence->steps[sequence->count++], IN_SEQUENCE, "ok");
+        const struct raft_tree *keep = fields->failed ? NULL : raft_tree_find(at, "keep");
+        if (keep != NULL && is_setup) {
+            take_kept(fields, keep);
+        } else if (keep != NULL) {
+            raft_fields_complain(fields, keep, "only setup has it");
+        }
+    }
 }
 
 /* Reads `files` or `roles`. */
@@ -293,7 +344,12 @@ static const struct raft_fields_row rows[] = {
     {"put", .take = take_request},
     {"get", .take = take_request},
     {"cas", .take = take_request},
-    {"setup", .take = take_request},
+    {"setup", .take = take_sequence},
+    {"after_start", .take = take_sequence},
+    {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote)},
+    {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up)},
+    {"ignore_env", TEXT((raft_recipe, ignore_env)),
+     .wanted = "the beginning of names, such as VAULT_"},
     {"headers", .take = take_headers},
     {"tls", .take = take_tls},
 };

@@ -13,9 +13,14 @@
  * "Words" are placeholders in braces, such as {port}. They are replaced unless they follow a $.
  * Other braces are text. The key and the values of a client are escaped for the place where they
  * stand. Where there is no safe way to do that, the request is refused.
+ *
+ * A step of `setup` can "keep" values of its answer, such as a token. Each is a file in the folder
+ * that all nodes share, and the word {setup.NAME} reads it.
  */
 #ifndef RAFT_SPEC_RECIPE_H
 #define RAFT_SPEC_RECIPE_H
+
+#include <limits.h>
 
 #include "base/span.h"
 #include "base/words.h"
@@ -25,9 +30,13 @@ enum {
     RAFT_RECIPE_STEPS_MAX = 6,
     RAFT_RECIPE_PAIRS_MAX = 16,
     RAFT_RECIPE_HEADERS_MAX = 8,
+    RAFT_RECIPE_KEPT_MAX = 8,
+    RAFT_RECIPE_VALUE_BYTES = 4096, /* of a kept one, with its NUL */
     RAFT_RECIPE_TEXT_BYTES = 1024,
     RAFT_RECIPE_RULE_BYTES = 256
 };
+
+#define RAFT_RECIPE_SHARED_FOLDER "nodes-shared" /* beside the folders of the nodes */
 
 /* With has_rest: a put command that follows this byte is sent as the HTTP request PUT /KEY, with
  * the value as its body. */
@@ -44,7 +53,7 @@ enum { RAFT_RECIPE_REST_MARK = 0xff };
     X(CLUSTER, "cluster") /* the same on all nodes, and on no other server */                      \
     X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
-    X(OK, "ok")           /* put, cas, setup: it was done */                                       \
+    X(OK, "ok")           /* all but get: it was done */                                           \
     X(VALUE, "value")     /* get */                                                                \
     X(MISSING, "missing") /* there is no such key */                                               \
     X(DIFFERS, "differs") /* cas: the key has another value */                                     \
@@ -75,6 +84,18 @@ struct raft_recipe_step {
     char until[RAFT_RECIPE_RULE_BYTES]; /* tcp: a regular expression that ends the answer */
     char rules[RAFT_RECIPE_RULES][RAFT_RECIPE_RULE_BYTES];
     bool is_base64; /* the value of get */
+};
+
+/* Steps that run in this order. Each is repeated until its rule `ok` matches. */
+struct raft_recipe_sequence {
+    uint32_t count;
+    struct raft_recipe_step steps[RAFT_RECIPE_STEPS_MAX];
+};
+
+struct raft_recipe_kept {
+    char name[32];
+    char rule[RAFT_RECIPE_RULE_BYTES];
+    uint32_t step; /* of `setup`, whose answer has it */
 };
 
 /* Maps names to texts. For `files`: a file name to its contents. For `roles`: the server's name of
@@ -111,9 +132,16 @@ struct raft_recipe {
     bool has_rest;        /* the servers are raftnodes; only `connect` writes this key */
     bool is_linearizable; /* reads: linearizable */
     bool is_hexadecimal;  /* radix: 16 */
+    bool all_vote;
+    bool sync_at_up;
+    char ignore_env[64]; /* the server gets no variable whose name begins so; "" = it gets all */
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
-    struct raft_recipe_step put, get, cas, setup;
+    struct raft_recipe_step put, get, cas;
+    struct raft_recipe_sequence setup;       /* once for the cluster */
+    struct raft_recipe_sequence after_start; /* at each node */
+    uint32_t kept_count;
+    struct raft_recipe_kept kept[RAFT_RECIPE_KEPT_MAX];
 };
 
 /* Parses spec->recipe. Messages name `file` and the line. A cluster without a recipe gets an empty
@@ -143,7 +171,7 @@ const char *raft_recipe_find_node_word(const char *text);
 
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
-    RAFT_RECIPE_IN_NODE = 1,   /* {folder}, {all}, {peers} */
+    RAFT_RECIPE_IN_NODE = 1,   /* {folder}, {shared_folder}, {all}, {peers} */
     RAFT_RECIPE_IN_CLIENT = 2, /* {key}, {value}, {old} and their Base64 forms */
     RAFT_RECIPE_IN_SEND = 4    /* {body}, {bytes}, {random} */
 };
@@ -163,6 +191,16 @@ struct raft_recipe_words {
 /* Replaces the words of a node in a text. The caller frees the result. */
 char *raft_recipe_text(const struct raft_recipe_words *words, const char *text);
 
+/* The same for a header. NULL: it needs a value that `setup` has not kept, or that does not fit. */
+char *raft_recipe_header(const struct raft_recipe_words *words, const char *text);
+
+/* Writes the path of a file in the shared folder, or with "" that of the folder. */
+void raft_recipe_shared_path(const char *node_folder, const char *name, char path[PATH_MAX]);
+
+/* Returns the value whose word {setup.NAME} begins at `at`; NULL = the recipe keeps no such one. */
+const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *recipe,
+                                                     const char *at);
+
 /* A step with all words replaced. */
 struct raft_recipe_request {
     char method[16]; /* http */
@@ -173,8 +211,8 @@ struct raft_recipe_request {
     struct raft_words command; /* its arguments */
 };
 
-/* RAFT_INVALID: a key or a value cannot stand where the step has it; message says why. Call
- * raft_recipe_request_finish in any case. */
+/* RAFT_INVALID: a key or a value cannot stand where the step has it, or was not kept yet; message
+ * says why. Call raft_recipe_request_finish in any case. */
 enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     const struct raft_recipe_step *step,
                                     struct raft_recipe_request *request, char *message,

@@ -121,38 +121,102 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
     }
 }
 
+enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8 };
+
 /* Refuses the keys that a request would ignore. A stored recipe may have them and must still open,
  * so raft_recipe_read() does not check this. */
-static void check_requests(struct raft_fields *fields, const struct raft_tree *root)
+static void check_request(struct raft_fields *fields, const struct raft_tree *step, unsigned kind)
 {
-    static const char *const requests[] = {"put", "get", "cas", "setup"};
-    enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SETUP = 8 }; /* bit i: requests[i] */
     static const struct {
         const char *key;
-        unsigned requests;
+        unsigned kinds;
         const char *names;
-    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SETUP, "put, cas and setup have"},
+    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SEQUENCE, "put, cas and setup have"},
                 {"value", IN_GET, "get has"},
                 {"base64", IN_GET, "get has"},
                 {"differs", IN_CAS, "cas has"},
                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"},
                 {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"}};
-    for (size_t i = 0; !fields->failed && i < sizeof requests / sizeof requests[0]; i++) {
-        const struct raft_tree *step = raft_tree_find(root, requests[i]);
-        for (size_t k = 0; step != NULL && k < sizeof keys / sizeof keys[0]; k++) {
-            const struct raft_tree *key = raft_tree_find(step, keys[k].key);
-            if (key != NULL && (keys[k].requests >> i & 1) == 0) {
-                raft_fields_complain(fields, key, "only %s it", keys[k].names);
+    for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
+        const struct raft_tree *key = raft_tree_find(step, keys[k].key);
+        if (key != NULL && (keys[k].kinds & kind) == 0) {
+            raft_fields_complain(fields, key, "only %s it", keys[k].names);
+        }
+    }
+    const struct raft_tree *body = raft_tree_find(step, "body");
+    if (body != NULL && raft_tree_find(step, "send") != NULL && !has_word(step, "send", "{body}")) {
+        raft_fields_complain(fields, body, "it is not sent: write {body} in send");
+    }
+    if (kind != IN_SEQUENCE) {
+        check_sends(fields, step);
+    }
+}
+
+static void check_requests(struct raft_fields *fields, const struct raft_tree *root)
+{
+    static const struct {
+        const char *key;
+        unsigned kind;
+    } requests[] = {{"put", IN_PUT},
+                    {"get", IN_GET},
+                    {"cas", IN_CAS},
+                    {"setup", IN_SEQUENCE},
+                    {"after_start", IN_SEQUENCE}};
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        const struct raft_tree *step = raft_tree_find(root, requests[i].key);
+        bool is_list = step != NULL && step->kind == RAFT_TREE_LIST;
+        for (step = is_list ? step->first : step; !fields->failed && step != NULL;
+             step = is_list ? step->next : NULL) {
+            check_request(fields, step, requests[i].kind);
+        }
+    }
+}
+
+/* Returns the value after this one, depth first; NULL = it is the last one below `top`. */
+static const struct raft_tree *find_next(const struct raft_tree *at, const struct raft_tree *top)
+{
+    if (at->first != NULL) {
+        return at->first;
+    }
+    while (at != top && at->next == NULL) {
+        at = at->parent;
+    }
+    return at != top ? at->next : NULL;
+}
+
+/* `top` is a key of the file. A server starts before `setup`, so its start cannot use a value. */
+static void check_kept_words(struct raft_fields *fields, const struct raft_tree *top,
+                             const struct raft_recipe *recipe)
+{
+    bool is_for_start = strcmp(top->key, "run") == 0 || strcmp(top->key, "files") == 0 ||
+                        strcmp(top->key, "each") == 0;
+    for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
+        for (const char *word = strstr(at->text, "{setup."); word != NULL;
+             word = strstr(word + 1, "{setup.")) {
+            if (word > at->text && word[-1] == '$') {
+                continue;
+            }
+            if (raft_recipe_find_kept(recipe, word) == NULL) {
+                raft_fields_complain(fields, at, "no step of setup keeps %.*s}",
+                                     (int)strcspn(word, "} "), word);
+            } else if (is_for_start) {
+                raft_fields_complain(
+                    fields, at, "the server starts before setup: use the value in after_start");
             }
         }
-        const struct raft_tree *body = step != NULL ? raft_tree_find(step, "body") : NULL;
-        if (body != NULL && raft_tree_find(step, "send") != NULL &&
-            !has_word(step, "send", "{body}")) {
-            raft_fields_complain(fields, body, "it is not sent: write {body} in send");
-        }
-        if (step != NULL && strcmp(step->key, "setup") != 0) {
-            check_sends(fields, step);
-        }
+    }
+}
+
+static void check_all_vote(struct raft_fields *fields, const struct raft_tree *root,
+                           const struct raft_recipe *recipe)
+{
+    bool has_rule = false;
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        has_rule |= recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0;
+    }
+    if (recipe->all_vote && !has_rule) {
+        raft_fields_notice(fields, raft_tree_find(root, "all_vote"),
+                           "it has no effect without a probe with the rule voters");
     }
 }
 
@@ -182,6 +246,10 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
                                       fields->message_bytes) != RAFT_OK;
     raft_recipe_check_value(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
     check_requests(fields, root);
+    check_all_vote(fields, root, recipe);
+    for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
+        check_kept_words(fields, at, recipe);
+    }
     /* The address in the file is the server's: move it to node->server. The node's own endpoints
      * belong to raftserver, on 127.0.0.1. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {

@@ -40,6 +40,7 @@ enum word {
     COUNT,
     HOST,
     FOLDER, /* From here on: not allowed in `each`, the text of one node in {all}. */
+    SHARED_FOLDER,
     ALL,
     PEERS,
     KEY, /* From here on: a client's key, value and old, then the same in Base64. */
@@ -49,10 +50,10 @@ enum word {
     RANDOM,
     NO_WORD
 };
-static const char *const names[NO_WORD] = {"port",  "port2", "port3", "port4", "port5",  "port6",
-                                           "id",    "index", "count", "host",  "folder", "all",
-                                           "peers", "key",   "value", "old",   "key64",  "value64",
-                                           "old64", "body",  "bytes", "random"};
+static const char *const names[NO_WORD] = {
+    "port",  "port2", "port3",   "port4",         "port5", "port6", "id",    "index",
+    "count", "host",  "folder",  "shared_folder", "all",   "peers", "key",   "value",
+    "old",   "key64", "value64", "old64",         "body",  "bytes", "random"};
 
 /* How the bytes of a client are written. */
 enum escape {
@@ -69,6 +70,7 @@ struct expansion {
     struct raft_span body; /* for {body} and {bytes} */
     uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */
+    const char *kept;      /* the same for a value of `setup` */
 };
 
 /* Returns the word that begins at `at` in text, or NO_WORD. name gets the text in braces, or "".
@@ -238,6 +240,46 @@ static void write_client_text(FILE *out, struct expansion *expansion, enum word 
     free(encoded);
 }
 
+const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *recipe,
+                                                     const char *at)
+{
+    for (uint32_t i = 0; i < recipe->kept_count; i++) {
+        char word[sizeof recipe->kept[i].name + 16];
+        int bytes = snprintf(word, sizeof word, "{setup.%s}", recipe->kept[i].name);
+        if (strncmp(at, word, (size_t)bytes) == 0) {
+            return &recipe->kept[i];
+        }
+    }
+    return NULL;
+}
+
+/* It does not use "..", because the node's folder may be a symbolic link. */
+void raft_recipe_shared_path(const char *node_folder, const char *name, char path[PATH_MAX])
+{
+    const char *slash = strrchr(node_folder, '/');
+    int bytes = slash != NULL ? (int)(slash + 1 - node_folder) : 0;
+    raft_text_format(path, PATH_MAX, "%.*s" RAFT_RECIPE_SHARED_FOLDER "%s%s", bytes, node_folder,
+                     name[0] != 0 ? "/" : "", name);
+}
+
+static const char *find_folder(const struct raft_recipe_words *words)
+{
+    return words->folder != NULL ? words->folder : ".";
+}
+
+/* The value comes from the server, so it is escaped like that of a client. */
+static void write_kept(FILE *out, struct expansion *expansion, const char *name, bool is_in_string)
+{
+    char path[PATH_MAX];
+    char value[RAFT_RECIPE_VALUE_BYTES];
+    raft_recipe_shared_path(find_folder(expansion->words), name, path);
+    size_t bytes = raft_file_read(path, value, sizeof value);
+    if (bytes == 0 ||
+        !write_value(out, (struct raft_span){value, bytes}, expansion->escape, is_in_string)) {
+        expansion->kept = name;
+    }
+}
+
 /* Writes the value of the word at `at` if it is a word of one node; else copies one character.
  * Returns the position after the word or character. */
 static const char *write_node_word_or_char(FILE *out, const struct raft_spec *spec,
@@ -303,13 +345,25 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             is_in_string = !is_in_string;
         }
         is_escaped = *at == '\\' && !is_escaped;
+        bool is_opening = *at == '{' && (at == text || at[-1] != '$');
+        const struct raft_recipe_kept *kept =
+            is_opening ? raft_recipe_find_kept(words->recipe, at) : NULL;
+        if (kept != NULL) {
+            write_kept(out, expansion, kept->name, is_in_string);
+            at = strchr(at, '}') + 1;
+            continue;
+        }
         if (word <= HOST || word == NO_WORD) {
             at = write_node_word_or_char(out, words->spec, words->node, text, at);
             continue;
         }
         at += strlen(name) + 2;
         if (word == FOLDER) {
-            fputs(words->folder != NULL ? words->folder : ".", out);
+            fputs(find_folder(words), out);
+        } else if (word == SHARED_FOLDER) {
+            char path[PATH_MAX];
+            raft_recipe_shared_path(find_folder(words), "", path);
+            fputs(path, out);
         } else if (word == ALL || word == PEERS) {
             write_node_list(out, words, word == ALL);
         } else if (word == BYTES) {
@@ -331,6 +385,18 @@ char *raft_recipe_text(const struct raft_recipe_words *words, const char *text)
 {
     size_t bytes = 0;
     return expand(&(struct expansion){.words = words}, text, &bytes);
+}
+
+char *raft_recipe_header(const struct raft_recipe_words *words, const char *text)
+{
+    struct expansion expansion = {.words = words};
+    size_t bytes = 0;
+    char *header = expand(&expansion, text, &bytes);
+    if (expansion.kept != NULL) {
+        free(header);
+        return NULL;
+    }
+    return header;
 }
 
 /* Splits the line before it replaces words, so that a replacement stays one argument. The exception
@@ -371,6 +437,9 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     char name[16];
     const char *first = text + strspn(text, " \r\n");
     bool is_one_word = read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0;
+    if (strncmp(text, "{setup.", strlen("{setup.")) == 0) {
+        return has_length && strchr(text, '}') == text + strlen(text) - 1 ? RAW : PLAIN;
+    }
     if (is_one_word) {
         return has_length ? RAW : PLAIN;
     }
@@ -441,6 +510,11 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     } else {
         request->target = raft_recipe_text(words, step->target);
     }
+    if (expansion.kept != NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "{setup.%s} (line %u) is not kept yet, or cannot be passed safely",
+                              expansion.kept, step->line);
+    }
     if (expansion.refused != NULL) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -478,6 +552,13 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     return is_written;
 }
 
+static bool uses_shared_folder(const struct raft_recipe_words *words)
+{
+    return words->recipe->kept_count > 0 ||
+           strstr(words->spec->program, "{shared_folder}") != NULL ||
+           strstr(words->spec->recipe, "{shared_folder}") != NULL;
+}
+
 enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char **line,
                                     char *message, size_t message_bytes)
 {
@@ -487,6 +568,10 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     *line = raft_calloc(LINE_BYTES, 1);
     snprintf(path, sizeof path, "%s", words->folder);
     bool is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
+    if (is_fine && uses_shared_folder(words)) {
+        raft_recipe_shared_path(words->folder, "", path);
+        is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
+    }
     for (uint32_t i = 0; is_fine && i < words->recipe->files.count; i++) {
         is_fine = write_file(words, i, path);
     }

@@ -13,7 +13,7 @@
 #include "base/lookalike.h"
 #include "base/text.h"
 
-enum { NAMES_BYTES = 480 /* of all fields of a cluster file */, LOWER_BYTES = 32 };
+enum { NAMES_MAX = 20, NAMES_BYTES = 480, LOWER_BYTES = 32 };
 
 static bool is_of_form(const struct raft_fields_row *row, uint32_t form)
 {
@@ -284,16 +284,22 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
     return nearest;
 }
 
-/* Lists the known names, except those like "_comment", which set nothing. */
+/* Lists the first known names, except those like "_comment", which set nothing. */
 static void list_names(const struct raft_fields *fields, struct raft_fields_rows rows, char *text,
                        size_t bytes)
 {
+    size_t count = 0;
     text[0] = 0;
     for (size_t i = 0; i < rows.count; i++) {
         const char *name = rows.rows[i].name;
-        if (name[0] != '_' && is_of_form(&rows.rows[i], fields->form)) {
-            raft_text_append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
+        if (name[0] == '_' || !is_of_form(&rows.rows[i], fields->form)) {
+            continue;
         }
+        if (++count > NAMES_MAX) {
+            raft_text_append(text, bytes, " and more (see the manual)");
+            return;
+        }
+        raft_text_append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
     }
 }
 

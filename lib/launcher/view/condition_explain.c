@@ -59,6 +59,16 @@ static void print_unknown_voter(const struct raft_view *view, const struct raft_
     }
 }
 
+static void print_health(const struct raft_view *view, FILE *file)
+{
+    fputs(raft_health_text(view->health), file);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_expects_vote(view, &view->nodes[i])) {
+            fprintf(file, "; n%u has no vote yet", view->nodes[i].id);
+        }
+    }
+}
+
 static void print_converged(const struct raft_condition_term *term, const struct raft_view *view,
                             FILE *file)
 {
@@ -252,7 +262,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
         print_converged(term, view, file);
         break;
     case RAFT_CONDITION_HEALTHY:
-        fputs(raft_health_text(view->health), file);
+        print_health(view, file);
         break;
     case RAFT_CONDITION_HEALED:
         print_faults(view, file);
@@ -312,6 +322,9 @@ bool raft_condition_lacks_node(const struct raft_condition *condition, const str
 
 bool raft_condition_awaits_vote(const struct raft_view *view, const struct raft_view_node *node)
 {
+    if (raft_view_expects_vote(view, node)) {
+        return true;
+    }
     if ((node->member & RAFT_MEMBER_JOINING) == 0 || view->leader == 0) {
         return raft_view_is_voter(node) && raft_view_lacks_vote(node);
     }

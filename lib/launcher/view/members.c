@@ -165,6 +165,13 @@ bool raft_view_knows_voters(const struct raft_view *view)
            (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
 }
 
+bool raft_view_expects_vote(const struct raft_view *view, const struct raft_view_node *node)
+{
+    bool gets_vote = raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_ALL_VOTE) != 0;
+    return gets_vote && raft_view_is_up(node) &&
+           (!raft_view_is_voter(node) || raft_view_has_unknown_voters(view));
+}
+
 const char *raft_view_premise(const struct raft_view *view)
 {
     return raft_view_can(view, RAFT_CAN_SHOW_VOTERS) ? "" : " if all nodes vote";

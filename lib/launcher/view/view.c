@@ -524,6 +524,7 @@ static enum raft_health judge_health(const struct raft_view *view)
             members++;
         }
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
+        trouble |= raft_view_expects_vote(view, node);
         trouble |=
             node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
     }

@@ -130,6 +130,9 @@ bool raft_view_is_voter(const struct raft_view_node *node);
 /* Does this node run with a new data folder that has no vote yet? It counts for no quorum. */
 bool raft_view_lacks_vote(const struct raft_view_node *node);
 
+/* Does this server run with `all_vote`, and is it not known to have its vote yet? */
+bool raft_view_expects_vote(const struct raft_view *view, const struct raft_view_node *node);
+
 /* Would enough voters of this configuration be up, in both halves? */
 bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft_config *config);
 

@@ -65,6 +65,8 @@ static inline bool raft_shm_awaits_log(const struct raft_shm_node *record)
 #define RAFT_SHM_NO_VOTERS (UINT32_C(1) << 25)
 /* The term is from a log that has never shown a follower's change to a new term. */
 #define RAFT_SHM_SKIPS_TERMS (UINT32_C(1) << 24)
+/* The recipe says that the server gives each node a vote. */
+#define RAFT_SHM_ALL_VOTE (UINT32_C(1) << 23)
 
 /* Special value of the field exit_reason: a breakpoint has killed the node with SIGKILL. */
 enum { RAFT_SHM_KILLED_BY_BREAK = 128 + 9 };

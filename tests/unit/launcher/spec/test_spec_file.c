@@ -232,9 +232,7 @@ static const struct {
      ":2: anything: unknown field; there are name, app, timing, election_timeout_ms, "
      "heartbeat_ms, transport, seed, restart, pre_vote, check_quorum, lease_reads, fast_failover, "
      "snapshot_every, entries_per_append, http_token, http_open, disk_faults, program, "
-     "program_fields, program_folder, program_real_time, run, each, join, files, base_port, "
-     "client, package, udp, wire, proto, probe, roles, radix, reads, put, get, cas, setup, "
-     "headers, tls, founding, copies, nodes, faults, addresses"},
+     "program_fields, program_folder and more (see the manual)"},
     {"heartbeat: 5", ":2: heartbeat: unknown field; did you mean heartbeat_ms?"},
     {"election: 5", ":2: election: unknown field; did you mean election_timeout_ms?"},
     {"adresses: []", ":2: adresses: unknown field; did you mean addresses?"},
@@ -260,11 +258,7 @@ static void every_error_names_position_and_cause(void **state)
         "transport, seed, restart, pre_vote, check_quorum, lease_reads, fast_failover, "
         "snapshot_every, "
         "entries_per_append, http_token, http_open, disk_faults, program, program_fields, "
-        "program_folder, "
-        "program_real_time, run, each, join, files, base_port, client, package, udp, wire, proto, "
-        "probe, "
-        "roles, radix, reads, put, get, cas, setup, headers, tls, founding, copies, "
-        "nodes, faults, addresses, got a list");
+        "program_folder and more (see the manual), got a list");
 }
 
 static void nodes_have_names(void **state)

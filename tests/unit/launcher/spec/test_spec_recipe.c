@@ -71,6 +71,7 @@ static void words_are_replaced_and_other_braces_stay(void **state)
     expect_text("{id} {index} {count} {host}:{port} {port2} {folder}",
                 "2 1 3 127.0.0.1:5002 5102 /n2");
     expect_text("{peers}", "127.0.0.1:5001,127.0.0.1:5003");
+    expect_text("{shared_folder}/a {setup.a}", "/nodes-shared/a {setup.a}");
     expect_text("{\"a\":{id}} {} {print} ${port} {port {{id}} {",
                 "{\"a\":2} {} {print} ${port} {port {2} {");
     use("each: n{id}={port2}\njoin: ;");
@@ -305,6 +306,17 @@ static const char *const errors[][2] = {
     {"get: {file: a, value: x}", ":3: get.file: unknown field"},
     {"get: {command: a, value: x, differs: y}", ":3: get.differs: only cas has it"},
     {"setup: {command: a, ok: x, missing: y}", ":3: setup.missing: only put, get and cas"},
+    {"setup: [{command: a, ok: x}, {command: a, ok: x, missing: y}]", ":3: setup[1].missing: only"},
+    {"after_start: {command: a}", ":3: after_start: ok is missing"},
+    {"after_start: {command: a, ok: x, keep: {a: .a}}", ":3: after_start.keep: only setup has it"},
+    {"put: {command: 'a {value}', ok: x, keep: {a: .a}}", ":3: put.keep: unknown field"},
+    {"setup: {command: a, ok: x, keep: .a}", ":3: setup.keep: expected a map such as"},
+    {"setup: {command: a, ok: x, keep: {../a: .a}}", "expected a name of at most 31 small"},
+    {"setup: [{command: a, ok: x, keep: {a: .a}}, {command: a, ok: x, keep: {a: .b}}]",
+     ":3: setup[1].keep.a: an earlier step keeps this name"},
+    {"headers: {A: '{setup.a}'}", ":3: headers.A: no step of setup keeps {setup.a}"},
+    {"run: env {setup.a}\nsetup: {command: a, ok: x, keep: {a: .a}}",
+     ":3: run: the server starts before setup"},
     {"files: {/a: x}", ":3: files./a: expected a name"},
     {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: with run, the host must be"},
     {"reads: true", ":3: reads: expected linearizable or stale"},
@@ -356,7 +368,7 @@ static void each_key_reaches_its_member(void **state)
         second->rules[RAFT_RECIPE_CLUSTER],    second->rules[RAFT_RECIPE_SELF],
         recipe.cas.rules[RAFT_RECIPE_OK],      recipe.get.rules[RAFT_RECIPE_VALUE],
         recipe.cas.rules[RAFT_RECIPE_MISSING], recipe.cas.rules[RAFT_RECIPE_DIFFERS],
-        recipe.cas.rules[RAFT_RECIPE_REFUSED], recipe.setup.rules[RAFT_RECIPE_OK]};
+        recipe.cas.rules[RAFT_RECIPE_REFUSED], recipe.setup.steps[0].rules[RAFT_RECIPE_OK]};
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         assert_string_equal(rules[i], ((char[]){(char)('a' + i), 0}));
     }
