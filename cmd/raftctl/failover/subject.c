@@ -117,7 +117,11 @@ static void note_command(const char *const *words, struct failover_result *resul
     for (; words[count] != NULL; count++) {
         digest = raft_hash_bytes(digest, words[count], strlen(words[count]) + 1);
     }
-    raft_summary_program(words, count, text);
+    bool is_under_exec = count > 4 && strcmp(words[1], "exec") == 0 &&
+                         strcmp(words[3], "--") == 0 && strcmp(basename(words[0]), "raftctl") == 0;
+    size_t first = is_under_exec ? 4 : 0;
+    raft_summary_program(words + first, count - first, text);
+    append(text, sizeof text, "%s", is_under_exec ? " under exec" : "");
     raft_text_escape((struct raft_span){text, strlen(text)}, result->command,
                      sizeof result->command);
     raft_text_format(text, sizeof text, "%s, digest %08x", result->command, (uint32_t)digest);
