@@ -75,11 +75,21 @@ static raft_id choose_follower(const struct chaos_stage *stage)
     return chosen;
 }
 
-static bool leads_alone(struct chaos_stage *stage, void *context)
+static bool leads_alone(const struct chaos_stage *stage)
 {
-    (void)context;
     return raft_view_has_role(raft_view_find(stage->chaos->call->view, stage->cut_off),
                               RAFT_ROLE_LEADER);
+}
+
+/* On a busy machine the real time is enough if the node has given up its leader. context: when this
+ * time ends. */
+static bool has_shown_enough(struct chaos_stage *stage, void *context)
+{
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, stage->cut_off);
+    const uint64_t *end_ms = context;
+    bool has_timed_out = raft_view_has_role(node, RAFT_ROLE_CANDIDATE) ||
+                         (raft_view_knows(node, RAFT_KNOWN_LEADER) && node->node.leader == 0);
+    return leads_alone(stage) || (has_timed_out && raft_clock_ms() >= *end_ms);
 }
 
 static bool has_leader_changed(struct chaos_stage *stage, void *context)
@@ -117,9 +127,12 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
     if (!chaos_stage_hit(stage, kind, id)) {
         return false;
     }
-    enum chaos_wait wait = chaos_stage_await(stage, ms, leads_alone, NULL);
-    if (wait != CHAOS_MISSED) {
-        return wait == CHAOS_MET && judge_lone_leader(stage);
+    uint64_t end_ms = raft_clock_ms() + ms;
+    if (chaos_stage_await(stage, ms, has_shown_enough, &end_ms) == CHAOS_ENDED) {
+        return false;
+    }
+    if (leads_alone(stage)) {
+        return judge_lone_leader(stage);
     }
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
     /* A probe that answers would show a leader. */

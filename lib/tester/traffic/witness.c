@@ -243,8 +243,8 @@ static void report_second_vote(struct raft_traffic_witness *witness,
 
 static const char *explain_missing_election(bool has_led)
 {
-    return has_led ? "a former leader takes a higher term, and still sends an append: it must "
-                     "read its role and its term together"
+    return has_led ? "a former leader takes a higher term and still sends appends: it does not "
+                     "step down, or reads its term after it has"
                    : "a node becomes leader without an election";
 }
 
