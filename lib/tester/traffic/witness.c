@@ -248,6 +248,17 @@ static const char *explain_missing_election(bool has_led)
                    : "a node becomes leader without an election";
 }
 
+static const char *explain_missing_votes(const struct raft_traffic_witness *witness)
+{
+    if (witness->campaign.has_refusal) {
+        return "a candidate leads although too few votes were granted: a refusal must not count";
+    }
+    return witness->has_led && witness->led < witness->campaign.term
+               ? "a candidate leads before a majority has granted its vote, or the heartbeats of "
+                 "its earlier term go on with the new term"
+               : "a candidate leads before a majority has granted its vote";
+}
+
 static void report_missing_votes(struct raft_traffic_witness *witness, raft_term term)
 {
     const struct own_campaign *campaign = &witness->campaign;
@@ -266,10 +277,7 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u leads term %llu with %u vote%s, its own included",
                          witness->record->node, (ull)term, votes, votes == 1 ? "" : "s");
-        finding.cause = campaign->has_refusal
-                            ? "a candidate leads although too few votes were granted: a refusal "
-                              "must not count"
-                            : "a candidate leads before a majority has granted its vote";
+        finding.cause = explain_missing_votes(witness);
         for (uint32_t i = 0; i < campaign->answers_count; i++) {
             finding.lines[count++] = campaign->answers[i];
         }
