@@ -22,6 +22,12 @@ static const struct option_row partition_options[] = {
      .metavar = "S",
      .help = "seed of the random choice",
      .env = "RAFTCTL_SEED"},
+    {.kind = OPTION_SECONDS,
+     .letter = 't',
+     .name = "timeout",
+     .since = 6,
+     .metavar = "T",
+     .help = "time limit of --wait (RAFTCTL_TIMEOUT, or 30)"},
     {.kind = OPTION_END},
 };
 

@@ -31,12 +31,12 @@ struct watch {
     bool has_outage;               /* the leader has not worked at some time since */
 };
 
-/* The -t of `stop` is its grace period, and `partition` has none. */
+/* The -t of `stop` is its grace period. */
 static uint64_t find_timeout_ms(const struct call *call)
 {
     const char *text = getenv("RAFTCTL_TIMEOUT");
     uint64_t ms = TIMEOUT_MS;
-    if (call->command == &command_kill || call->command == &command_pause) {
+    if (call->command != &command_stop && options_given(&call->options, "timeout")) {
         return call_timeout(call, TIMEOUT_MS);
     }
     if (text != NULL && text[0] != '\0' && !options_duration(text, 1000, &ms)) {
@@ -157,7 +157,8 @@ static int decide(const struct watch *watch)
         return EXIT_DONE;
     }
     if (works && (watch->has_outage || !was_leader_signalled(watch))) {
-        print_leader(call, *leader, "still leads", watch->has_outage ? "" : ": it was not hit");
+        const char *why = watch->target != NULL ? ": it was not hit" : ": it reaches a majority";
+        print_leader(call, *leader, "still leads", watch->has_outage ? "" : why);
         return EXIT_DONE;
     }
     if (call->view->cluster.going_down != 0 && !view_runs(call->view)) {

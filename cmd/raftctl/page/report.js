@@ -141,9 +141,7 @@ function showSummary(spans) {
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
   else if (data.checks.length > 0) showSafety(parent);
   if (describeFailovers()) add(parent, "p", describeFailovers(), "figure");
-  // The time before the first leader is the start of the cluster.
-  const longest = max(0, ...listLeaderless(spans).filter((gap) => gap.from > 0).map((gap) => gap.to - gap.from));
-  if (longest > 0 && !data.watched) add(parent, "p", `The longest time without a leader was ${duration(longest)}.`, "figure");
+  if (data.longest_outage_ms > 0) add(parent, "p", `The longest time without a leader that reached a majority was ${duration(data.longest_outage_ms)}.`, "figure");
   add(parent, "p", `Timing: ${data.timing || "not known"}.`);
   for (const gap of data.gaps ?? []) add(parent, "p", gap.text);
   const source = sourceOf(listStepsOfRun().flatMap((step) => step.roles ?? []));

@@ -106,6 +106,7 @@ static int run_timeline(struct call *call)
     } else if (timeline.nodes_count > 0) {
         timeline_print_strips(call, &timeline);
         timeline_print_failovers(call, &timeline);
+        timeline_print_outage(call, &timeline);
     }
     raft_timeline_free(&timeline);
     return EXIT_DONE;

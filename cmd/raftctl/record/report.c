@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -420,6 +421,9 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     raft_json_add(json, "leaderless", list_leaderless(report, view));
     raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);
+    uint64_t longest_us = MAX(report->timeline.failovers.succession.longest_us,
+                              raft_timeline_outage_us(&report->timeline, view));
+    raft_json_add_number(json, "longest_outage_ms", (double)longest_us / 1000);
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
     raft_json_add(json, "samples", list_samples(report));
     raft_json_add(json, "faults", list_faults(report));

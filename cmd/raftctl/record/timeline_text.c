@@ -255,3 +255,12 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
         }
     }
 }
+
+void timeline_print_outage(const struct call *call, const struct raft_timeline *timeline)
+{
+    char time[PRINT_DURATION_TEXT];
+    uint64_t us = raft_timeline_outage_us(timeline, call->view);
+    if (us > 0 && view_runs(call->view)) {
+        say(call, "No leader has reached a majority for the last %s.", print_duration(us, time));
+    }
+}

@@ -3,12 +3,13 @@
  * Draws the dashboard's list of the last failovers, with their median in the lower border.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { TIME_WIDTH = 8 };
+enum { TIME_WIDTH = 8, NOTE_MARGIN = 4 };
 
 void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
                         const struct top_box *box)
@@ -16,7 +17,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     const struct raft_failovers *failovers = &model->timeline.failovers;
     size_t rows = (size_t)(box->rows - TOP_BORDER_ROWS);
     size_t first = failovers->count > rows ? failovers->count - rows : 0;
-    char time[2][TOP_WORDS_TIME];
+    char time[TOP_WORDS_TIME];
     struct top_pen pen = top_pane_row(frame, box, 0);
     top_pane_border(frame, box, "Failovers", false);
     if (failovers->count == 0) {
@@ -29,10 +30,10 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
         bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
         bool is_approximate = one->timing == RAFT_FAILOVER_APPROXIMATE;
         pen = top_pane_row(frame, box, (int)(i - first));
-        top_pen_field(
-            &pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
-            is_timed ? top_words_failover(model, one->duration_us, is_approximate, time[0]) : "-",
-            -TIME_WIDTH);
+        top_pen_field(&pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
+                      is_timed ? top_words_failover(model, one->duration_us, is_approximate, time)
+                               : "-",
+                      -TIME_WIDTH);
         top_pen_format(&pen, TOP_PLAIN, "  n%u %s, ", one->old_leader.id,
                        raft_failover_cause_words(one->cause));
         if (one->no_majority_us > 0) {
@@ -41,14 +42,23 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
         top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader.id);
     }
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
-    if (summary.count > 1) {
-        char note[128];
-        snprintf(note, sizeof note, "median %s, worst %s of %zu",
-                 top_words_failover(model, summary.median_us, false, time[0]),
-                 top_words_failover(model, summary.worst_us, false, time[1]), summary.count);
-        if (summary.count < failovers->count) {
-            raft_text_append(note, sizeof note, ", %zu left out", failovers->count - summary.count);
-        }
-        top_pane_note(frame, box, true, note);
+    if (summary.count < 2) {
+        return;
     }
+    char median[64];
+    char worst[64];
+    char rest[64];
+    char note[192];
+    snprintf(median, sizeof median, "median %s",
+             top_words_failover(model, summary.median_us, false, time));
+    snprintf(worst, sizeof worst, ", worst %s",
+             top_words_failover(model, summary.worst_us, false, time));
+    snprintf(rest, sizeof rest, " of %zu", summary.count);
+    if (summary.count < failovers->count) {
+        raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - summary.count);
+    }
+    bool has_room =
+        (int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN <= box->width;
+    snprintf(note, sizeof note, "%s%s%s", median, has_room ? worst : "", rest);
+    top_pane_note(frame, box, true, note);
 }

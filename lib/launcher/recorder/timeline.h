@@ -110,6 +110,11 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
 /* Sets the end, and adds the nodes of the view that had no event. */
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time);
 
+/* Returns for how long no leader has worked at the end, in cluster time; 0 = one works, or it is
+ * not known. `view` is that of the end. */
+uint64_t raft_timeline_outage_us(const struct raft_timeline *timeline,
+                                 const struct raft_view *view);
+
 /* The time from which on no span was forgotten. */
 uint64_t raft_timeline_known(const struct raft_timeline *timeline);
 

@@ -5,6 +5,7 @@
 #include "recorder/timeline.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
@@ -64,6 +65,21 @@ uint64_t raft_timeline_known(const struct raft_timeline *timeline)
         }
     }
     return known;
+}
+
+uint64_t raft_timeline_outage_us(const struct raft_timeline *timeline, const struct raft_view *view)
+{
+    const struct raft_succession *succession = &timeline->failovers.succession;
+    if (!succession->is_out || view->leader != 0) {
+        return 0;
+    }
+    const struct raft_failover outage = raft_succession_outage(succession, &timeline->reading);
+    if (outage.timing == RAFT_FAILOVER_UNTIMED || timeline->end < outage.begin.ns ||
+        view->now < outage.begin.cluster_us) {
+        return 0;
+    }
+    /* The cluster's clock stops in a freeze, but goes on after the end of its run. */
+    return MIN((timeline->end - outage.begin.ns) / 1000, view->now - outage.begin.cluster_us);
 }
 
 raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)

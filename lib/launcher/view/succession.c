@@ -202,21 +202,6 @@ static void begin_outage(struct raft_succession *succession, const struct step *
     succession->starting_us = 0;
 }
 
-/* A voter that comes back by itself has heard the leader. After an act that is not known yet. */
-static void end_outage(struct raft_succession *succession, const struct step *step)
-{
-    if (raft_shm_is_own_act(step->event) && step->event->node != succession->leader.id) {
-        succession->repairs_count = 0;
-        return;
-    }
-    if (succession->repairs_count == RAFT_REPAIRS_MAX) {
-        memmove(succession->repairs, succession->repairs + 1,
-                --succession->repairs_count * sizeof succession->repairs[0]);
-    }
-    succession->repairs[succession->repairs_count++] =
-        (struct raft_repair){succession->outage, step->now.cluster_us};
-}
-
 /* Returns the present outage from its true beginning. Most voters tell their last contact only
  * during the election, so this is known only at its end. */
 static struct raft_failover find_whole_outage(const struct raft_succession *succession,
@@ -250,6 +235,35 @@ static struct raft_failover find_whole_outage(const struct raft_succession *succ
     return whole;
 }
 
+/* A voter that comes back by itself has heard the leader. After an act that is not known yet. */
+static void end_outage(struct raft_succession *succession, const struct raft_succession *before,
+                       const struct step *step)
+{
+    const struct raft_failover whole = find_whole_outage(before, step);
+    if (whole.timing != RAFT_FAILOVER_UNTIMED) {
+        succession->longest_us =
+            MAX(succession->longest_us, measure_us(whole.begin.cluster_us, step->now.cluster_us));
+    }
+    if (raft_shm_is_own_act(step->event) && step->event->node != succession->leader.id) {
+        succession->repairs_count = 0;
+        return;
+    }
+    if (succession->repairs_count == RAFT_REPAIRS_MAX) {
+        memmove(succession->repairs, succession->repairs + 1,
+                --succession->repairs_count * sizeof succession->repairs[0]);
+    }
+    succession->repairs[succession->repairs_count++] =
+        (struct raft_repair){succession->outage, step->now.cluster_us};
+}
+
+struct raft_failover raft_succession_outage(const struct raft_succession *succession,
+                                            const struct raft_reading *reading)
+{
+    const struct step step = {.reading = reading,
+                              .leader = raft_reading_find(reading, succession->leader.id)};
+    return step.leader != NULL ? find_whole_outage(succession, &step) : succession->outage;
+}
+
 /* Notes what the leader does that its state does not show. */
 static void note_leader_event(struct raft_succession *succession, const struct step *step)
 {
@@ -262,6 +276,9 @@ static void note_leader_event(struct raft_succession *succession, const struct s
         if (succession->is_out && outage->cause == RAFT_FAILOVER_DOWN) { /* It was asked to stop. */
             outage->cause = RAFT_FAILOVER_TRANSFER;
         }
+    } else if (is_trace(event, RAFT_TRACE_STEPPED_DOWN) &&
+               event->trace.step_down == RAFT_STEP_DOWN_REMOVED) {
+        succession->is_transferring = true; /* A leader that loses its vote hands over at once. */
     } else if (is_trace(event, RAFT_TRACE_TRANSFER_ABORTED)) {
         succession->is_transferring = false;
         succession->has_hung_disk = false;
@@ -313,15 +330,18 @@ static void count_no_majority(struct raft_succession *succession, const struct s
 
 static void watch_leader(struct raft_succession *succession, const struct step *step)
 {
+    const struct raft_succession before = *succession;
     if (step->event->node == succession->leader.id) {
         note_leader_event(succession, step);
+    } else if (is_trace(step->event, RAFT_TRACE_TRANSFER_ASKED)) {
+        succession->transferee = step->event->node;
     }
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         update_voter(succession, step, &step->reading->nodes[i], &succession->voters[i]);
     }
     bool works = has_worked_since(succession, step, UINT64_MAX);
     if (works && succession->is_out) {
-        end_outage(succession, step);
+        end_outage(succession, &before, step);
     } else if (!works && !succession->is_out) {
         begin_outage(succession, step);
     }
@@ -355,10 +375,16 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     if (succession->is_out) {
         failover = find_whole_outage(succession, step);
     }
-    bool is_other_winner = succession->transferee != 0 && succession->transferee != winner.id;
-    if (failover.cause == RAFT_FAILOVER_TRANSFER && is_other_winner) { /* It has failed. */
-        bool is_down = step->leader->state.process == RAFT_SHM_PROCESS_DOWN;
-        failover.cause = is_down ? RAFT_FAILOVER_DOWN : RAFT_FAILOVER_UNKNOWN;
+    enum raft_shm_process process = step->leader->state.process;
+    bool is_before_timeout =
+        measure_us(failover.begin.cluster_us, end.cluster_us) < step->reading->election_timeout;
+    if (failover.cause == RAFT_FAILOVER_TRANSFER && succession->transferee != winner.id) {
+        /* The transfer has failed. */
+        failover.cause =
+            process == RAFT_SHM_PROCESS_DOWN ? RAFT_FAILOVER_DOWN : RAFT_FAILOVER_UNKNOWN;
+    } else if (failover.cause == RAFT_FAILOVER_DOWN && process == RAFT_SHM_PROCESS_STOPPING &&
+               is_before_timeout) {
+        failover.cause = RAFT_FAILOVER_TRANSFER; /* A server does not report that it hands over. */
     }
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
@@ -383,11 +409,13 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     struct raft_instant elected = keep_in_term(succession, go_back(step->now, ago_us));
     if (has_predecessor) {
         succession->last = make_failover(succession, step, leader, elected);
+        succession->longest_us = MAX(succession->longest_us, succession->last.duration_us);
     }
     *succession = (struct raft_succession){.leader = leader,
                                            .elected = elected,
                                            .counted_us = step->now.cluster_us,
                                            .last = succession->last,
+                                           .longest_us = succession->longest_us,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command};
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
@@ -460,6 +488,7 @@ void raft_succession_gap(struct raft_succession *succession)
                                            .has_left = succession->has_left,
                                            .outage.timing = RAFT_FAILOVER_UNTIMED,
                                            .last = succession->last,
+                                           .longest_us = succession->longest_us,
                                            .hit = succession->hit};
 }
 

@@ -71,7 +71,7 @@ struct raft_succession {
     bool is_out;   /* it does not work */
     bool has_left; /* it was seen down or in another role */
     bool is_transferring;
-    raft_id transferee; /* to which it hands over; 0 = not known */
+    raft_id transferee; /* the node that it has asked to take over; 0 = none was seen */
     bool has_hung_disk;
     struct raft_failover outage; /* while is_out */
     uint32_t repairs_count;
@@ -90,6 +90,7 @@ struct raft_succession {
         raft_time campaigned_us;   /* when it first became a candidate after that; 0 = it has not */
     } voters[RAFT_NODES_MAX];      /* by the places of the reading */
     struct raft_failover last;     /* the last failover */
+    uint64_t longest_us;           /* of the outages that have ended, with or without an election */
     struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
 };
@@ -98,6 +99,10 @@ struct raft_succession {
  * a failover, which is then in `last`. */
 bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
                            const struct raft_shm_event *event, uint64_t ns);
+
+/* Returns the present outage so far, also if it ends without an election. Call it while is_out. */
+struct raft_failover raft_succession_outage(const struct raft_succession *succession,
+                                            const struct raft_reading *reading);
 
 /* Events are missing. If the leader is another one afterwards, that failover has no time. */
 void raft_succession_gap(struct raft_succession *succession);

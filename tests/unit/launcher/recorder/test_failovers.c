@@ -150,6 +150,7 @@ static void each_cause_begins_a_failover(void **state)
     process(1200, 2, RAFT_SHM_PROCESS_UP); /* It resumes as a stale leader. */
     process(2000, 3, RAFT_SHM_PROCESS_STOPPING);
     trace(2001, 3, RAFT_TRACE_TRANSFER_STARTED, 0);
+    trace(2002, 1, RAFT_TRACE_TRANSFER_ASKED, 0);
     turn(2005, 1, RAFT_ROLE_LEADER, 4);
     add(3000, (struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE,
                                       .freeze.state = RAFT_SHM_FROZEN,
@@ -342,6 +343,46 @@ static void a_node_that_is_cut_off_does_not_replace_the_leader_of_a_majority(voi
     expect_list("n1 lost role n3 ~0;");
 }
 
+static void a_leader_hands_over_if_it_is_removed_or_stops_before_a_timeout(void **state)
+{
+    (void)state;
+    timeline.reading.election_timeout = 500000;
+    add(100, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = 1,
+                                     .trace.code = RAFT_TRACE_STEPPED_DOWN,
+                                     .trace.step_down = RAFT_STEP_DOWN_REMOVED});
+    turn(100, 1, RAFT_ROLE_FOLLOWER, 1);
+    trace(101, 2, RAFT_TRACE_TRANSFER_ASKED, 0);
+    turn(105, 2, RAFT_ROLE_LEADER, 2);
+    process(200, 2, RAFT_SHM_PROCESS_STOPPING);
+    turn(300, 3, RAFT_ROLE_LEADER, 3);
+    process(1000, 3, RAFT_SHM_PROCESS_STOPPING);
+    trace(1001, 3, RAFT_TRACE_TRANSFER_STARTED, 0); /* It fails. */
+    process(1100, 3, RAFT_SHM_PROCESS_DOWN);
+    turn(1700, 1, RAFT_ROLE_LEADER, 4);
+    expect_list("n1 handed over n2 5;n2 handed over n3 100;n3 down n1 700;");
+}
+
+static void the_longest_outage_may_end_without_an_election_or_still_last(void **state)
+{
+    static struct raft_view view;
+    (void)state;
+    isolate(100, 1);
+    isolate(4100, 0);
+    leave(8600, 2, RAFT_ROLE_CANDIDATE, 1, 8000);
+    leave(8700, 3, RAFT_ROLE_CANDIDATE, 1, 8000);
+    turn(8800, 2, RAFT_ROLE_FOLLOWER, 1);
+    turn(8800, 3, RAFT_ROLE_FOLLOWER, 1);
+    process(9000, 1, RAFT_SHM_PROCESS_DOWN);
+    turn(9600, 2, RAFT_ROLE_LEADER, 2);
+    assert_int_equal(timeline.failovers.succession.longest_us, 4000000);
+    assert_int_equal(raft_timeline_outage_us(&timeline, &view), 0);
+    process(10000, 3, RAFT_SHM_PROCESS_DOWN);
+    view.now = 15000000;
+    raft_timeline_end(&timeline, &view, timeline.end + UINT64_C(5000000000));
+    assert_int_equal(raft_timeline_outage_us(&timeline, &view), 5000000);
+}
+
 static void only_missing_events_leave_a_change_without_a_time(void **state)
 {
     static struct raft_archive_state stored = {.view.nodes_count = 3};
@@ -385,6 +426,10 @@ int main(void)
         cmocka_unit_test_setup(a_server_that_starts_is_no_part_of_a_majority, set_up),
         cmocka_unit_test_setup(a_loser_that_shows_no_other_role_supports_the_leader, set_up),
         cmocka_unit_test_setup(a_node_that_is_cut_off_does_not_replace_the_leader_of_a_majority,
+                               set_up),
+        cmocka_unit_test_setup(a_leader_hands_over_if_it_is_removed_or_stops_before_a_timeout,
+                               set_up),
+        cmocka_unit_test_setup(the_longest_outage_may_end_without_an_election_or_still_last,
                                set_up),
         cmocka_unit_test_setup(only_missing_events_leave_a_change_without_a_time, set_up),
     };
