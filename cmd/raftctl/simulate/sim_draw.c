@@ -270,11 +270,10 @@ static struct drawn_part choose_part(const struct drawing *drawing, bool from_en
             shown++;
         }
         if (shown > drawing->wanted) {
-            part.first = from_end ? place + 1 : 0;
-            if (!from_end) {
+            if (from_end) {
+                part.first = place + 1;
+            } else {
                 part.end = place;
-            }
-            if (!from_end) {
                 part.until = drawing->flows.list[place].sent;
             }
             break;

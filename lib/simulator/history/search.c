@@ -133,8 +133,6 @@ static void link_nodes(struct order_search *search)
             (struct node){.at = operation->call, .operation = i, .answer = NO_ANSWER};
         if (is_answered) {
             search->nodes[count++] = (struct node){.at = operation->done, .operation = i};
-        }
-        if (is_answered) {
             search->answers_left++;
         }
     }

@@ -38,8 +38,6 @@ static const struct raft_program_key *find_key(struct reader *reader, enum raft_
     const struct raft_program_key *key = raft_program_keys_find(&reader->keys, field);
     if (key == NULL) {
         reader->message->missing |= 1U << field;
-    }
-    if (key == NULL) {
         reader->message->unnamed |= 1U << field;
     }
     return key;
@@ -372,8 +370,6 @@ static void read_append(struct reader *reader)
             forget_prev(message); /* The receiver may skip the check of its log. */
             if (!is_heartbeat) {
                 message->missing |= BIT(ENTRIES);
-            }
-            if (!is_heartbeat) {
                 message->unnamed |= BIT(ENTRIES);
             }
         }
