@@ -69,10 +69,11 @@ raft_module(library/app raft_raft)
 raft_module(library/node raft_raft raft_log raft_serializer raft_comms raft_app raft_faults)
 raft_module(library/gate raft_node)
 raft_module(library/shm raft_comms raft_faults)
+raft_module(library/publish raft_node raft_shm)
 raft_module(library/json raft_base PkgConfig::JANSSON)
 raft_module(library/control raft_json)
 raft_module(library/http raft_comms)
-raft_module(library/server raft_gate raft_shm raft_control raft_http PkgConfig::EVENT Threads::Threads)
+raft_module(library/server raft_gate raft_publish raft_control raft_http PkgConfig::EVENT Threads::Threads)
 raft_module(library/embed raft_server)
 
 # Programs include raftctl.h, which includes the published headers.
@@ -162,7 +163,7 @@ raft_module(launcher/supervisor raft_archive raft_disk Threads::Threads)
 raft_module(launcher/recorder raft_archive)
 
 target_link_libraries(raft_sim PUBLIC raft_spec) # for random start states
-raft_module(simulator/story raft_sim raft_view)
+raft_module(simulator/story raft_sim raft_publish raft_view)
 raft_module(simulator/player raft_story raft_shm)
 raft_module(simulator/hunt raft_base)
 

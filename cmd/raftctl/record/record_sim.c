@@ -374,18 +374,26 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
     }
 }
 
+struct sim_sampler {
+    struct record_sim *sim;
+    struct raft_view view;
+};
+
+static void sample_step(void *context)
+{
+    struct sim_sampler *sampler = context;
+    uint64_t life;
+    raft_view_read(raft_player_table(sampler->sim->player, &life), &sampler->view);
+    record_sim_step(sampler->sim, &sampler->view);
+}
+
 void record_sim_play(struct record_sim *sim, struct raft_player *player)
 {
-    struct raft_view *view = raft_calloc(1, sizeof *view);
-    uint64_t end = raft_player_end(player);
-    uint64_t life;
-    (void)raft_player_go(player, 0);
+    struct sim_sampler *sampler = raft_calloc(1, sizeof *sampler);
+    sampler->sim = sim;
+    uint64_t end = raft_player_rewind(player);
     record_sim_begin(sim, player);
-    while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
-           raft_player_next(player)) {
-        raft_view_read(raft_player_table(player, &life), view);
-        record_sim_step(sim, view);
-    }
+    (void)raft_player_play(player, end, sample_step, sampler); /* A trial ends by itself. */
     record_sim_end(sim);
-    free(view);
+    free(sampler);
 }

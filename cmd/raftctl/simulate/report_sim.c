@@ -33,6 +33,8 @@ static struct sim_page {
     struct report report;
     struct record_sim sim;
     raft_assert_hook former_hook;
+    uint32_t cluster;  /* of the last step */
+    bool is_unjudged;  /* its liveness has not been checked so far */
     bool has_unjudged; /* a cluster has ended before its liveness was checked */
 } page;
 
@@ -152,15 +154,18 @@ static void save_page_after_assertion(const char *file, int line, const char *te
     page.former_hook(file, line, text);
 }
 
-/* Plays one step, and notes if it ends a cluster whose liveness was not checked. */
-static bool play_step(struct raft_player *player)
+/* Samples the table, and notes if the step has ended a cluster whose liveness was not checked. */
+static void record_step(void *player)
 {
     const struct raft_sim *world = raft_player_world(player);
-    bool is_unjudged = world != NULL && !world->has_demanded; /* has_demanded: it was checked */
-    uint32_t cluster = raft_player_clusters(player);
-    bool has_moved = raft_player_next(player);
-    page.has_unjudged |= is_unjudged && raft_player_clusters(player) != cluster;
-    return has_moved;
+    page.has_unjudged |= page.is_unjudged && raft_player_clusters(player) != page.cluster;
+    page.cluster = raft_player_clusters(player);
+    page.is_unjudged = world != NULL && !world->has_demanded; /* has_demanded: it was checked */
+    if (raft_player_is_trial(player) && raft_player_position(player) % STEPS_AT_ONCE != 0) {
+        record_sim_world(&page.sim);
+    } else {
+        sample_table(&page.sim, page.view);
+    }
 }
 
 int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
@@ -170,21 +175,12 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     page =
         (struct sim_page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
     page.former_hook = raft_assert_set_hook(save_page_after_assertion);
-    uint64_t end = raft_player_end(player);
     report_begin(&page.report, true);
     page.report.timeline.reading.is_inferred = guest != NULL;
-    (void)raft_player_go(player, 0);
+    uint64_t end = raft_player_rewind(player);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;
-    while ((raft_player_position(player) < end || raft_player_is_trial(player)) &&
-           play_step(player)) {
-        uint64_t steps = raft_player_is_trial(player) ? STEPS_AT_ONCE : 1;
-        if (raft_player_position(player) % steps == 0) {
-            sample_table(&page.sim, view);
-        } else {
-            record_sim_world(&page.sim);
-        }
-    }
+    (void)raft_player_play(player, end, record_step, player); /* A trial ends by itself. */
     sample_table(&page.sim, view);
     const char *check;
     raft_time time;

@@ -186,19 +186,16 @@ static raft_time find_idle_limit(struct raft_player *player)
     return raft_player_is_trial(player) ? UINT64_MAX : IDLE_TIMEOUTS * cluster.election_timeout;
 }
 
-/* Plays the next event or command, and notes a comment. Returns false at the end of the run. */
-static bool play_step(struct drawing *drawing)
+/* Notes the step if it was a comment. */
+static void end_step(void *context)
 {
-    drawing->arrived = 0;
-    if (!raft_player_next(drawing->player)) {
-        return false;
-    }
+    struct drawing *drawing = context;
     const char *command = raft_player_last_command(drawing->player);
+    drawing->arrived = 0;
     if (command != NULL && command[0] == '#') {
         const char *text = command + 1 + strspn(command + 1, " ");
         add_note(drawing, (struct note){.comment = raft_strdup(text)});
     }
-    return true;
 }
 
 /* Plays on until no message to draw has come for a while. Only the first `wanted` messages count,
@@ -213,7 +210,8 @@ static void run_until_idle(struct drawing *drawing)
     if (drawing->wanted == SIZE_MAX) {
         drawing->wanted = MESSAGES_DEFAULT;
     }
-    while (raft_player_time(player) - last_shown_at <= idle_limit && play_step(drawing)) {
+    while (raft_player_time(player) - last_shown_at <= idle_limit && raft_player_next(player)) {
+        end_step(drawing);
         for (; flow < drawing->flows.count && shown < drawing->wanted; flow++) {
             if (!drawing->flows.list[flow].is_hidden) {
                 shown++;
@@ -238,12 +236,8 @@ static void hide_flows_in_flight(struct drawing *drawing)
 static void run_player(struct drawing *drawing)
 {
     struct raft_player *player = drawing->player;
-    uint64_t end = raft_player_end(player);
-    bool can_go_on = true;
     begin_timeline(drawing);
-    while (can_go_on && raft_player_position(player) < end) {
-        can_go_on = play_step(drawing);
-    }
+    bool can_go_on = raft_player_play(player, raft_player_end(player), end_step, drawing);
     if (can_go_on && drawing->flows.count == 0) {
         run_until_idle(drawing);
     }

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
+#include "publish/publish.h"
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/event_fields.h"
@@ -49,14 +50,6 @@ static void log_event(const struct raft_server_publisher *publisher,
     }
 }
 
-static void copy_log_range(struct raft_shm_node *record, const struct raft_node_status *status)
-{
-    record->first = status->first;
-    record->last = status->core.last;
-    record->last_term = status->core.last_term;
-    record->durable = status->core.durable;
-}
-
 /* Writes the record first, so that a reader woken by the event sees it. */
 uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
                                    const struct raft_shm_event *event)
@@ -66,7 +59,7 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     if (publisher->record.unknown == 0) { /* Our own Raft: its log may have grown in this turn. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
-        copy_log_range(&publisher->record, &status);
+        raft_publish_log_range(&publisher->record, &status);
     }
     raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
     publisher->is_dirty = true;
@@ -208,39 +201,25 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                        uint64_t b)
 {
     struct raft_server_publisher *publisher = context;
-    struct raft_node_status status;
     if (code == RAFT_TRACE_COMMITTED || code == RAFT_TRACE_STALE_DROPPED ||
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
     }
     note_votes(publisher, code, a);
-    if (code == RAFT_TRACE_TIMEOUT && publisher->has_led) {
-        a = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
-    }
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
-                                   .trace = {.code = code, .peer = peer, .first = a, .second = b}};
-    bool has_timer_fired = code == RAFT_TRACE_TIMEOUT &&
-                           publisher->record.election_deadline <= raft_shm_now(publisher->shm);
-    if (has_timer_fired) { /* A timeout may also come from `raftctl campaign`. */
+    const struct raft_publish_trace trace = {.code = code,
+                                             .peer = peer,
+                                             .first = a,
+                                             .second = b,
+                                             .now = raft_shm_now(publisher->shm),
+                                             .has_led = publisher->has_led,
+                                             .is_commanded = publisher->is_commanded};
+    struct raft_shm_event event = raft_publish_trace(&trace, publisher->node);
+    bool has_timer_fired = publisher->record.election_deadline <= trace.now;
+    if (code == RAFT_TRACE_TIMEOUT && has_timer_fired) { /* It may also come from `campaign`. */
         raft_shm_add_next_timer(publisher->shm, publisher->slot, &event);
-    } else if (code == RAFT_TRACE_VOTE_REFUSED && a == RAFT_VOTE_REASON_LEADER) {
-        raft_node_status(publisher->node, &status);
-        raft_shm_add_heard(&event, raft_shm_now(publisher->shm), status.core.heard);
-    } else if (code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED) {
-        raft_node_status(publisher->node, &status);
-        if (status.core.config_index == event.trace.index) { /* It may have changed again. */
-            raft_shm_set_members(&event, &status.core.config);
-        }
-    } else if (code == RAFT_TRACE_WON) {
-        raft_node_status(publisher->node, &status);
-        raft_shm_set_members(&event, &status.core.config);
     } else if (code == RAFT_TRACE_TERM_SEEN) {
         add_contact(publisher, &event);
     }
-    if (code == RAFT_TRACE_TIMEOUT) {
-        b = publisher->is_commanded; /* 1 = by a command */
-    }
-    raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
     (void)raft_server_publish_event(publisher, &event);
 }
 
@@ -290,21 +269,6 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
 }
 
 /* -- the end of a turn --------------------------------------------------------------------------*/
-
-static void copy_peers(struct raft_shm_node *record, const struct raft_node_status *status)
-{
-    record->peers_count = status->core.peers_count;
-    for (uint32_t i = 0; i < record->peers_count; i++) {
-        const struct raft_peer_status *peer = &status->core.peers[i];
-        record->peers[i].id = peer->id;
-        record->peers[i].state = peer->state;
-        record->peers[i].match = peer->match;
-        record->peers[i].next = peer->next;
-        record->peers[i].heard = peer->heard;
-        record->peers[i].inflight = peer->inflight;
-        record->peers[i].rtt_us = status->rtt_us[i];
-    }
-}
 
 /* Returns whether a fault corrupts this sender's datagrams. Their version may then be false. */
 static bool has_corrupting_link(const struct raft_server_publisher *publisher, raft_id sender,
@@ -456,40 +420,13 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
     update_send_error(publisher, &counters, now);
     update_waiting(publisher, &status.core, now);
-    record->unknown = status.unknown;
-    record->role = status.core.role;
+    raft_publish_status(record, &status, &counters);
     record->substate = raft_server_substate(publisher, &status.core);
-    record->term = status.core.term;
-    record->vote = status.core.vote;
-    record->leader = status.core.leader;
-    record->commit = status.core.commit;
-    record->applied = status.applied;
-    copy_log_range(record, &status);
-    record->snapshot_index = status.core.snapshot.index;
-    record->snapshot_term = status.core.snapshot.term;
-    record->digest = status.digest;
     record->written = now;
-    bool keeps_heard = status.core.leader == 0 && record->heard > status.core.heard;
-    if (!keeps_heard) {
-        record->heard = status.core.heard;
-    }
-    record->election_deadline = status.core.election_deadline;
-    record->votes_granted = status.core.votes_granted;
-    record->boots = status.boots;
-    record->sent = counters.sent;
-    record->received = counters.received;
-    memcpy(record->dropped, counters.dropped, sizeof record->dropped);
-    memcpy(record->shaped, counters.shaped, sizeof record->shaped);
-    record->config_index = status.core.config_index;
-    record->config_committed = status.core.config_committed ? 1 : 0;
-    record->config = status.core.config;
-    record->disk_full = status.core.disk_full ? 1 : 0;
-    record->lost = status.core.lost.index;
     record->timer = raft_node_deadline(publisher->node);
     if (publisher->node->kind->timeout != NULL) {
         record->election_timeout = publisher->node->kind->timeout(publisher->node);
     }
-    copy_peers(record, &status);
     if (has_new_drops && counters.other_version.version != 0) {
         report_other_version(publisher, &counters.other_version, now);
     }

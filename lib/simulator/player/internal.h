@@ -68,6 +68,7 @@ struct raft_player {
     raft_time verdict_time;
     char unchecked[64]; /* raft_player_unchecked() */
     uint32_t left_out;  /* raft_player_left_out() */
+    bool ends_in_trial; /* its last cluster goes on by itself */
 
     struct raft_shm *shm;
     uint64_t life; /* counts the tables: each step back makes another */

@@ -75,6 +75,7 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     raft_text_format(player->unchecked, sizeof player->unchecked, "%s", first_play->unchecked);
     player->left_out |= first_play->options.without;
     player->scripts[0].end = first_play->events + player->scripts[0].count;
+    player->ends_in_trial = first_play->play != NULL;
     raft_story_finish(first_play);
     if (guest != NULL) {
         player->guest = *guest;
@@ -454,6 +455,25 @@ bool raft_player_next(struct raft_player *player)
         return false;
     }
     end_step(player, text);
+    return true;
+}
+
+uint64_t raft_player_rewind(struct raft_player *player)
+{
+    uint64_t end = player->ends_in_trial ? UINT64_MAX : raft_player_end(player);
+    (void)raft_player_go(player, 0); /* It can always go back. */
+    return end;
+}
+
+bool raft_player_play(struct raft_player *player, uint64_t position,
+                      void (*after_step)(void *context), void *context)
+{
+    while (player->position < position) {
+        if (!raft_player_next(player)) {
+            return false;
+        }
+        after_step(context);
+    }
     return true;
 }
 

@@ -70,6 +70,12 @@ void raft_player_wake(struct raft_player *player);
 void raft_player_begin(struct raft_player *player);
 /* One step forward. Returns false if nothing more happens. */
 bool raft_player_next(struct raft_player *player);
+/* Goes to the beginning. Returns the position of the end; UINT64_MAX for a trial. */
+uint64_t raft_player_rewind(struct raft_player *player);
+/* Plays up to a position, and calls after_step after each step. False: nothing more happens before.
+ */
+bool raft_player_play(struct raft_player *player, uint64_t position,
+                      void (*after_step)(void *context), void *context);
 /* The command that was the last step; NULL = it was an event. */
 const char *raft_player_last_command(const struct raft_player *player);
 /* The comment that describes this part of the story; NULL = there is none. */

@@ -22,6 +22,7 @@
 #include "faults/kinds.h"
 #include "faults/split.h"
 #include "player/internal.h"
+#include "publish/publish.h"
 #include "shm/abilities.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
@@ -259,59 +260,45 @@ static void note_leader(void *context, raft_id leader, raft_term term)
                                  .leader = {.id = leader, .term = term, .lacks_term = term == 0}});
 }
 
-/* Adds timer information to a trace event (shm/timers.h). A timeout before the node's timer was due
- * comes from the command `campaign`. */
-static void add_times(const struct raft_player_node *shown, struct raft_shm_event *event)
+/* raft_shm_add_next_timer() reads the other nodes' timers from the table. */
+static void add_next_timer(struct raft_player *player, struct raft_shm_event *timeout)
 {
-    struct raft_player *player = shown->player;
     struct raft_sim *sim = player->story.sim;
-    if (event->trace.code == RAFT_TRACE_TIMEOUT &&
-        shown->timer > raft_sim_process_time(&sim->processes[shown->id - 1])) {
-        event->data.change = RAFT_SHM_CHANGE_CAMPAIGN;
-    } else if (event->trace.code == RAFT_TRACE_TIMEOUT) {
-        /* raft_shm_add_next_timer() reads the other nodes' timers from the table. */
-        for (uint32_t i = 0; i < sim->options.nodes; i++) {
-            write_service(player, &sim->processes[i]);
-            if (sim->processes[i].node != NULL) {
-                write_node(player, &sim->processes[i]);
-            }
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        write_service(player, &sim->processes[i]);
+        if (sim->processes[i].node != NULL) {
+            write_node(player, &sim->processes[i]);
         }
-        set_clock(player);
-        raft_shm_add_next_timer(player->shm, shown->id - 1, event);
-    } else if (event->trace.code == RAFT_TRACE_VOTE_REFUSED &&
-               event->trace.refusal == RAFT_VOTE_REASON_LEADER) {
-        struct raft_sim_process *process = &sim->processes[shown->id - 1];
-        struct raft_node_status status;
-        raft_node_status(process->node, &status);
-        raft_shm_add_heard(event, raft_sim_process_time(process), status.core.heard);
-    } else if (event->trace.code == RAFT_TRACE_WON ||
-               event->trace.code == RAFT_TRACE_CONFIG_ADOPTED) {
-        struct raft_node_status status;
-        raft_node_status(sim->processes[shown->id - 1].node, &status);
-        raft_shm_set_members(event, &status.core.config);
     }
+    set_clock(player);
+    raft_shm_add_next_timer(player->shm, timeout->node - 1, timeout);
 }
 
 static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
                        uint64_t b)
 {
     const struct raft_player_node *shown = context;
-    if (code == RAFT_TRACE_TIMEOUT && shown->has_led) {
-        a = 0; /* `a` is the time since a leader was heard. A former leader has heard none. */
+    if (shown->player->is_quiet) {
+        return;
     }
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
-                                   .node = shown->id,
-                                   .trace = {.code = code, .peer = peer, .first = a, .second = b}};
-    if (!shown->player->is_quiet) {
-        add_times(shown, &event);
-        bool is_commanded = event.data.change == RAFT_SHM_CHANGE_CAMPAIGN;
-        /* For a timeout, b tells the sentence whether a command has caused it. */
-        if (code == RAFT_TRACE_TIMEOUT) {
-            b = is_commanded;
-        }
-        raft_node_trace_text(code, peer, a, b, event.text, sizeof event.text);
-        add_event(shown->player, event);
+    struct raft_sim_process *process = &shown->player->story.sim->processes[shown->id - 1];
+    raft_time now = raft_sim_process_time(process);
+    /* A timeout before the node's timer was due comes from the command `campaign`. */
+    const struct raft_publish_trace trace = {.code = code,
+                                             .peer = peer,
+                                             .first = a,
+                                             .second = b,
+                                             .now = now,
+                                             .has_led = shown->has_led,
+                                             .is_commanded = shown->timer > now};
+    struct raft_shm_event event = raft_publish_trace(&trace, process->node);
+    event.node = shown->id;
+    if (code == RAFT_TRACE_TIMEOUT && trace.is_commanded) {
+        event.data.change = RAFT_SHM_CHANGE_CAMPAIGN;
+    } else if (code == RAFT_TRACE_TIMEOUT) {
+        add_next_timer(shown->player, &event);
     }
+    add_event(shown->player, event);
 }
 
 static void note_substate(void *context, enum raft_substate substate)

@@ -7,38 +7,23 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The core has times of the node's own clock; 0 = none. Adding `offset` gives the world's time,
- * also if the node's clock is ahead: the sum wraps around. */
-static void fill_core(struct raft_shm_node *record, const struct raft_status *core,
-                      raft_time offset)
+#include "publish/publish.h"
+
+/* A node has times of its own clock; 0 = none. Adding the offset gives the world's time, also if
+ * the node's clock is ahead: the sum wraps around. */
+static void use_world_time(struct raft_shm_node *record, struct raft_sim_process *process)
 {
-    record->role = core->role;
-    record->substate = core->substate;
-    record->term = core->term;
-    record->vote = core->vote;
-    record->leader = core->leader;
-    record->commit = core->commit;
-    record->last = core->last;
-    record->last_term = core->last_term;
-    record->durable = core->durable;
-    record->snapshot_index = core->snapshot.index;
-    record->snapshot_term = core->snapshot.term;
-    record->heard = core->heard != 0 ? core->heard + offset : 0;
-    record->election_deadline = core->election_deadline != 0 ? core->election_deadline + offset : 0;
-    record->votes_granted = core->votes_granted;
-    record->config_index = core->config_index;
-    record->config_committed = core->config_committed ? 1 : 0;
-    record->config = core->config;
-    record->disk_full = core->disk_full ? 1 : 0;
-    record->peers_count = core->peers_count;
-    for (uint32_t i = 0; i < core->peers_count; i++) {
-        const struct raft_peer_status *peer = &core->peers[i];
-        record->peers[i].id = peer->id;
-        record->peers[i].state = peer->state;
-        record->peers[i].match = peer->match;
-        record->peers[i].next = peer->next;
-        record->peers[i].heard = peer->heard != 0 ? peer->heard + offset : 0;
-        record->peers[i].inflight = peer->inflight;
+    raft_time offset = process->sim->now - raft_sim_process_time(process);
+    if (record->heard != 0) {
+        record->heard += offset;
+    }
+    if (record->election_deadline != 0) {
+        record->election_deadline += offset;
+    }
+    for (uint32_t i = 0; i < record->peers_count; i++) {
+        if (record->peers[i].heard != 0) {
+            record->peers[i].heard += offset;
+        }
     }
 }
 
@@ -91,21 +76,10 @@ struct raft_shm_node raft_story_record(struct raft_sim_process *process)
     struct raft_shm_node record = {.incarnation = process->lives, .id = process->id};
     raft_node_status(process->node, &status);
     raft_comms_counters(process->comms, &counters);
-    fill_core(&record, &status.core, process->sim->now - raft_sim_process_time(process));
-    record.applied = status.applied;
-    record.first = status.first;
-    record.digest = status.digest;
-    record.unknown = status.unknown;
-    record.boots = status.boots;
+    raft_publish_status(&record, &status, &counters);
+    use_world_time(&record, process);
     record.timer = process->due;
     record.written = process->sim->now;
-    record.sent = counters.sent;
-    record.received = counters.received;
-    memcpy(record.dropped, counters.dropped, sizeof record.dropped);
-    memcpy(record.shaped, counters.shaped, sizeof record.shaped);
-    for (uint32_t i = 0; i < record.peers_count; i++) {
-        record.peers[i].rtt_us = status.rtt_us[i];
-    }
     return record;
 }
 

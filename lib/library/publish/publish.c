@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT */
+/* Turns the status of a node into its record, and a trace into an event. */
+#include "publish/publish.h"
+
+#include <string.h>
+
+#include "shm/event_fields.h"
+#include "shm/timers.h"
+
+static void copy_peers(struct raft_shm_node *record, const struct raft_node_status *status)
+{
+    record->peers_count = status->core.peers_count;
+    for (uint32_t i = 0; i < record->peers_count; i++) {
+        const struct raft_peer_status *peer = &status->core.peers[i];
+        record->peers[i].id = peer->id;
+        record->peers[i].state = peer->state;
+        record->peers[i].match = peer->match;
+        record->peers[i].next = peer->next;
+        record->peers[i].heard = peer->heard;
+        record->peers[i].inflight = peer->inflight;
+        record->peers[i].rtt_us = status->rtt_us[i];
+    }
+}
+
+void raft_publish_status(struct raft_shm_node *record, const struct raft_node_status *status,
+                         const struct raft_comms_counters *counters)
+{
+    const struct raft_status *core = &status->core;
+    record->unknown = status->unknown;
+    record->role = core->role;
+    record->substate = core->substate;
+    record->term = core->term;
+    record->vote = core->vote;
+    record->leader = core->leader;
+    record->commit = core->commit;
+    record->applied = status->applied;
+    raft_publish_log_range(record, status);
+    record->snapshot_index = core->snapshot.index;
+    record->snapshot_term = core->snapshot.term;
+    record->digest = status->digest;
+    bool keeps_heard = core->leader == 0 && record->heard > core->heard;
+    if (!keeps_heard) {
+        record->heard = core->heard;
+    }
+    record->election_deadline = core->election_deadline;
+    record->votes_granted = core->votes_granted;
+    record->boots = status->boots;
+    record->sent = counters->sent;
+    record->received = counters->received;
+    memcpy(record->dropped, counters->dropped, sizeof record->dropped);
+    memcpy(record->shaped, counters->shaped, sizeof record->shaped);
+    record->config_index = core->config_index;
+    record->config_committed = core->config_committed ? 1 : 0;
+    record->config = core->config;
+    record->disk_full = core->disk_full ? 1 : 0;
+    record->lost = core->lost.index;
+    copy_peers(record, status);
+}
+
+void raft_publish_log_range(struct raft_shm_node *record, const struct raft_node_status *status)
+{
+    record->first = status->first;
+    record->last = status->core.last;
+    record->last_term = status->core.last_term;
+    record->durable = status->core.durable;
+}
+
+struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
+                                         const struct raft_node *node)
+{
+    enum raft_trace_code code = trace->code;
+    struct raft_node_status status;
+    uint64_t first = trace->first;
+    uint64_t second = trace->second;
+    if (code == RAFT_TRACE_TIMEOUT && trace->has_led) {
+        first = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
+    }
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_TRACE,
+        .trace = {.code = code, .peer = trace->peer, .first = first, .second = second}};
+    if (code == RAFT_TRACE_TIMEOUT) {
+        second = trace->is_commanded; /* only for the sentence */
+    } else if (code == RAFT_TRACE_VOTE_REFUSED && first == RAFT_VOTE_REASON_LEADER) {
+        raft_node_status(node, &status);
+        raft_shm_add_heard(&event, trace->now, status.core.heard);
+    } else if (code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED) {
+        raft_node_status(node, &status);
+        if (status.core.config_index == event.trace.index) { /* It may have changed again. */
+            raft_shm_set_members(&event, &status.core.config);
+        }
+    } else if (code == RAFT_TRACE_WON) {
+        raft_node_status(node, &status);
+        raft_shm_set_members(&event, &status.core.config);
+    }
+    raft_node_trace_text(code, trace->peer, first, second, event.text, sizeof event.text);
+    return event;
+}
