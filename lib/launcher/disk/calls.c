@@ -160,6 +160,17 @@ static bool is_inside(const struct raft_disk *disk, const char *real)
     return rest != NULL && (*rest == 0 || *rest == '/');
 }
 
+static char *find_last_name(char *path)
+{
+    char *name = path;
+    for (char *at = path; *at != 0; at++) {
+        if (*at == '/') {
+            name = at + 1;
+        }
+    }
+    return name;
+}
+
 /* `link` is a descriptor in /proc. A closed one gives the mode 0. False: the process hides it
  * (PR_SET_DUMPABLE). */
 static bool find_file(const struct raft_disk *disk, const char *link, struct raft_disk_effect *file)
@@ -170,6 +181,7 @@ static bool find_file(const struct raft_disk *disk, const char *link, struct raf
         char real[PATH_MAX] = "";
         CALL(readlinkat, AT_FDCWD, link, real, sizeof real - 1);
         file->is_inside = is_inside(disk, real);
+        file->is_new_unnamed = *find_last_name(real) == '#'; /* "FOLDER/#INODE (deleted)" */
     }
     return error == 0 || error == -ENOENT;
 }
@@ -397,13 +409,7 @@ static void open_argument(const struct call_reader *reader, int number, int flag
 
 static void open_parent(const struct call_reader *reader, struct named_file *named)
 {
-    char *slash = named->name;
-    for (char *at = named->name; *at != 0; at++) {
-        if (*at == '/') {
-            slash = at;
-        }
-    }
-    slash[1] = 0;
+    *find_last_name(named->name) = 0;
     CALL(close, named->fd);
     open_named(reader, named, 0);
 }
@@ -423,7 +429,7 @@ static bool give_name(const struct call_reader *reader, struct raft_disk_effect 
                         (call->number == SYS_renameat2 &&
                          (call->arguments[4] & (RENAME_EXCHANGE | RENAME_NOREPLACE)) != 0);
     bool is_done = keeps_target || remove_name(reader, &target.file);
-    if (S_ISREG(file->about.stx_mode) && (!file->is_inside || file->about.stx_nlink == 0)) {
+    if (S_ISREG(file->about.stx_mode) && !file->is_inside) {
         open_parent(reader, &target);
         is_done = is_done && (!target.file.is_inside || report(reader, file, RAFT_DISK_IMPORTS));
     }

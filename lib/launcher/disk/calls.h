@@ -21,7 +21,7 @@ enum raft_disk_effect_kind {
     RAFT_DISK_SYNCS_ALL,   /* has no file */
     RAFT_DISK_SHIFTS,      /* moves data inside the file */
     RAFT_DISK_MAPS,        /* the file can change without a system call from here on */
-    RAFT_DISK_IMPORTS,     /* names a file that was written outside the folder, or without a name */
+    RAFT_DISK_IMPORTS,     /* names a file that was written outside the folder */
     RAFT_DISK_REMOVES      /* the last name of the file */
 };
 
@@ -30,8 +30,9 @@ struct raft_disk_effect {
     long thread;
     const char *path; /* opens the file in this process */
     struct statx about;
-    bool is_inside; /* the node's folder */
-    long from;      /* the range is [from, end) */
+    bool is_inside;      /* the node's folder */
+    bool is_new_unnamed; /* it was opened with O_TMPFILE, so it may get a name later */
+    long from;           /* the range is [from, end) */
     long end;
 };
 

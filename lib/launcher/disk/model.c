@@ -193,7 +193,7 @@ static bool enter_synced_write(const struct raft_disk *disk, const struct raft_d
 
 static bool is_watched(const struct raft_disk_effect *effect)
 {
-    return effect->is_inside && effect->about.stx_nlink > 0;
+    return effect->is_inside && (effect->about.stx_nlink > 0 || effect->is_new_unnamed);
 }
 
 static bool enter_write(const struct raft_disk *disk, const struct raft_disk_effect *write)

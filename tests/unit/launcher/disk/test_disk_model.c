@@ -363,6 +363,25 @@ static void a_new_name_is_no_sync(void **state)
     assert_string_equal(loss.unchecked, "g (written outside the folder)");
 }
 
+static void a_file_that_gets_its_name_later_needs_a_sync_too(void **state)
+{
+    char link[32];
+    int fd = open("n1", O_TMPFILE | O_RDWR, 0600);
+    (void)state;
+    if (fd < 0) {
+        skip(); /* The file system lacks O_TMPFILE. */
+    }
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    CALL(write, fd, (long)"old", 3);
+    CALL(fsync, fd);
+    CALL(write, fd, (long)"er", 2);
+    CALL(linkat, AT_FDCWD, (long)link, AT_FDCWD, (long)"n1/f", AT_SYMLINK_FOLLOW);
+    close(fd);
+    assert_true(raft_disk_cut(&disk, NULL, &loss));
+    assert_string_equal(text_of("n1/f"), "old");
+    assert_string_equal(loss.unchecked, "");
+}
+
 static void a_replaced_file_leaves_nothing_in_the_undo_folder(void **state)
 {
     (void)state;
@@ -477,6 +496,7 @@ int main(void)
         TEST(a_cut_changes_nothing_outside_the_folder),
         TEST(each_call_keeps_only_what_linux_guarantees),
         TEST(a_new_name_is_no_sync),
+        TEST(a_file_that_gets_its_name_later_needs_a_sync_too),
         TEST(a_replaced_file_leaves_nothing_in_the_undo_folder),
         TEST(a_write_during_a_synchronous_one_does_not_undo_it),
         TEST(a_record_is_dropped_if_its_file_was_not_watched),
