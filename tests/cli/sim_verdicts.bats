@@ -55,6 +55,7 @@ play() {
   edit 's/elif "go_on_at" in body:/elif False:/'
   play 12 3 "${steps[@]}"
   assert_line --regexp '^NOT LIVE: n3 does not catch up: .* acknowledged up to entry'
+  assert_line --regexp '^  message: \{"src": "n3", "dest": "n1".*"success": false'
   refute_output --partial 'stack:'
   edit 's/first + BATCH_ENTRIES/first + (self.last_applied < len(self.log) - 1) * (1 if peer == "n3" else 99)/'
   play 0 3 "${steps[@]}"
@@ -122,5 +123,5 @@ play() {
   edit 's/^    def __init__(.*/&\n        assert len(init["node_ids"]) == 3/'
   run -0 raftctl sim --seed 1 "${node[@]}"
   assert_line --regexp 'searching with 3 nodes only, .*AssertionError'
-  assert_line --regexp '^Not checked: five nodes; .{,80}$'
+  assert_line --regexp '^Not checked: five nodes; four nodes; .{,80}$'
 }

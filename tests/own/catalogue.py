@@ -113,10 +113,62 @@ SITUATIONS = {
          "\ttime.AfterFunc(time.Millisecond, send)\n\tentries := append(")),
 }
 
+# One mistake for each place that the search visits only with some seeds or programs.
+PLACES = {
+    "log_saved_in_place": (
+        PY, "the log has its own file, which each save empties first",
+        ('        self.file.truncate(size)\n',
+         '        self.file.truncate(size)\n'
+         '        self.log_path = os.path.join(folder, "log.json")\n'
+         '        if os.path.exists(self.log_path) and os.path.getsize(self.log_path) > 0:\n'
+         '            self.log = json.load(open(self.log_path))\n'),
+        ('        self.unsaved.append({"index": index, "entry": entry})',
+         '        with open(self.log_path, "w") as file:\n'
+         '            print(json.dumps(self.log), file=file, flush=True)\n'
+         '            os.fsync(file.fileno())')),
+    "half_record_kept": (
+        PY, "a start skips half a record, but leaves it in the file",
+        ("        self.file.truncate(size)\n", "        self.file.seek(0, os.SEEK_END)\n"),
+        ("            record = json.loads(line)\n",
+         "            if line.count(b'}{'):\n"
+         "                break\n"
+         "            record = json.loads(line)\n"),
+        ("self.file.write(lines.encode())",
+         "self.file.write(lines[:-1].encode()); self.file.flush(); self.file.write(b'\\n')")),
+    "snapshot_overtakes": (LAB, "Snapshot takes an index that an installed one has passed", (
+        "if index > r.Base {", "{")),
+    "half_is_majority": (PY, "half of an even number of nodes is a majority", (
+        'len(init["node_ids"]) // 2 + 1', '(len(init["node_ids"]) + 1) // 2')),
+    "applied_again_for_answer": (PY, "the leader applies a command again to get its answer", (
+        "self.waiting.pop(self.last_applied), answer)",
+        "self.waiting.pop(self.last_applied), self.apply(command))")),
+    "old_replies": (
+        PY, "any reply of its term confirms that a leader may answer a read",
+        ("        self.waiting = {}\n", "        self.waiting, self.reads = {}, []\n"),
+        ("        self.waiting.clear()\n", "        self.waiting.clear(), self.reads.clear()\n"),
+        ("        # Reads go through",
+         '        is_current = self.log[self.commit_index]["term"] == self.current_term\n'
+         '        if body["type"] == "read" and is_current:\n'
+         "            self.reads.append((message, {self.id}))\n"
+         "            return self.send_entries()\n        #"),
+        ('        if body["success"]:\n',
+         "        for read, heard in list(self.reads):\n"
+         "            heard.add(peer)\n"
+         "            if len(heard) >= self.majority:\n"
+         "                self.reads.remove((read, heard))\n"
+         '                self.reply(read, self.apply(read["body"]))\n'
+         '        if body["success"]:\n')),
+    "refusals_flood": (
+        PY, "a useless hint, and a leader that answers each refusal at once",
+        ('"go_on_at": prev}', '"go_on_at": body["prev_log_index"] + 1}'),
+        ('+ 1, body["go_on_at"])\n',
+         '+ 1, body["go_on_at"])\n            self.send_entries_to(peer)\n')),
+}
+
 
 def plant(name, folder):
     """Returns the arguments of sim."""
-    node, _, *edits = (CATALOGUE | SITUATIONS)[name]
+    node, _, *edits = (CATALOGUE | SITUATIONS | PLACES)[name]
     source = node.read_text(encoding="utf-8")
     for old, new in edits:
         if source.count(old) != 1:
@@ -133,5 +185,5 @@ if __name__ == "__main__":
     if len(sys.argv) == 3:
         print(*plant(sys.argv[1], Path(sys.argv[2])), sep="\n")
     else:
-        for name, (node, origin, *_) in CATALOGUE.items():
+        for name, (node, origin, *_) in (CATALOGUE | PLACES).items():
             print(f"{name:30}{node.name:9}{origin}")

@@ -122,6 +122,7 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 			NodeIDs       []string `json:"node_ids"`
 			DataDir       string   `json:"data_dir"`
 			SnapshotEvery int      `json:"snapshot_every"`
+			Service       string   `json:"service"`
 		}
 	}
 	init.Body.SnapshotEvery = 10 // as in the lab's tester
@@ -153,6 +154,7 @@ func (n *node) start(makeRaft reflect.Value, from string, line []byte) {
 	}
 
 	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, t.In(3).Elem()), 0)
+	n.store.isSlow = init.Body.Service == "slow"
 	go n.store.run(applyCh, init.Body.SnapshotEvery)
 	go n.keepSaving()
 	go func() {

@@ -15,6 +15,7 @@ const (
 	lineMax      = 1500000 // bytes of a message that raftctl carries
 	snapshotMax  = 1 << 20 // A larger one would not fit into a message as base64.
 	snapshotMark = "raftctl snapshot "
+	delayMax     = 40 * time.Millisecond
 )
 
 // tester says what the tester of this lab does.
@@ -28,6 +29,7 @@ type tester struct {
 type store struct {
 	node *node
 	tester
+	isSlow bool
 
 	// Only the goroutine of run uses these three.
 	now         content
@@ -156,6 +158,7 @@ func (s *store) run(applyCh reflect.Value, snapshotEvery int) {
 		if !isOpen {
 			return
 		}
+		s.delay(4)
 		m := structFields(reflect.Indirect(value))
 		index := toInt(m["CommandIndex"])
 		// Until 2020 each solution had its own way to send a snapshot on applyCh.
@@ -172,6 +175,7 @@ func (s *store) run(applyCh reflect.Value, snapshotEvery int) {
 			}
 			isDue := hasSnapshots && index > 0 && (index+1)%snapshotEvery == 0
 			if s.apply(index, m["Command"]) && isDue {
+				s.delay(2)
 				s.makeSnapshot()
 			}
 		case !m["CommandValid"].IsValid() && !isTrue(m["UseSnapshot"]): // ApplyMsg of 2017
@@ -179,6 +183,14 @@ func (s *store) run(applyCh reflect.Value, snapshotEvery int) {
 		case index > s.now.Index:
 			s.invalid[index] = true
 		}
+	}
+}
+
+// delay lets a slow service sleep in one of so many calls. In virtual time its work takes no time,
+// so nothing else could happen between two messages of applyCh, or before a call of Snapshot.
+func (s *store) delay(calls int64) {
+	if s.isSlow && randomNumber()%calls == 0 {
+		time.Sleep(time.Duration(randomNumber()) % delayMax)
 	}
 }
 

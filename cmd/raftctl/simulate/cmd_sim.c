@@ -39,7 +39,7 @@ static const struct option_row sim_options[] = {
      .help = "the one seed to run (else one is drawn and printed)",
      .env = "RAFTCTL_SEED"},
     TEXT_OPTION(0, "seeds", "A..B", NULL, "all of these seeds"),
-    COUNT_OPTION(0, "nodes", "N", 1, 16, "number of nodes (5; a search: 3 or 5)"),
+    COUNT_OPTION(0, "nodes", "N", 1, 16, "number of nodes (5; a search: 3, 4 or 5)"),
     {.kind = OPTION_SECONDS,
      .name = "time",
      .metavar = "T",

@@ -93,7 +93,12 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
             raft_guest_causes(guest, causes, sizeof causes);
         }
         raft_json_add_string(json, "causes", causes);
-        sim_report_add_messages(json, proof);
+        bool stands_still =
+            guest != NULL && raft_player_finding(player) != NULL &&
+            raft_player_world(player)->audit->broken->subject == RAFT_CHECK_LIVENESS;
+        struct raft_json *exchange = stands_still ? raft_guest_exchange(guest) : NULL;
+        sim_report_add_messages(json, stands_still ? exchange : proof);
+        raft_json_free(&exchange);
     }
     if (guest != NULL && raft_player_unchecked(player)[0] != '\0') {
         add_check(checks, "safety", ended_early);

@@ -258,6 +258,13 @@ static const struct raft_guest_report *find_report(const struct sim_search *sear
     return has_one && !search->is_interrupted ? raft_guest_report(search->guest) : &none;
 }
 
+/* Returns the object with the messages that show the finding, or NULL. */
+static const struct raft_json *find_proof(const struct sim_search *search)
+{
+    return search->worst.verdict == SIM_NOT_LIVE ? search->details.exchange
+                                                 : find_report(search)->verdict;
+}
+
 /* The files of a lab are those of our Persister, which syncs all that it has saved. */
 static const char *find_losses(const struct sim_search *search)
 {
@@ -267,6 +274,13 @@ static const char *find_losses(const struct sim_search *search)
 static const char *find_crashes(const struct sim_search *search)
 {
     return options_given(&search->call->options, "lab") ? "" : find_report(search)->crashes;
+}
+
+/* Has a node broken a rule about what a restart must keep? Rules count from 1 here. */
+static bool has_lost_state(const struct sim_run *run)
+{
+    return run->rule != 0 && run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT &&
+           raft_adapter_rule(run->rule - 1)->check == RAFT_LIVE_PROMISES;
 }
 
 /* Prints likely causes, and how to leave out faults that the program does not handle yet. */
@@ -284,24 +298,26 @@ static void print_hints(const struct sim_search *search, const char *story)
         printf("  hint:    " FOLDER_HINT "\n");
     }
     bool bad_answer = run->subject == RAFT_CHECK_ANSWERS;
-    bool lost_state = run->rule != 0 &&
-                      raft_adapter_rule(run->rule - 1)->check == RAFT_LIVE_PROMISES &&
-                      run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT; /* Rules count from 1 here. */
+    bool lost_state = has_lost_state(run);
     bool has_file = search->has_file || raft_guest_has_file(search->guest);
     const char *killed = strstr(story, "\nkill ");
     bool restarts = strstr(story, "\nrestart ") || (killed && strstr(killed, "\nstart "));
     if (!has_file && (restarts || (killed && (bad_answer || lost_state)))) {
         printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
     }
-    bool is_torn = strstr(story, " --torn") != NULL;
-    if (!is_torn && strstr(story, " --before ") != NULL && find_crashes(search)[0] != '\0') {
+    /* Shrinking may keep a crash only for its timing. So a save is blamed only if the finding
+     * shows that data is missing or damaged. */
+    bool blames_save = lost_state || find_report(search)->has_ended_in_restart;
+    bool is_torn = blames_save && strstr(story, " --torn") != NULL;
+    if (blames_save && !is_torn && strstr(story, " --before ") != NULL &&
+        find_crashes(search)[0] != '\0') {
         printf("  hint:    a crash can come between any two calls of a save: append to the file, "
                "or write a new one, fsync it, and then rename it\n");
     }
     if (is_torn) {
         printf("  hint:    a torn write leaves old bytes or zeros in some sectors: at the start, "
                "drop the last save if it is damaged\n");
-    } else if (find_losses(search)[0] != '\0') {
+    } else if ((blames_save || bad_answer) && find_losses(search)[0] != '\0') {
         printf("  hint:    flush and fsync a file before a message or a rename relies on it; "
                "--faults all,-power leaves power cuts out\n");
     }
@@ -318,12 +334,14 @@ static void print_finding(const struct finding *finding)
 {
     const struct sim_search *search = finding->search;
     const struct raft_guest_report *report = find_report(search);
-    const struct raft_json *messages = raft_json_get(report->verdict, "messages");
+    const struct raft_json *messages = raft_json_get(find_proof(search), "messages");
     char head[64] = "";
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
            verdicts[search->worst.verdict].word, finding->found_after);
     print_lines(stdout, head, search->worst.text, 1);
-    print_lines(stdout, "  crash:   ", find_crashes(search), UINT32_MAX);
+    if (search->worst.rule == 0 || has_lost_state(&search->worst)) {
+        print_lines(stdout, "  crash:   ", find_crashes(search), UINT32_MAX);
+    }
     print_lines(stdout, "  lost:    ", find_losses(search), UINT32_MAX);
     print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
     print_lines(stdout, "  causes:  ", search->details.causes, ERROR_LINES);
@@ -351,6 +369,18 @@ static void add_text(struct raft_json *json, const char *key, const char *text)
     raft_json_add_string(json, key, text != NULL && text[0] != '\0' ? text : NULL);
 }
 
+static void add_unfinished(struct raft_json *list, const struct sim_search *search,
+                           const struct sim_unfinished *seeds)
+{
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        struct raft_json *seed = raft_json_add_object(list, NULL);
+        char command[2 * PATH_MAX];
+        sim_write_command(search, seeds->list[i], command, sizeof command);
+        sim_report_add_seed(seed, "seed", seeds->list[i]);
+        raft_json_add_string(seed, "replay", command);
+    }
+}
+
 static void print_json(const struct finding *finding)
 {
     const struct sim_search *search = finding->search;
@@ -365,7 +395,7 @@ static void print_json(const struct finding *finding)
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
     add_text(json, "causes", search->details.causes);
-    sim_report_add_messages(json, report->verdict);
+    sim_report_add_messages(json, find_proof(search));
     add_text(json, "stacks", search->details.stacks);
     add_text(json, "stderr", report->errors);
     add_text(json, "crashed_at", find_crashes(search));
@@ -388,6 +418,8 @@ static void print_json(const struct finding *finding)
     raft_json_add_count(json, "crashes", counts->crashes);
     raft_json_add_count(json, "power_cuts", counts->cuts);
     sim_report_add_hash(json, counts->hash);
+    add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->cut_off);
+    add_unfinished(raft_json_add_array(json, "cut_short"), search, &search->cut_short);
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
     const struct coverage coverage = sim_coverage(search);
     coverage_add(&coverage, json);
@@ -447,7 +479,7 @@ int sim_conclude(struct sim_search *search, const char *story)
     (void)fflush(stdout); /* The seeds that have failed come first. */
     if (sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_raftctl) {
         shrink_and_save(&finding, story);
-    } else if (worst->verdict == SIM_CUT &&
+    } else if (worst->verdict == SIM_CUT && !search->lacks_first_seed &&
                search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT]) {
         /* At least half of the runs have held. The summary mentions the others. */
         *worst = (struct sim_run){.seed = worst->seed, .verdict = SIM_HELD};
@@ -468,7 +500,10 @@ int sim_conclude(struct sim_search *search, const char *story)
     if (worst->verdict != SIM_HELD && !sim_is_finding(worst->verdict)) {
         (void)sim_refuse(search, worst->verdict, worst->text);
         if (!search->failed_without_faults && worst->verdict != SIM_UNSEEN) {
+            char command[2 * PATH_MAX];
+            sim_write_command(search, worst->seed, command, sizeof command);
             say(search->call, "this was the run of --seed %" PRIu64, worst->seed);
+            say(search->call, "Again: %s", command);
         }
     } else if (!search->call->json && !search->failed_without_faults) {
         sim_print_summary(search);

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
  * The runs before a search, without faults. They check that the user's program works and is
- * repeatable, measure its timers, and try it with five nodes.
+ * repeatable, measure its timers, and try it with cas and with four and five nodes.
  */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "simulate/sim_search.h"
 
 enum { MS = 1000 };
 enum { FALLBACK_US = 1000 * MS, SAMPLES = 4 }; /* for measure_timeout() */
+/* A flood has so many times the messages of a second without faults. A burst of requests may cause
+ * some hundreds for each follower, however rare the heartbeats are. */
+enum { FLOOD_FACTOR = 25, FLOOD_PER_PEER_MIN = 1000 };
 
 void sim_print_notices(const struct sim_search *search)
 {
@@ -155,6 +159,10 @@ static bool run_without_faults(struct sim_search *search, int *code)
     if (report->heartbeat >= MS) {
         plan->heartbeat = report->heartbeat / MS * MS;
     }
+    if (plan->nodes > 1) {
+        plan->flood_per_peer =
+            MAX(FLOOD_PER_PEER_MIN, FLOOD_FACTOR * report->idle_messages / (plan->nodes - 1));
+    }
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         raft_guest_unchecked(search->guest, check, search->unchecked[check],
                              sizeof search->unchecked[check]);
@@ -170,30 +178,57 @@ static bool run_without_faults(struct sim_search *search, int *code)
     return true;
 }
 
-/* A program may be written for three nodes. One that breaks a rule with five is searched with five.
- */
-static void try_five_nodes(struct sim_search *search)
+/* A program may be written for three nodes. One that breaks a rule with more is searched with them.
+ * Returns false, and why, if it does not work. */
+static bool works_with(struct sim_search *search, uint32_t nodes, char *why, size_t why_bytes)
 {
     struct sim_run run;
     char story[128] = "";
-    append(story, sizeof story, "nodes %d T=1s beat=250ms\nstart all\nverify all\n",
-           RAFT_HUNT_MORE_NODES);
+    append(story, sizeof story, "nodes %u T=1s beat=250ms\nstart all\nverify all\n", nodes);
     sim_play(search, story, NULL, &run);
-    if (run.verdict != SIM_HELD && run.verdict != SIM_UNSAFE) {
-        search->plan.draws_nodes = false;
-        raft_text_format(search->only_three, sizeof search->only_three, "%.*s",
-                         (int)strcspn(run.text, "\n"), run.text);
-        call_warn(search->call,
-                  "searching with 3 nodes only, because a run with --nodes 5 fails: %s",
-                  search->only_three);
+    if (run.verdict == SIM_HELD || run.verdict == SIM_UNSAFE) {
+        return true;
     }
+    raft_text_format(why, why_bytes, "%.*s", (int)strcspn(run.text, "\n"), run.text);
+    return false;
+}
+
+static void try_more_nodes(struct sim_search *search)
+{
+    struct raft_hunt_plan *plan = &search->plan;
+    plan->draws_four = works_with(search, 4, search->without_four, sizeof search->without_four);
+    plan->draws_five = works_with(search, 5, search->without_five, sizeof search->without_five);
+    if (!plan->draws_five) {
+        call_warn(search->call,
+                  "searching with %s nodes only, because a run with --nodes 5 fails: %s",
+                  plan->draws_four ? "3 or 4" : "3", search->without_five);
+    } else if (!plan->draws_four) {
+        call_warn(search->call,
+                  "searching with 3 or 5 nodes only, because a run with --nodes 4 fails: %s",
+                  search->without_four);
+    }
+}
+
+/* A program that lacks cas may refuse it, ignore it, or end. */
+static bool knows_cas(struct sim_search *search)
+{
+    struct sim_run run;
+    char story[128] = "";
+    append(story, sizeof story,
+           "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? cas\nrun for 1s\n",
+           search->plan.nodes);
+    sim_play(search, story, NULL, &run);
+    return run.has_cas;
 }
 
 bool sim_first_runs(struct sim_search *search, int *code)
 {
-    bool works = run_without_faults(search, code);
-    if (works && search->plan.draws_nodes) {
-        try_five_nodes(search);
+    if (!run_without_faults(search, code)) {
+        return false;
     }
-    return works;
+    search->plan.has_cas = knows_cas(search);
+    if (search->plan.draws_five) {
+        try_more_nodes(search);
+    }
+    return true;
 }

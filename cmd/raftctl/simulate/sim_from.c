@@ -16,6 +16,7 @@
 #include "status/log_fetch.h"
 
 enum { ENTRIES_MAX = 100000, ENTRIES_AFTER_COMMON_MAX = 10000 };
+enum { TRAILING_MAX = 1024 }; /* of the entries that raftnode keeps before a snapshot */
 
 /* The logs of all nodes from a common committed entry on. */
 struct node_logs {
@@ -214,10 +215,18 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
             (void)fprintf(out, "# n%u is %s.\n", view->nodes[i].id, view->nodes[i].service.name);
         }
     }
-    (void)fprintf(out, "nodes %u T=%" PRIu64 "us beat=%" PRIu64 "us prevote=%s checkquorum=%s%s\n",
+    (void)fprintf(out, "nodes %u T=%" PRIu64 "us beat=%" PRIu64 "us prevote=%s checkquorum=%s%s",
                   view->nodes_count, view->cluster.election_timeout,
                   view->cluster.heartbeat_interval, spec.pre_vote ? "on" : "off",
                   spec.check_quorum ? "on" : "off", spec.fast_failover ? " fastfailover=on" : "");
+    if (spec.append_max != 0) {
+        (void)fprintf(out, " batch=%u", spec.append_max);
+    }
+    if (spec.snapshot_every != 0) {
+        uint32_t trailing = MAX(1, MIN(spec.snapshot_every / 8, TRAILING_MAX));
+        (void)fprintf(out, " snapshot=%u trailing=%u", spec.snapshot_every, trailing);
+    }
+    (void)fputc('\n', out);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         write_node(&view->nodes[i], logs, i, out);
     }

@@ -113,7 +113,9 @@ static int read_plan(struct sim_search *search)
     }
     plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
-    plan->draws_nodes = !options_given(&call->options, "nodes");
+    plan->draws_four = plan->draws_five = !options_given(&call->options, "nodes");
+    plan->draws_service = options_given(&call->options, "lab");
+    plan->has_cas = !has_program(call); /* sim_first_runs() asks a program. */
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
@@ -192,6 +194,24 @@ void sim_name_program(struct sim_search *search)
                            base);
         }
     }
+}
+
+void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes)
+{
+    static const char *const names[] = {"nodes", "time", "faults", "snapshot-every", "without"};
+    const struct options *options = &search->call->options;
+    /* Without a program, only --for asks for a search. */
+    const char *form = search->guest != NULL ? "raftctl sim --seed %" PRIu64
+                                             : "raftctl sim --for 1h --seeds %" PRIu64 "..%" PRIu64;
+    text[0] = '\0';
+    append(text, bytes, form, seed, seed);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (options_given(options, names[i])) {
+            append(text, bytes, " --%s %s", names[i],
+                   raft_quote_word(options_text(options, names[i], "")).text);
+        }
+    }
+    append(text, bytes, "%s", search->words);
 }
 
 /* -- the program ------------------------------------------------------------------------------- */
@@ -358,6 +378,7 @@ int sim_search_run(struct call *call)
     const char *story = options_text(&call->options, "story", NULL);
     struct sim_search *search = raft_calloc(1, sizeof *search);
     search->call = call;
+    search->is_search = story == NULL;
     if (sched_getaffinity(0, sizeof search->cores, &search->cores) != 0) {
         CPU_SET(0, &search->cores);
     }
@@ -375,6 +396,7 @@ int sim_search_run(struct call *call)
     }
     raft_guest_close(&search->guest);
     raft_virtual_release(&search->program);
+    raft_json_free(&search->details.exchange);
     free(search);
     return code;
 }

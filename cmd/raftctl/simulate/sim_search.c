@@ -22,7 +22,7 @@
 #include "story/story.h"
 #include "supervisor/spawn.h"
 
-enum { WORKERS_MAX = 64, POLL_MS = 200, STORIES_PER_SEED_MAX = 1000 };
+enum { WORKERS_MAX = SIM_WORKERS_MAX, POLL_MS = 200, STORIES_PER_SEED_MAX = 1000 };
 #define WORKER_BYTES (UINT64_C(1) << 30) /* memory for one worker and its many processes */
 
 /* -- one story --------------------------------------------------------------------------------- */
@@ -61,9 +61,11 @@ static enum sim_verdict find_verdict(const struct sim_search *search,
 static void examine(struct sim_search *search, enum sim_verdict verdict)
 {
     struct sim_details *details = &search->details;
+    raft_json_free(&details->exchange);
     *details = (struct sim_details){.causes = ""};
     raft_guest_causes(search->guest, details->causes, sizeof details->causes);
     if (verdict == SIM_NOT_LIVE) {
+        details->exchange = raft_guest_exchange(search->guest);
         raft_guest_examine(search->guest, details->nodes, sizeof details->nodes);
         memcpy(details->stacks, raft_guest_report(search->guest)->stacks, sizeof details->stacks);
     }
@@ -99,7 +101,8 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
         run->counts.kept = raft_acked_count(acked, RAFT_ACKED_KEPT);
         run->counts.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
         run->counts.caught_up = raft_story_asked(story)->catch_ups > 0;
-        run->counts.larger = raft_sim_nodes(sim) > search->plan.nodes;
+        run->counts.sizes = UINT64_C(1) << raft_sim_nodes(sim);
+        run->counts.slow = sim->guest_options.has_slow_service ? 1 : 0;
         run->counts.cuts = search->guest != NULL ? raft_guest_report(search->guest)->cuts : 0;
         if (search->guest != NULL) {
             append(run->unchecked_files, sizeof run->unchecked_files, "%s",
@@ -109,6 +112,7 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
         }
         count_situations(search, sim, run->counts.situations);
         run->has_absent = raft_story_asked(story)->has_absent;
+        run->has_cas = raft_story_asked(story)->has_cas;
         run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
         for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
             (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
@@ -254,7 +258,11 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     if (sum->runs == 0 || order > 0 || (order == 0 && run->seed < search->worst.seed)) {
         search->worst = *run;
     }
+    if (run->verdict == SIM_CUT && search->cut_short.count < SIM_WORKERS_MAX) {
+        search->cut_short.list[search->cut_short.count++] = run->seed;
+    }
     search->verdicts[run->verdict]++;
+    search->has_cas |= run->has_cas;
     sum->runs++;
     count_unchecked(search, run);
     add_skipped(search, run);
@@ -273,7 +281,8 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     sum->kept += run->counts.kept;
     sum->unread += run->counts.unread;
     sum->caught_up += run->counts.caught_up;
-    sum->larger += run->counts.larger;
+    sum->sizes |= run->counts.sizes;
+    sum->slow += run->counts.slow;
     sum->hash += run->counts.hash;
 }
 
@@ -380,10 +389,28 @@ static bool read_run(int pipe, struct sim_run *run)
     return true;
 }
 
+/* The place among all seeds of the one whose run the worker sends next. */
+static uint64_t find_next_seed(const struct workers *workers, uint32_t i)
+{
+    return i + workers->played[i] * workers->count;
+}
+
+static void count_run(struct sim_search *search, struct workers *workers, uint32_t i,
+                      const struct sim_run *run)
+{
+    workers->played[i]++;
+    sim_count(search, run);
+    bool is_listed = options_given(&search->call->options, "seeds") && run->verdict != SIM_HELD;
+    if (!search->call->json && (search->call->verbose || is_listed)) {
+        sim_show_progress(search, "");
+        sim_print_run(run);
+    }
+}
+
 /* Reads the next run of a worker. One that ends too early has failed an assertion or was killed. */
 static void read_worker(struct sim_search *search, struct workers *workers, uint32_t i)
 {
-    uint64_t next = i + workers->played[i] * workers->count;
+    uint64_t next = find_next_seed(workers, i);
     struct sim_run run;
     bool is_read = read_run(workers->pipes[i].fd, &run);
     if (!is_read) {
@@ -399,13 +426,7 @@ static void read_worker(struct sim_search *search, struct workers *workers, uint
     if (raft_guest_is_interrupted || has_finished) {
         return; /* After Ctrl-C a run does not count: its programs got the signal too. */
     }
-    workers->played[i]++;
-    sim_count(search, &run);
-    bool is_listed = options_given(&search->call->options, "seeds") && run.verdict != SIM_HELD;
-    if (!search->call->json && (search->call->verbose || is_listed)) {
-        sim_show_progress(search, "");
-        sim_print_run(&run);
-    }
+    count_run(search, workers, i, &run);
 }
 
 static void show_progress(const struct sim_search *search, double seconds)
@@ -420,10 +441,15 @@ static void show_progress(const struct sim_search *search, double seconds)
     sim_show_progress(search, text);
 }
 
+static double find_grace(const struct sim_search *search)
+{
+    return search->grace_seconds > 0 ? search->grace_seconds : SIM_FIRST_SEED_SECONDS;
+}
+
 static bool is_over(const struct sim_search *search, double seconds)
 {
-    /* The time limit counts only after the first run has ended. */
-    bool is_late = sim_report_clock() - search->begin >= seconds && search->counts.runs > 0;
+    double limit = search->counts.runs > 0 ? seconds : seconds + find_grace(search);
+    bool is_late = sim_report_clock() - search->begin >= limit;
     return raft_guest_is_interrupted ||
            search->verdicts[SIM_REFUSED] + search->verdicts[SIM_FAILED] > 0 ||
            (seconds > 0 && (is_late || sim_is_finding(search->worst.verdict)));
@@ -447,14 +473,34 @@ static uint32_t find_next_worker(const struct workers *workers, uint32_t started
 static void end_worker(struct sim_search *search, struct workers *workers, uint32_t i)
 {
     struct pollfd *results = &workers->pipes[i];
+    struct sim_run run;
     (void)kill(workers->pids[i], SIGKILL); /* Its programs end with it. */
     while (waitpid(workers->pids[i], NULL, 0) < 0 && errno == EINTR) {
     }
     while (!sim_is_finding(search->worst.verdict) && !is_over(search, 0) &&
-           poll(results, 1, 0) > 0 && (results->revents & POLLIN) != 0) {
-        read_worker(search, workers, i);
+           poll(results, 1, 0) > 0 && (results->revents & POLLIN) != 0 &&
+           read_run(results->fd, &run)) {
+        count_run(search, workers, i, &run);
     }
     raft_file_close(&results->fd);
+}
+
+/* Notes the seeds that were playing when the time was up. */
+static void note_cut_off(struct sim_search *search, const struct workers *workers)
+{
+    for (uint32_t i = 0; i < workers->count; i++) {
+        if (find_next_seed(workers, i) < workers->seeds) {
+            search->cut_off.list[search->cut_off.count++] =
+                workers->first + find_next_seed(workers, i);
+        }
+    }
+    if (workers->played[0] == 0) {
+        search->lacks_first_seed = true;
+        search->worst = (struct sim_run){.seed = workers->first, .verdict = SIM_CUT};
+        append(search->worst.text, sizeof search->worst.text,
+               "no verdict: the first seed has not ended within --for and %g s more",
+               find_grace(search));
+    }
 }
 
 void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, double seconds)
@@ -480,6 +526,9 @@ void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, d
     }
     for (uint32_t i = 0; i < started; i++) {
         end_worker(search, &workers, i);
+    }
+    if (!sim_is_finding(search->worst.verdict) && !is_over(search, 0)) {
+        note_cut_off(search, &workers);
     }
     search->is_interrupted = raft_guest_is_interrupted;
     sim_show_progress(search, "");

@@ -31,6 +31,7 @@
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
 enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8, SIM_SKIPPED_BYTES = 600 };
+enum { SIM_WORKERS_MAX = 64, SIM_FIRST_SEED_SECONDS = 60 };
 
 enum sim_verdict {
 #define X(name, json, word, code) SIM_##name,
@@ -54,7 +55,8 @@ struct sim_counts {
     uint64_t kept;      /* keys that were written once, and read at the end */
     uint64_t unread;    /* those whose read got no result */
     uint64_t caught_up; /* runs in which all nodes were seen to catch up */
-    uint64_t larger;    /* runs with more nodes than the plan has */
+    uint64_t sizes;     /* a bit for each number of nodes that a run had */
+    uint64_t slow;      /* runs with a slow service */
     uint64_t hash;      /* the sum of the runs' hashes, so their order does not matter */
 };
 
@@ -68,7 +70,8 @@ struct sim_run {
     uint32_t tries;                  /* as in struct raft_story */
     struct sim_counts counts;
     double seconds;  /* of real time, for the run of a seed */
-    bool has_absent; /* these two as in struct raft_story_asked */
+    bool has_absent; /* these three as in struct raft_story_asked */
+    bool has_cas;
     bool has_leader_answered;
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
@@ -76,6 +79,12 @@ struct sim_run {
     char checker[32];
     char text[960];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
+};
+
+/* Seeds whose run has not reached its end. */
+struct sim_unfinished {
+    uint32_t count;
+    uint64_t list[SIM_WORKERS_MAX];
 };
 
 struct sim_search {
@@ -87,6 +96,7 @@ struct sim_search {
     uint64_t named_faults; /* those that --faults names, also if a search lacks them */
     raft_time time;        /* of one seed, at least */
     double shrink_seconds; /* the time for shrinking and saving a finding; 0 = the default */
+    double grace_seconds;  /* how much longer than --for the first seed may play; 0 = the default */
     uint32_t seed_offset;  /* as in struct raft_story */
     char name[64];         /* of the files of a finding */
     char words[PATH_MAX];  /* the arguments that run the same nodes again */
@@ -108,16 +118,23 @@ struct sim_search {
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
     bool failed_without_faults; /* the run without faults has failed */
     bool has_file;              /* the program has written a file in that run */
+    bool has_cas;               /* a cas of a counted run has got a result */
     bool may_cut_power;         /* by default, if the program syncs in that run */
     bool lacks_absent;          /* no read has found a missing key in that run */
     const char *missing_step;   /* hint: the first step of Raft missing in that run; NULL = none */
-    char only_three[300];       /* why no run has five nodes; "" = there is no such reason */
-    bool is_examined;           /* a run that fails fills `details` */
-    struct sim_details {        /* lines */
+    char without_four[300];     /* why no run has four nodes; "" = there is no such reason */
+    char without_five[300];     /* the same */
+    struct sim_unfinished cut_off;   /* the seeds that were still playing at the time limit */
+    struct sim_unfinished cut_short; /* the first seeds with the verdict CUT */
+    bool lacks_first_seed;           /* it was cut off, so there is no verdict */
+    bool is_examined;                /* a run that fails fills `details` */
+    struct sim_details {             /* lines */
         char causes[RAFT_GUEST_TEXT];
         char nodes[RAFT_GUEST_TEXT];
         char stacks[RAFT_GUEST_TEXT];
+        struct raft_json *exchange; /* owned; as from raft_guest_exchange() */
     } details;
+    bool is_search; /* it plays seeds, and no story of the user */
     bool is_traced; /* --trace has been printed */
     bool is_interrupted;
 };
@@ -129,6 +146,8 @@ bool sim_is_search(const struct call *call);
 int sim_search_run(struct call *call);
 /* Sets search->words and search->name. */
 void sim_name_program(struct sim_search *search);
+/* Writes the command that plays this seed of the search alone. */
+void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes);
 
 /* -- sim_first_runs.c -- */
 
@@ -163,7 +182,8 @@ void sim_pin(size_t core);
 void sim_note_interrupt(int number); /* for SIGINT: sets raft_guest_is_interrupted */
 /* Replaces the line of progress, if stderr is a terminal. "" removes it. */
 void sim_show_progress(const struct sim_search *search, const char *text);
-/* Plays `count` seeds. With seconds > 0 it ends after that time, or at the first finding. */
+/* Plays `count` seeds. With seconds > 0 it ends at the first finding, or after that time. The first
+ * seed may play longer. */
 void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, double seconds);
 
 static inline bool sim_is_finding(enum sim_verdict verdict)

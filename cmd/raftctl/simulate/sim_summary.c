@@ -97,6 +97,19 @@ static void add_skipped(const struct unchecked_list *list, const struct sim_sear
     }
 }
 
+/* Names four or five nodes, if the search should draw them and no run had them. */
+static void add_size(const struct unchecked_list *list, const struct sim_search *search,
+                     uint32_t nodes, const char *failure)
+{
+    const char *name = nodes == 4 ? "four nodes" : "five nodes";
+    bool is_drawn = nodes == 4 ? search->plan.draws_four : search->plan.draws_five;
+    if (failure[0] != '\0') {
+        add_item(list, name, failure);
+    } else if (is_drawn && (search->counts.sizes >> nodes & 1) == 0 && search->is_search) {
+        add_item(list, name, "no seed has drawn them");
+    }
+}
+
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons)
 {
     const struct unchecked_list list = {raft_json_array(), has_reasons};
@@ -114,9 +127,8 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         (void)snprintf(text, sizeof text, "the checkers %s", search->plan.without);
         add_item(&list, text, NULL);
     }
-    if (search->only_three[0] != '\0') {
-        add_item(&list, "five nodes", search->only_three);
-    }
+    add_size(&list, search, 5, search->without_five);
+    add_size(&list, search, 4, search->without_four);
     add_rules(&list, search);
     add_ends(&list, search);
     add_skipped(&list, search);
@@ -132,8 +144,19 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
                  "time, number and size of calls, size of the log");
         add_item(&list, "Kill(), the term from Start()", NULL);
     }
+    if (search->plan.draws_service && search->counts.slow == 0) {
+        add_item(&list, "a slow service", "no run had service=slow");
+    }
+    if (search->plan.has_files && !search->plan.tears_writes) {
+        add_item(&list, "torn writes", "--faults all,torn tries them");
+    }
+    if (search->guest != NULL && !search->has_cas) {
+        bool is_unknown = search->is_search && !search->plan.has_cas;
+        add_item(&list, "cas",
+                 is_unknown ? "the program does not answer it with cas_ok or error 22"
+                            : "none got a result");
+    }
     if (search->guest != NULL) {
-        add_item(&list, "cas", "raftctl chaos sends it");
         add_item(&list,
                  has_reasons ? "races between threads that make no system call" : "data races",
                  NULL);
@@ -220,6 +243,37 @@ static void print_checked(const struct sim_search *search)
     raft_json_free(&unchecked);
 }
 
+/* Prints " 3", " 3 or 5" or " 3, 4 or 5". */
+static void print_sizes(const struct sim_search *search)
+{
+    uint64_t left = search->counts.sizes;
+    if (left == 0) {
+        left = UINT64_C(1) << search->plan.nodes;
+    }
+    for (const char *before = " "; left != 0;) {
+        printf("%s%d", before, __builtin_ctzll(left));
+        left &= left - 1;
+        before = __builtin_popcountll(left) > 1 ? ", " : " or ";
+    }
+}
+
+static void print_unfinished(const struct sim_search *search, const char *title,
+                             const struct sim_unfinished *seeds)
+{
+    char command[2 * PATH_MAX];
+    if (seeds->count == 0) {
+        return;
+    }
+    printf("%s, without a verdict:", title);
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        printf("%s seed %" PRIu64, i == 0 ? "" : ",", seeds->list[i]);
+    }
+    sim_write_command(search, seeds->list[0], command, sizeof command);
+    (void)fputs(". To play one: ", stdout);
+    raft_text_print(stdout, command);
+    (void)putchar('\n');
+}
+
 void sim_print_summary(const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
@@ -231,11 +285,10 @@ void sim_print_summary(const struct sim_search *search)
         printf("%sNo finding in %" PRIu64 " run%s", search->is_interrupted ? "Interrupted. " : "",
                counts->runs, counts->runs == 1 ? "" : "s");
     }
-    bool has_both = counts->larger > 0 && counts->larger < counts->runs;
-    printf(has_both ? " with %u or" : " with", search->plan.nodes);
-    printf(" %u node%s: %.1f virtual %s in %.1f s, %" PRIu64 " request%s, %" PRIu64
+    printf(" with");
+    print_sizes(search);
+    printf(" node%s: %.1f virtual %s in %.1f s, %" PRIu64 " request%s, %" PRIu64
            " election%s, %" PRIu64 " crash%s",
-           counts->larger > 0 ? RAFT_HUNT_MORE_NODES : search->plan.nodes,
            search->plan.nodes == 1 ? "" : "s", minutes < 2 ? minutes * 60 : minutes,
            minutes < 2 ? "seconds" : "minutes", sim_report_clock() - search->begin,
            counts->requests, counts->requests == 1 ? "" : "s", counts->elections,
@@ -253,6 +306,8 @@ void sim_print_summary(const struct sim_search *search)
     }
     if (failed == 0) {
         print_checked(search);
+        print_unfinished(search, "Cut short for too much work", &search->cut_short);
+        print_unfinished(search, "Cut off by --for", &search->cut_off);
     }
     if (failed == 0 && options_given(&search->call->options, "report")) {
         printf("No page was written: a search writes only that of a finding.\n");

@@ -47,13 +47,16 @@ struct raft_hunt_plan {
     bool cuts_power;            /* restarts also lose what was not synced */
     bool tears_writes;          /* .. but most of them keep some sectors of it */
     bool has_files;             /* of a program: some stories crash it inside a save */
+    bool has_cas;               /* the nodes know cas */
+    bool has_slow_service;      /* service=slow of the story */
+    uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */
-    bool draws_nodes;           /* some seeds have RAFT_HUNT_MORE_NODES */
+    bool draws_four;            /* some seeds have four nodes */
+    bool draws_five;            /* some seeds have five nodes */
+    bool draws_service;         /* some seeds have a slow service */
     bool draws_snapshots;       /* the seed chooses snapshot_every and snapshot_stagger */
     bool draws_faults;          /* some seeds leave out faults */
 };
-
-enum { RAFT_HUNT_MORE_NODES = 5 };
 
 /* Returns the plan of one seed of a search, with the settings that it draws. */
 struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t seed);

@@ -6,10 +6,11 @@
 #include "hunt/steps.h"
 #include "sim/guest.h"
 
-enum { ROUNDS = 4 };
+enum { ROUNDS = 4, NEEDED_ROUNDS = 3, INTERVAL_MAX = 20 };
 
 /* The early calls are the likeliest. A database makes many writes for one save. */
-static void plan_crash(struct story_writer *writer, const char *who, enum raft_file_call call)
+static void plan_crash(struct story_writer *writer, const char *command, const char *who,
+                       enum raft_file_call call)
 {
     static const uint32_t bounds[] = {1, 2, 4, 16};
     char words[64] = "";
@@ -19,7 +20,7 @@ static void plan_crash(struct story_writer *writer, const char *who, enum raft_f
     if (skip > 0) {
         raft_text_append(words, sizeof words, " --skip=%u", skip);
     }
-    raft_hunt_restart(writer, words);
+    raft_hunt_crash(writer, command, words);
 }
 
 /* A program may make the other calls only for a snapshot or at its start. So their crashes are
@@ -28,7 +29,7 @@ static void plan_rare_crashes(struct story_writer *writer)
 {
     for (enum raft_file_call call = RAFT_FILE_OPEN; call < RAFT_FILE_CALL_END; call++) {
         if (call != RAFT_FILE_WRITE && call != RAFT_FILE_SYNC && raft_hunt_chance(writer, 70)) {
-            plan_crash(writer, raft_hunt_any_node(writer).text, call);
+            plan_crash(writer, "restart", raft_hunt_any_node(writer).text, call);
         }
     }
 }
@@ -51,7 +52,8 @@ static void write_round(struct story_writer *writer)
     }
     bool hits_sync = raft_hunt_chance(writer, writer->plan->cuts_power ? 70 : 30);
     bool hits_all = raft_hunt_chance(writer, 30);
-    plan_crash(writer, hits_all ? "all" : who.text, hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
+    plan_crash(writer, "restart", hits_all ? "all" : who.text,
+               hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
     if (raft_hunt_chance(writer, 25)) {
         raft_hunt_restart(writer, who.text);
     }
@@ -64,15 +66,21 @@ static void write_round(struct story_writer *writer)
 
 /* Either all these crashes cut the power, or none does. A mix would demand that a program syncs
  * what it reads at its start, and even SQLite with synchronous=FULL does not sync its WAL then. */
-void raft_hunt_crashes_in_saves(struct story_writer *writer)
+static struct raft_hunt_plan choose_kind_of_crashes(struct story_writer *writer)
 {
-    const struct raft_hunt_plan *given = writer->plan;
-    struct raft_hunt_plan plan = *given;
+    struct raft_hunt_plan plan = *writer->plan;
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH) && raft_hunt_chance(writer, 33)) {
         plan.cuts_power = false;
     } else if (plan.cuts_power) {
         plan.faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_CRASH);
     }
+    return plan;
+}
+
+void raft_hunt_crashes_in_saves(struct story_writer *writer)
+{
+    const struct raft_hunt_plan *given = writer->plan;
+    struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
     writer->plan = &plan;
     if (raft_hunt_chance(writer, 75)) { /* Otherwise the first save is hit. */
         raft_hunt_step(writer, "until lead");
@@ -82,6 +90,51 @@ void raft_hunt_crashes_in_saves(struct story_writer *writer)
     plan_rare_crashes(writer);
     for (unsigned round = 0; round < ROUNDS; round++) {
         write_round(writer);
+    }
+    writer->plan = given;
+}
+
+static void write_entries(struct story_writer *writer, uint32_t count)
+{
+    raft_hunt_step(writer, "ask leader? write key=%s count=%u",
+                   writer->plan->is_sequel ? "2" : "new", count);
+    raft_hunt_run(writer, writer->beat_ms + 10);
+}
+
+/* A follower of a bare majority crashes in a save. The leader is cut off before it can repair that
+ * log, and the next election depends on it. The follower then saves more, and crashes again. */
+static void write_needed_round(struct story_writer *writer)
+{
+    uint32_t nodes = writer->plan->nodes;
+    uint32_t interval = writer->plan->snapshot_every;
+    raft_id leader = writer->order[0];
+    const struct story_word crashed = raft_hunt_names(writer, 1, 2);
+    raft_hunt_step(writer, "elect n%u voters=!leader?\npartition %s", leader,
+                   raft_hunt_names(writer, 0, nodes / 2 + 1).text);
+    write_entries(writer, 3); /* The rules allow a log's end to be miscounted by one. */
+    for (enum raft_file_call call = RAFT_FILE_OPEN; call < RAFT_FILE_CALL_END; call++) {
+        if (raft_hunt_chance(writer, call == RAFT_FILE_SYNC ? 30 : 70)) {
+            plan_crash(writer, "kill", crashed.text, call);
+        }
+    }
+    write_entries(writer, interval <= INTERVAL_MAX ? 3 + interval : 3);
+    raft_hunt_step(writer, "heal\npartition isolate n%u\nstart all", leader);
+    bool campaigns = raft_hunt_chance(writer, 50);
+    raft_hunt_step(writer, "elect n%u voters=!n%u\nheal", writer->order[campaigns ? 1 : nodes - 1],
+                   leader);
+    raft_hunt_step(writer, "verify");
+    raft_hunt_restart(writer, crashed.text);
+    raft_hunt_step(writer, "elect %s voters=!leader?\nverify", crashed.text);
+}
+
+void raft_hunt_crashed_nodes_needed(struct story_writer *writer)
+{
+    const struct raft_hunt_plan *given = writer->plan;
+    struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
+    writer->plan = &plan;
+    for (unsigned round = 0; round < NEEDED_ROUNDS; round++) {
+        raft_hunt_shuffle(writer);
+        write_needed_round(writer);
     }
     writer->plan = given;
 }

@@ -113,8 +113,9 @@ static bool simplify(struct shrinker *shrinker, uint32_t place)
     }
     /* Only these options may be left out, and none from a `break` line. */
     static const char *const options[] = {
-        " key=",    " count=", " voters=",   " within=",  " keep=",   " loss=",  " dup=",
-        " jitter=", " batch=", " inflight=", " stagger=", " --skip=", " --torn", " --power"};
+        " key=",     " count=",  " voters=", " within=", " keep=",
+        " loss=",    " dup=",    " jitter=", " batch=",  " inflight=",
+        " stagger=", " --skip=", " --torn",  " --power", " service="};
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
         const char *option = strstr(line, options[i]);
         if (option == NULL || option >= line + bytes || strncmp(line, "break ", 6) == 0) {

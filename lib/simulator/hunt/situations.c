@@ -180,6 +180,68 @@ static void write_second_term(struct story_writer *writer)
     run_beats(writer, 2);
 }
 
+/* Replies to heartbeats wait while another leader confirms a write. They reach the old leader just
+ * after it was asked for that key. */
+static void write_old_replies(struct story_writer *writer)
+{
+    raft_id old = writer->order[0];
+    raft_id next = writer->order[1];
+    raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "hold *>n%u", old);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "elect n%u voters=!n%u\nask n%u write key=%d", next, old, next,
+                   HANDOVER_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u read key=%d\nrun for 1ms", old, HANDOVER_KEY);
+    raft_hunt_step(writer, "partition one-way n%u:all\nrelease *>*", old);
+    raft_hunt_run(writer, 10);
+}
+
+/* Several cas expect one value: at the leader, and then at all nodes while the leader changes. */
+static void write_rival_cas(struct story_writer *writer)
+{
+    raft_id old = writer->order[0];
+    raft_hunt_step(writer, "ask n%u write key=%d", old, CAS_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u cas key=%d count=2", old, CAS_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
+    wait_for_event(writer, "confirm");
+    raft_hunt_step(writer, "elect n%u voters=!n%u\nask all cas key=%d", writer->order[1], old,
+                   CAS_KEY);
+}
+
+/* Neither half of an even cluster may commit, or elect a leader. */
+static void write_equal_halves(struct story_writer *writer)
+{
+    uint32_t nodes = writer->plan->nodes;
+    raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, nodes / 2).text);
+    write_entries(writer, writer->order[0], 1);
+    run_beats(writer, 1);
+    start_campaign(writer, writer->order[nodes - 1]);
+    run_beats(writer, 1);
+}
+
+/* A follower gets many committed entries, and a later snapshot shortly after them. Its slow service
+ * is still busy with the entries when the snapshot is installed. */
+static void write_snapshot_overtakes(struct story_writer *writer)
+{
+    const struct raft_hunt_plan *plan = writer->plan;
+    raft_id leader = writer->order[0];
+    raft_id follower = writer->order[1];
+    uint32_t longest = plan->snapshot_every + (plan->nodes - 1) * plan->snapshot_stagger;
+    raft_hunt_step(writer, "hold n%u>n%u append", leader, follower);
+    raft_hunt_step(writer, "link n%u>n%u delay=%ums", leader, follower,
+                   10 + raft_hunt_below(writer, 20));
+    raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
+                   2 * plan->snapshot_every);
+    run_beats(writer, 2);
+    raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY, longest);
+    raft_hunt_step(writer, "until snapshot\nrelease *>*");
+    run_beats(writer, 1);
+}
+
 static void write_round(struct story_writer *writer, void (*write)(struct story_writer *))
 {
     /* Nodes with pre-vote give no vote while they hear their leader. */
@@ -187,6 +249,14 @@ static void write_round(struct story_writer *writer, void (*write)(struct story_
     run_beats(writer, 2);
     write(writer);
     raft_hunt_step(writer, "verify all");
+}
+
+/* The leader has the longest interval between snapshots, and the follower the shortest. */
+static void order_by_intervals(struct story_writer *writer)
+{
+    for (uint32_t place = 0; place < writer->plan->nodes; place++) {
+        writer->order[place] = place == 0 ? writer->plan->nodes : place;
+    }
 }
 
 void raft_hunt_situations(struct story_writer *writer)
@@ -210,11 +280,19 @@ void raft_hunt_situations(struct story_writer *writer)
         raft_hunt_shuffle(writer);
         write_round(writer, write_second_term);
     }
+    bool reorders = raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER);
     if (writer->plan->snapshot_stagger != 0) {
-        /* The leader has the longest interval, and the follower the shortest. */
-        for (uint32_t place = 0; place < writer->plan->nodes; place++) {
-            writer->order[place] = place == 0 ? writer->plan->nodes : place;
-        }
-        write_round(writer, write_unequal_snapshots);
+        bool overtakes = writer->plan->has_slow_service && reorders;
+        order_by_intervals(writer);
+        write_round(writer, overtakes ? write_snapshot_overtakes : write_unequal_snapshots);
+    }
+    raft_hunt_shuffle(writer);
+    if (writer->plan->nodes % 2 == 0) {
+        write_round(writer, write_equal_halves);
+    }
+    if (seed % 6 == 1 && reorders) {
+        write_round(writer, write_old_replies);
+    } else if (seed % 6 == 2 && writer->plan->has_cas) {
+        write_round(writer, write_rival_cas);
     }
 }

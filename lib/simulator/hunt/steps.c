@@ -71,6 +71,10 @@ void raft_hunt_ask(struct story_writer *writer, const char *who)
         raft_hunt_put(writer, who);
         return;
     }
+    if (raft_hunt_chance(writer, 15) && writer->plan->has_cas) {
+        raft_hunt_step(writer, "ask %s cas key=%d", who, CAS_KEY);
+        return;
+    }
     const char *what = raft_hunt_chance(writer, 50) ? "read" : "write";
     raft_hunt_step(writer, "ask %s %s%s", who, what, raft_hunt_chance(writer, 25) ? " key=2" : "");
 }
@@ -100,7 +104,7 @@ void raft_hunt_bad_links(struct story_writer *writer)
     }
 }
 
-void raft_hunt_restart(struct story_writer *writer, const char *who)
+void raft_hunt_crash(struct story_writer *writer, const char *command, const char *who)
 {
     /* Every third restart keeps unsynced data. This draws nothing, so that a seed has the same
      * steps with and without power cuts. */
@@ -108,10 +112,16 @@ void raft_hunt_restart(struct story_writer *writer, const char *who)
     bool is_plain = crashes && (writer->plan->seed + writer->restarts++) % 3 == 0;
     if (writer->plan->cuts_power && !is_plain) {
         bool is_torn = writer->plan->tears_writes && writer->plan->seed % 4 != 0;
-        raft_hunt_step(writer, "restart %s --power%s", who, is_torn ? " --torn" : "");
+        raft_hunt_step(writer, "%s %s --power%s", command, who, is_torn ? " --torn" : "");
     } else if (crashes) {
-        raft_hunt_step(writer, "restart %s%s", who, writer->plan->is_builtin_raft ? " keep=0" : "");
+        raft_hunt_step(writer, "%s %s%s", command, who,
+                       writer->plan->is_builtin_raft ? " keep=0" : "");
     }
+}
+
+void raft_hunt_restart(struct story_writer *writer, const char *who)
+{
+    raft_hunt_crash(writer, "restart", who);
 }
 
 void raft_hunt_cut_off(struct story_writer *writer, const char *who)

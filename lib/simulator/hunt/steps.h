@@ -12,6 +12,7 @@
 #include "hunt/hunt.h"
 
 enum { BURST_KEY = 3 }; /* Bursts have their own key: the history check gives up on them. */
+enum { CAS_KEY = 5 };   /* So has cas: it makes that check slower. */
 
 struct story_writer {
     const struct raft_hunt_plan *plan;
@@ -48,6 +49,8 @@ void raft_hunt_ask(struct story_writer *writer, const char *who);
 void raft_hunt_heal(struct story_writer *writer);
 /* Makes all links bad for the rest of the story. */
 void raft_hunt_bad_links(struct story_writer *writer);
+/* command: "kill" or "restart" */
+void raft_hunt_crash(struct story_writer *writer, const char *command, const char *who);
 void raft_hunt_restart(struct story_writer *writer, const char *who);
 void raft_hunt_cut_off(struct story_writer *writer, const char *who);
 /* Isolates the node (3 of 8), restarts it (2), cuts the links to it (1), may pause it, or heals. */
@@ -60,6 +63,7 @@ void raft_hunt_situations(struct story_writer *writer);
 
 /* saves.c */
 void raft_hunt_crashes_in_saves(struct story_writer *writer);
+void raft_hunt_crashed_nodes_needed(struct story_writer *writer); /* `elect` must be allowed */
 
 /* late.c */
 void raft_hunt_late_messages(struct story_writer *writer);

@@ -15,6 +15,7 @@
 enum {
     ROUNDS = 12,
     SAVES_EVERY = 7,       /* One of so many seeds crashes a program inside its saves. */
+    NEEDED_TURN = 3,       /* .. and the one with this remainder then needs the crashed node. */
     RARE_SNAPSHOTS = 1000, /* an interval that few stories fill */
     ONE_OTHER = 0,         /* see write_replication(): the leader reaches one other node */
     ELECTION_EVENTS = 4,   /* the first ones of `awaited` in write_aimed_faults() */
@@ -33,13 +34,19 @@ static void write_head(struct story_writer *writer)
     const struct raft_hunt_plan *plan = writer->plan;
     bool lacks_pre_vote = plan->is_builtin_raft && raft_hunt_chance(writer, 75);
     bool sends_singly = plan->is_builtin_raft && raft_hunt_chance(writer, 50);
-    char more[80] = "";
+    char more[128] = "";
     if (plan->snapshot_every != 0) {
         raft_text_append(more, sizeof more, " snapshot=%u%s", plan->snapshot_every,
                          plan->is_builtin_raft ? " trailing=1" : "");
     }
     if (plan->snapshot_stagger != 0) {
         raft_text_append(more, sizeof more, " stagger=%u", plan->snapshot_stagger);
+    }
+    if (plan->has_slow_service) {
+        raft_text_append(more, sizeof more, " service=slow");
+    }
+    if (plan->flood_per_peer != 0 && plan->nodes > 1) {
+        raft_text_append(more, sizeof more, " flood=%u", plan->flood_per_peer * (plan->nodes - 1));
     }
     if (!plan->is_builtin_raft) { /* A race of threads may show with only 1 of 20 seeds. */
         raft_text_append(more, sizeof more, " tries=200");
@@ -63,14 +70,30 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
     /* One fault can hide what another has caused: a restart repairs a wrong state in memory. */
     bool has_fewer_faults = raft_hunt_chance(&writer, 25) && plan->draws_faults;
     for (uint32_t fault = 0; has_fewer_faults && fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        drawn.faults &= ~((uint64_t)raft_hunt_chance(&writer, 30) << fault);
+        if (!raft_hunt_chance(&writer, 30)) {
+            continue;
+        }
+        drawn.faults &= ~(UINT64_C(1) << fault);
+        if (fault == RAFT_SIM_FAULT_CRASH && raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH)) {
+            drawn.cuts_power = false;
+        }
     }
-    drawn.cuts_power &= ((drawn.faults ^ plan->faults) >> RAFT_SIM_FAULT_CRASH & 1) == 0;
     drawn.seed = seed;
-    drawn.nodes = plan->draws_nodes && has_five ? RAFT_HUNT_MORE_NODES : plan->nodes;
+    if (plan->draws_five && has_five) {
+        drawn.nodes = 5;
+    } else if (plan->draws_four && seed % 4 == 0) {
+        drawn.nodes = 4;
+    }
+    if (plan->draws_service) {
+        drawn.has_slow_service = seed % 2 != 0;
+    }
     drawn.snapshot_every = plan->draws_snapshots ? interval : plan->snapshot_every;
     if (plan->draws_snapshots && interval != 0 && interval != RARE_SNAPSHOTS) {
         drawn.snapshot_stagger = raft_hunt_chance(&writer, 50) ? interval - 1 : 0;
+    }
+    if (plan->draws_snapshots && plan->draws_service && seed % 4 == 1) {
+        drawn.snapshot_every = 3; /* for write_snapshot_overtakes() */
+        drawn.snapshot_stagger = 10;
     }
     return drawn;
 }
@@ -102,12 +125,17 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
         last = RAFT_HUNT_LAGGING;
     }
     if (kind == RAFT_HUNT_MIXED || kind > last) {
-        kind = RAFT_HUNT_BLIND + raft_hunt_below(&writer, last);
+        /* The seeds take the kinds in turn. Each cycle begins one later, so that a kind meets all
+         * that other remainders of the seed choose. */
+        kind = RAFT_HUNT_BLIND + (uint32_t)((plan->seed + plan->seed / last) % last);
     }
     bool restarts = plan->cuts_power || raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH);
     uint32_t saves_every = plan->tears_writes ? 3 : SAVES_EVERY; /* Only those crashes tear. */
-    if (plan->has_files && restarts && plan->seed % saves_every == 0) {
+    bool crashes_in_saves = plan->has_files && restarts;
+    if (crashes_in_saves && plan->seed % saves_every == 0) {
         raft_hunt_crashes_in_saves(&writer);
+    } else if (crashes_in_saves && writer.can_elect && plan->seed % SAVES_EVERY == NEEDED_TURN) {
+        raft_hunt_crashed_nodes_needed(&writer);
     } else {
         generators[kind](&writer);
     }
@@ -287,7 +315,7 @@ static void write_term(struct story_writer *writer, raft_id leader, enum term_ki
 static void write_alternating_leaders(struct story_writer *writer)
 {
     enum { WITH_BACKLOG, WITH_BURSTS, PLAIN, STYLES };
-    uint32_t style = raft_hunt_below(writer, STYLES);
+    uint64_t style = writer->plan->seed / RAFT_HUNT_LATE % STYLES; /* one for each cycle of kinds */
     raft_hunt_shuffle(writer);
     struct story_word voters = raft_hunt_names(writer, 2, writer->plan->nodes);
     writer->has_backlog = style == WITH_BACKLOG;
@@ -303,6 +331,10 @@ static void write_alternating_leaders(struct story_writer *writer)
             raft_hunt_step(writer, "heal\nask n%u write key=%d count=%d", leader, BURST_KEY, BURST);
             raft_hunt_run(writer, 4 * writer->beat_ms);
             kind = ISOLATED;
+        } else if (writer->has_backlog && round == 1 && !writer->plan->is_sequel) {
+            /* The first leader must replace its tail with this write, far behind a full message. */
+            raft_hunt_step(writer, "ask n%u write key=new", leader);
+            kind = BUSY;
         }
         write_term(writer, leader, kind, style == WITH_BURSTS);
     }

@@ -32,6 +32,12 @@ struct raft_sim_file_crash {
     bool restarts;
 };
 
+/* What the first line of a story says about a program. */
+struct raft_sim_guest_options {
+    bool has_slow_service; /* a lab's service sometimes takes time for a message of applyCh */
+    uint32_t flood;        /* so many messages in a second without progress fail; 0 = the default */
+};
+
 struct raft_sim_guest {
     struct raft_node_maker maker;
     /* Called with maker.context when a world begins. The previous world has ended by then. */

@@ -14,28 +14,33 @@ static raft_id find_next_input(struct raft_sim *sim, raft_id id, uint32_t kinds,
 static void set_clocks_forward(struct raft_sim *sim, raft_time wait);
 static void describe(raft_id id, const struct raft_gate_message *input, char *text, size_t bytes);
 
+static const uint32_t timers = 1U << RAFT_GATE_TIMER; /* a mask of the kinds of input */
+
+bool raft_sim_await_input(struct raft_sim *sim, raft_id id)
+{
+    struct raft_gate_message input;
+    raft_time until = sim->now + sim->options.election_timeout;
+    sim->must_stop = false; /* An earlier breakpoint hit must not end the steps below. */
+    finish_writes(sim, until);
+    while (find_next_input(sim, id, ~timers, &input) == 0) {
+        /* After a failure no event runs any more. */
+        if (raft_sim_queue_next(&sim->queue) > until || raft_sim_failure(sim) != NULL) {
+            return false;
+        }
+        (void)raft_sim_step(sim, until);
+    }
+    return true;
+}
+
 raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text_bytes)
 {
-    const uint32_t timers = 1U << RAFT_GATE_TIMER; /* a mask of the kinds of input */
-    const uint32_t all_but_timers = ~timers;
     char line[RAFT_HIT_TEXT + 40];
     struct raft_gate_message input;
     if (!sim->is_frozen || raft_sim_failure(sim) != NULL) {
         return 0;
     }
-    sim->must_stop = false; /* An earlier breakpoint hit must not end the steps below. */
-    raft_time until = sim->now + sim->options.election_timeout;
-    finish_writes(sim, until);
-    raft_id chosen = find_next_input(sim, id, all_but_timers, &input);
-    /* Lets the messages in flight arrive. After a failure no event runs any more. */
-    while (chosen == 0 && raft_sim_queue_next(&sim->queue) <= until &&
-           raft_sim_failure(sim) == NULL) {
-        (void)raft_sim_step(sim, until);
-        chosen = find_next_input(sim, id, all_but_timers, &input);
-    }
-    if (chosen == 0) {
-        chosen = find_next_input(sim, id, timers, &input);
-    }
+    uint32_t kinds = raft_sim_await_input(sim, id) ? ~timers : timers;
+    raft_id chosen = find_next_input(sim, id, kinds, &input);
     if (chosen == 0) {
         return 0;
     }

@@ -40,6 +40,7 @@ struct raft_sim_looker {
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
     const struct raft_sim_guest *guest; /* NULL = the nodes are our Raft */
+    struct raft_sim_guest_options guest_options;
     const char *rule;      /* the rule that a guest has broken, as a sentence; may be NULL */
     raft_id suspect;       /* the node that a finding of a story is about; 0 = none */
     bool has_read_refused; /* a read has returned the value of a refused write */
@@ -116,6 +117,10 @@ uint64_t raft_sim_below(struct raft_sim *sim, uint32_t stream, uint64_t n);
 void raft_sim_end_inputs(struct raft_sim *sim);
 /* Stops or restarts the clock and the gate of a process, according to what is frozen now. */
 void raft_sim_apply_freeze(struct raft_sim_process *process);
+
+/* input.c: lets writes finish and messages arrive in a frozen cluster. Returns whether an input
+ * that is no timer then waits for this node, or with RAFT_SIM_ALL for any. */
+bool raft_sim_await_input(struct raft_sim *sim, raft_id id);
 
 /* breaks.c */
 struct raft_gate *raft_sim_gate_create(struct raft_sim_process *process);

@@ -96,6 +96,7 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     }
     story->sim = raft_sim_create(&story->options);
     if (story->guest != NULL) {
+        story->sim->guest_options = story->guest_options;
         raft_sim_host(story->sim, story->guest);
     }
     /* Each node gets another election timeout, so that n1 times out first, then n2, and so on. */
@@ -178,6 +179,8 @@ void raft_story_end_world(struct raft_story *story)
 static void reset_options(struct raft_story *story)
 {
     raft_sim_options_init(&story->options, 3, 1); /* 3 nodes, seed 1 */
+    story->guest_options = (struct raft_sim_guest_options){.flood = 0};
+    story->hit = (struct raft_leadership){.id = 0};
     story->limits = raft_limits_default();
     story->options.limits = &story->limits;
     story->options.line = write_line;

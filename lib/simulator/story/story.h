@@ -17,6 +17,7 @@
 #include "sim/internal.h"
 #include "sim/play.h"
 #include "story/play.h"
+#include "view/succession.h"
 
 enum { RAFT_STORY_WORDS_MAX = RAFT_WORDS_MAX, RAFT_STORY_LINE_MAX = 512 };
 
@@ -26,6 +27,7 @@ struct raft_story {
     struct raft_sim_recording *choices; /* of `replay`; owned */
     const struct raft_sim_guest *guest; /* the nodes of its worlds; NULL = our Raft */
     struct raft_sim_options options;
+    struct raft_sim_guest_options guest_options;
     struct raft_limits limits;
     uint32_t tries;       /* with how many seeds a caller should play it; 0 = not given */
     uint32_t seed_offset; /* the caller adds it to the seed of the story */
@@ -48,6 +50,7 @@ struct raft_story {
     raft_id leader;               /* for `stable`; 0 = none */
     raft_term leader_term;
     raft_time leader_since;
+    struct raft_leadership hit;   /* the leader that a fault has hit last, for `new-leader` */
     raft_id sender;               /* the node whose action the last `until` has found */
     struct raft_story_asks *asks; /* of `ask`; owned; NULL = none yet */
     bool is_unmet;                /* the error: a condition does not hold */
@@ -125,6 +128,7 @@ struct raft_story_asked {
     uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: number of the newest read with a result */
     uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: number of the newest confirmed write */
     bool has_absent;                        /* a read has found no such key */
+    bool has_cas;                           /* a cas has got a result */
     bool has_leader_answered;
     struct raft_acked acked; /* the confirmed writes of key=new */
     uint32_t reread;         /* results of reads of their keys */
@@ -201,6 +205,10 @@ void raft_story_note_leader(struct raft_story *story);
 /* story_expect.c */
 bool raft_story_expect(struct raft_story *story);
 bool raft_story_run_until(struct raft_story *story);
+/* Judges a condition without failing if it is false. This replaces story->words. */
+bool raft_story_test(struct raft_story *story, const char *condition, bool *holds);
+/* Call it after a command that may have hit story->leader. */
+void raft_story_note_fault(struct raft_story *story);
 
 /* story_claims.c: the extension of conditions (view/condition_term.h). */
 int raft_story_measure_term(int argc, const char *const *argv);

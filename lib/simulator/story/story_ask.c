@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The command `ask`: sends reads and writes to any node, and checks that the answers are
+ * The command `ask`: sends reads, writes and cas to any node, and checks that the answers are
  * linearizable (history/history.h).
  *
  * Each request is sent once, by a client of its own. The requests are numbered from 1, and a write
@@ -8,7 +8,11 @@
  * had no effect stays in the history as a read without a result, which fits any order.
  *
  * The check needs no log entries, so it works for every kind of node. It runs after each result of
- * a read. That is enough: only a read can show that the answer to a write was wrong.
+ * a read or cas. That is enough: only these can show that the answer to a write was wrong.
+ *
+ * A cas expects the newest confirmed value of its key, and writes its number. It fails if it is
+ * applied a second time, which a write does not show. Without such a value it is sent as a write,
+ * because programs differ in what a cas does to a missing key.
  *
  * A later write hides the loss of an earlier one. So key=new writes a key that no other request
  * writes (history/acked.h).
@@ -32,7 +36,8 @@ struct asked_request {
     uint32_t number; /* from 1; one more than in the history */
     unsigned key;
     bool is_read;
-    size_t acked; /* how many writes of new keys were confirmed before it was sent */
+    uint32_t expected; /* of a cas; 0 = it is none */
+    size_t acked;      /* how many writes of new keys were confirmed before it was sent */
     raft_time sent;
     raft_time answered;
     uint64_t call, answer;   /* the moments of sending and of the answer; 0 = none */
@@ -47,7 +52,7 @@ struct raft_story_asks {
     struct asked_request requests[RAFT_STORY_REQUESTS];
 };
 
-static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key);
+static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op op, unsigned key);
 static void on_answer(void *context, enum raft_reply_status status, raft_index index,
                       struct raft_span bytes);
 static void check_key(const struct asked_request *read);
@@ -56,13 +61,19 @@ static void check_key(const struct asked_request *read);
 bool raft_story_ask(struct raft_story *story)
 {
     bool is_read = strcmp(story->words[2], "read") == 0;
+    bool is_write = strcmp(story->words[2], "write") == 0;
+    enum raft_kv_op op = RAFT_KV_CAS;
     raft_story_set set;
     const char *word = raft_story_value(story, "key");
-    bool is_new = !is_read && word != NULL && strcmp(word, "new") == 0;
+    bool is_new = is_write && word != NULL && strcmp(word, "new") == 0;
     uint64_t key = 1;
     uint64_t count = 1;
-    if (!is_read && strcmp(story->words[2], "write") != 0) {
-        return raft_story_fail(story, "read or write, not %s", story->words[2]);
+    if (is_read) {
+        op = RAFT_KV_GET;
+    } else if (is_write) {
+        op = RAFT_KV_PUT;
+    } else if (strcmp(story->words[2], "cas") != 0) {
+        return raft_story_fail(story, "read, write or cas, not %s", story->words[2]);
     }
     if (!raft_story_nodes(story, story->words[1], &set) ||
         (!is_new && !raft_story_number_option(story, "key", &key)) ||
@@ -82,7 +93,7 @@ bool raft_story_ask(struct raft_story *story)
             if (is_new) {
                 key = RAFT_STORY_KEYS + ++story->asks->new_keys;
             }
-            send_request(story, id, is_read, (unsigned)key);
+            send_request(story, id, op, (unsigned)key);
         }
     }
     return true;
@@ -107,8 +118,32 @@ void raft_story_asks_finish(struct raft_story *story)
     }
 }
 
+static struct raft_span write_number(char digits[VALUE_TEXT], uint32_t number)
+{
+    (void)snprintf(digits, VALUE_TEXT, "%u", number);
+    return (struct raft_span){digits, strlen(digits)};
+}
+
+static void submit(struct raft_node *node, struct asked_request *request)
+{
+    char digits[3][VALUE_TEXT];
+    uint8_t bytes[3 * VALUE_TEXT];
+    struct raft_kv_command command = {.op = RAFT_KV_GET,
+                                      .key = write_number(digits[0], request->key)};
+    if (!request->is_read) {
+        command.op = RAFT_KV_PUT;
+        command.value = write_number(digits[1], request->number);
+    }
+    if (request->expected != 0) {
+        command.op = RAFT_KV_CAS;
+        command.expected = write_number(digits[2], request->expected);
+    }
+    struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
+    (request->is_read ? raft_node_query : raft_node_submit)(node, encoded, on_answer, request);
+}
+
 /* A node that is down or paused gets nothing, so the request has no effect. */
-static void send_request(struct raft_story *story, raft_id id, bool is_read, unsigned key)
+static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op op, unsigned key)
 {
     struct raft_story_asks *asks = story->asks;
     struct raft_sim *sim = raft_story_world(story);
@@ -118,7 +153,8 @@ static void send_request(struct raft_story *story, raft_id id, bool is_read, uns
                                       .process = raft_sim_process(sim, id),
                                       .number = asks->asked.count,
                                       .key = key,
-                                      .is_read = is_read,
+                                      .is_read = op == RAFT_KV_GET,
+                                      .expected = op == RAFT_KV_CAS ? asks->asked.written[key] : 0,
                                       .acked = asks->asked.acked.count,
                                       .sent = sim->elapsed};
     request->call = ++asks->moment;
@@ -128,23 +164,15 @@ static void send_request(struct raft_story *story, raft_id id, bool is_read, uns
     struct raft_history_operation operation = {.call = request->call,
                                                .done = RAFT_HISTORY_NEVER,
                                                .object = key,
-                                               .action = is_read || node == NULL ? RAFT_HISTORY_GET
-                                                                                 : RAFT_HISTORY_PUT,
-                                               .argument = is_read ? 0 : request->number};
-    (void)raft_history_add(asks->history, &operation); /* It returns request->number - 1. */
-    char digits[VALUE_TEXT];
-    (void)snprintf(digits, sizeof digits, "%u", key);
-    char value[VALUE_TEXT] = "";
-    uint8_t bytes[2 * VALUE_TEXT];
-    if (!is_read) {
-        (void)snprintf(value, sizeof value, "%u", request->number);
+                                               .action = RAFT_HISTORY_GET,
+                                               .argument = request->is_read ? 0 : request->number,
+                                               .expected = request->expected};
+    if (!request->is_read && node != NULL) {
+        operation.action = request->expected != 0 ? RAFT_HISTORY_CAS : RAFT_HISTORY_PUT;
     }
-    struct raft_kv_command command = {.op = is_read ? RAFT_KV_GET : RAFT_KV_PUT,
-                                      .key = {digits, strlen(digits)},
-                                      .value = {value, strlen(value)}};
-    struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
+    (void)raft_history_add(asks->history, &operation); /* It returns request->number - 1. */
     if (node != NULL) {
-        (is_read ? raft_node_query : raft_node_submit)(node, encoded, on_answer, request);
+        submit(node, request);
     }
 }
 
@@ -152,6 +180,9 @@ static void describe(const struct asked_request *request, char *text, size_t byt
 {
     if (request->is_read) {
         raft_text_append(text, bytes, "the read of key %u", request->key);
+    } else if (request->expected != 0) {
+        raft_text_append(text, bytes, "the cas of key %u from %u to %u", request->key,
+                         request->expected, request->number);
     } else {
         raft_text_append(text, bytes, "the write of %u to key %u", request->number, request->key);
     }
@@ -181,12 +212,18 @@ static void count_error(struct raft_story_errors *errors, const struct raft_sim_
     }
 }
 
-/* Records a success: in the newest numbers by key, as text, and in the history. */
+/* Records a result: in the newest numbers by key, as text, and in the history. */
 static void record_result(struct asked_request *request, const struct raft_kv_result *result,
                           struct raft_history_operation *operation)
 {
     struct raft_story_asked *asked = &request->asks->asked;
     uint32_t *newest_by_key = request->is_read ? asked->answered : asked->written;
+    asked->has_cas |= request->expected != 0;
+    if (request->expected != 0 && result->status != RAFT_KV_OK) {
+        operation->status = RAFT_HISTORY_MISMATCH;
+        (void)snprintf(request->result, sizeof request->result, "another value");
+        return;
+    }
     if (request->key <= RAFT_STORY_KEYS && request->number > newest_by_key[request->key]) {
         newest_by_key[request->key] = request->number;
     } else if (request->key > RAFT_STORY_KEYS && !request->is_read) {
@@ -227,7 +264,16 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
     }
 }
 
-/* A request has succeeded (is_done), was refused, or has an unknown outcome. A refused one did
+static bool is_result(const struct asked_request *request, const struct raft_kv_result *result)
+{
+    if (result->status == RAFT_KV_NOT_FOUND) {
+        return request->is_read || request->expected != 0;
+    }
+    return result->status == RAFT_KV_OK ||
+           (result->status == RAFT_KV_MISMATCH && request->expected != 0);
+}
+
+/* A request has a result (is_done), was refused, or has an unknown outcome. A refused one did
  * nothing, so it becomes a read without a result. An unknown one may take effect later. */
 static void on_answer(void *context, enum raft_reply_status status, raft_index index,
                       struct raft_span bytes)
@@ -243,8 +289,7 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
         return;
     }
     bool is_done =
-        status == RAFT_REPLY_OK && raft_kv_result(bytes, &result) &&
-        (result.status == RAFT_KV_OK || (result.status == RAFT_KV_NOT_FOUND && request->is_read));
+        status == RAFT_REPLY_OK && raft_kv_result(bytes, &result) && is_result(request, &result);
     bool is_refused =
         status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN && status != RAFT_REPLY_EXPIRED;
     request->answer = ++asks->moment;
@@ -266,7 +311,8 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
-    if (is_done && request->is_read && !sim->has_forgotten) { /* no wipe or edit lost data */
+    bool shows_value = request->is_read || request->expected != 0;
+    if (is_done && shows_value && !sim->has_forgotten) { /* no wipe or edit lost data */
         check_new_key(request, operation->result);
         check_key(request);
     }

@@ -38,11 +38,11 @@ static const struct story_command commands[] = {
      "nodes N [T=100ms] [beat=10ms] [prevote=off] [checkquorum=off] [net=1ms] "
      "[disk=1ms] [batch=K] [inflight=K] [tail=BYTES] [sessions=K] [snapshot=K] "
      "[trailing=K] [voters=K] [fresh] [forgetful] [seed=S loss=P twice=P late=P] [tries=K] "
-     "[without=LIST] [fastfailover=on] [stagger=K]",
+     "[without=LIST] [fastfailover=on] [stagger=K] [service=slow] [flood=K]",
      2, 2,
      "T= beat= prevote= checkquorum= net= disk= batch= inflight= tail= sessions= snapshot= "
      "trailing= tries= voters= fresh forgetful seed= loss= twice= dup= late= without= "
-     "fastfailover= stagger=",
+     "fastfailover= stagger= service= flood=",
      raft_story_nodes_command},
     {"seed", "seed S nodes=N time=60000ms [faults=LIST] [churn=1] [without=LIST] [fastfailover=on]",
      2, 2, "nodes= time= faults= churn= without= fastfailover=", raft_story_seed},
@@ -70,7 +70,8 @@ static const struct story_command commands[] = {
     {"freeze", "freeze [SET ..]", 1, 0, "", raft_story_each_node},
     {"thaw", "thaw [SET ..]", 1, 0, "", raft_story_each_node},
     {"continue", "continue", 1, 1, "", raft_story_each_node},
-    {"step", "step [n1] [count=K]", 1, 0, "-n:count=", raft_story_step_command},
+    {"step", "step [n1] [count=K] [--all] [--until CONDITION]", 1, 0,
+     "-n:count= -a:all=1 -u:until=", raft_story_step_command},
     {"break",
      "break add POINT [type=TYPE,..] [node=SET] [peer=SET] [if=CONDITION] [then=ACTION] [skip=K] "
      "[count=K] [once=1] | break rm b1|all",
@@ -84,20 +85,20 @@ static const struct story_command commands[] = {
     {"sender", "sender n1", 2, 2, "", raft_story_sender},
     {"elect", "elect n1 [voters=SET]", 2, 2, "voters=", raft_story_elect},
     {"clock", "clock SET +TIME", 3, 3, "", raft_story_clock},
-    {"ask", "ask SET read|write [key=1|new] [count=K]", 3, 3, "key= -n:count=", raft_story_ask},
+    {"ask", "ask SET read|write|cas [key=1|new] [count=K]", 3, 3, "key= -n:count=", raft_story_ask},
     {"verify", "verify [all]", 1, 2, "", raft_story_verify},
     {"count", "count", 1, 1, "", run_count},
     {"propose", "propose n1 VALUE ..", 3, 0, free_words, run_propose},
     {"request", "request n1 c1 SEQ VALUE [known=INDEX]", 5, 5, "known=", raft_story_request},
     {"put", "put KEY VALUE [at=n1]", 3, 3, "at= via=", raft_story_kv_command},
-    {"get", "get KEY [at=n1]", 2, 2, "at= via=", raft_story_kv_command},
+    {"get", "get KEY [at=n1] [--stale]", 2, 2, "at= via= stale=1", raft_story_kv_command},
     {"del", "del KEY [at=n1]", 2, 2, "at= via=", raft_story_kv_command},
     {"cas", "cas KEY EXPECTED VALUE [at=n1]", 4, 4, "at= via=", raft_story_kv_command},
     {"snapshot", "snapshot n1 [keep=K]", 2, 2, "keep=", raft_story_snapshot},
     {"campaign", "campaign n1 ..", 2, 0, "", raft_story_campaign},
     {"hint", "hint n2 n1", 3, 3, "", raft_story_hint},
     {"transfer", "transfer [n1 [n2]] [node=n1] [to=n2]", 1, 0, "node= to=", raft_story_transfer},
-    {"member", "member add [n4] [learner=1] | member remove|promote|demote n3", 2, 0,
+    {"member", "member add [n4] [learner=1] | member remove|promote|demote|replace n3", 2, 0,
      "learner=1 checked=1", raft_story_member},
     {"change", "change n1 voters=n1,n2 [learners=n3] [joining=n4] [checked=1]", 3, 2,
      "voters= learners= joining= checked=1", raft_story_change},
@@ -141,6 +142,10 @@ static const char own_commands[] =
     "seed replay state trouble calm timeout decay poke timer request "
     "snapshot campaign hint transfer member change inject";
 
+/* These may end the work of a leader. */
+static const char fault_commands[] =
+    "kill crash stop restart wipe pause partition cut isolate link";
+
 bool raft_story_execute(struct raft_story *story)
 {
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
@@ -160,8 +165,15 @@ bool raft_story_execute(struct raft_story *story)
         }
         /* A node "forgets" if it loses durable data. Raft promises no safety after that. */
         bool had_forgotten = story->sim != NULL && story->sim->has_forgotten;
+        bool is_fault = story->sim != NULL && raft_story_begins(commands[i].name, fault_commands);
+        if (is_fault) {
+            raft_story_note_leader(story);
+        }
         bool good = raft_story_arrange(story, commands[i].options, commands[i].usage) &&
                     check_words(story, &commands[i]) && commands[i].run(story);
+        if (is_fault) {
+            raft_story_note_fault(story);
+        }
         if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {
             (void)snprintf(story->unchecked, sizeof story->unchecked,
                            "safety was not checked after %s: a lost write would pass",

@@ -50,6 +50,21 @@ static struct raft_span span_of(const char *word)
     return (struct raft_span){word, strlen(word)};
 }
 
+/* "get KEY --stale": reads the app of the node. */
+static bool read_stale(struct raft_story *story, struct raft_sim_process *process,
+                       struct raft_span command)
+{
+    static uint8_t result[RAFT_APP_RESULT_BYTES_MAX];
+    const struct raft_app *app = process->app.inner;
+    if (story->guest != NULL) {
+        return raft_story_fail(story,
+                               "--stale works only with raftctl's own nodes, not with a program");
+    }
+    trace_result(process, RAFT_REPLY_OK, 0,
+                 (struct raft_span){result, app->ops->query(app, command, result)});
+    return true;
+}
+
 /* "put KEY VALUE", "get KEY", "del KEY", "cas KEY EXPECTED VALUE" */
 bool raft_story_kv_command(struct raft_story *story)
 {
@@ -83,6 +98,9 @@ bool raft_story_kv_command(struct raft_story *story)
         return raft_story_fail(story, "n%u is down or paused", id);
     }
     struct raft_sim_process *process = raft_sim_process(raft_story_world(story), id);
+    if (raft_story_has(story, "stale=1")) {
+        return read_stale(story, process, encoded);
+    }
     if (command.op == RAFT_KV_GET) {
         raft_node_query(node, encoded, trace_result, process);
     } else {

@@ -69,6 +69,7 @@ static bool parse(struct expectation *expectation, unsigned end)
         raft_condition_check(expectation->condition, &view, message, sizeof message) != RAFT_OK) {
         return raft_story_fail(story, "%s; see CONDITIONS in raftctl-story(7)", message);
     }
+    expectation->condition->succession.hit = story->hit;
     return true;
 }
 
@@ -101,9 +102,6 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
         if ((raft_sim_process(story->sim, id)->seen >> term->number & 1) != 0) {
             term->seen_ids[term->seen_count++] = id;
         }
-    }
-    if (term->kind == RAFT_CONDITION_NEW_LEADER) {
-        return raft_story_fail(story, "a story has no condition new-leader: write leader!=n1");
     }
     return term->kind != RAFT_CONDITION_EVENT ||
            raft_story_fail(story, "a story has no condition event: its trace shows what happens");
@@ -204,6 +202,33 @@ static bool require_condition(struct raft_story *story, unsigned first, unsigned
     }
     raft_condition_free(&expectation.condition);
     return good && story->why[0] == '\0';
+}
+
+bool raft_story_test(struct raft_story *story, const char *condition, bool *holds)
+{
+    struct expectation expectation = {.story = story};
+    bool good = raft_story_split(story, condition, strlen(condition)) &&
+                parse(&expectation, story->words_count) && evaluate(&expectation);
+    *holds = expectation.holds;
+    raft_condition_free(&expectation.condition);
+    return good;
+}
+
+void raft_story_note_fault(struct raft_story *story)
+{
+    if (story->leader == 0) {
+        return;
+    }
+    const struct raft_leadership leader = {story->leader, story->leader_term};
+    if (raft_sim_process(story->sim, leader.id)->facts->role != RAFT_ROLE_LEADER ||
+        raft_sim_node(story->sim, leader.id) == NULL) {
+        story->hit = leader;
+        return;
+    }
+    raft_story_view(story->sim, &view);
+    if (raft_sim_process(story->sim, leader.id)->paused || raft_view_is_cut_off(&view, leader.id)) {
+        story->hit = leader;
+    }
 }
 
 bool raft_story_expect(struct raft_story *story)

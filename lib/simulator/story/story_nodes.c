@@ -311,6 +311,8 @@ bool raft_story_change(struct raft_story *story)
     return request_change(story, id, &config);
 }
 
+static const char no_spare[] = "there is no spare node: nodes N voters=K leaves some";
+
 /* Returns a node that has never started and is no member; 0 = there is none. */
 static raft_id find_spare(struct raft_story *story, const struct raft_config *config)
 {
@@ -340,8 +342,24 @@ static bool read_member(struct raft_story *story, const struct raft_config *conf
     }
     *id = is_new ? find_spare(story, config) : 0;
     return *id != 0 ||
-           raft_story_fail(story, is_new ? "there is no spare node: nodes N voters=K leaves some"
-                                         : "which node? member remove n3");
+           raft_story_fail(story, "%s", is_new ? no_spare : "which node? member remove n3");
+}
+
+/* "member replace n2": a spare node gets its vote, in one joint change. */
+static bool replace_member(struct raft_story *story, raft_id leader, struct raft_config *config,
+                           raft_id old)
+{
+    raft_id spare = find_spare(story, config);
+    if ((raft_config_flags(config, old) & RAFT_MEMBER_VOTER) == 0) {
+        return raft_story_fail(story, "n%u is no voter (use member remove and add)", old);
+    }
+    if (spare == 0) {
+        return raft_story_fail(story, "%s", no_spare);
+    }
+    (void)raft_config_set(config, old, 0); /* All nodes fit. */
+    (void)raft_config_set(config, spare, RAFT_MEMBER_VOTER);
+    raft_sim_start(story->sim, spare);
+    return request_change(story, leader, config);
 }
 
 /* "member add", "member remove n3": one step at a time, as the leader does it for raftctl. */
@@ -352,6 +370,7 @@ bool raft_story_member(struct raft_story *story)
         uint32_t flags;
     } changes[] = {{"add", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING},
                    {"remove", 0},
+                   {"replace", 0},
                    {"promote", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING},
                    {"demote", RAFT_MEMBER_LEARNER}};
     struct raft_sim *sim = raft_story_world(story);
@@ -364,10 +383,8 @@ bool raft_story_member(struct raft_story *story)
         i++;
     }
     if (i == sizeof changes / sizeof changes[0]) {
-        return raft_story_fail(
-            story,
-            "the simulator has member add, remove, promote and demote; to replace a node, add "
-            "one and then remove it");
+        return raft_story_fail(story,
+                               "the simulator has member add, remove, promote, demote and replace");
     }
     if (leader == 0) {
         return raft_story_fail(story, "there is no leader");
@@ -382,6 +399,9 @@ bool raft_story_member(struct raft_story *story)
     }
     if (!read_member(story, config, is_new, &id)) {
         return false;
+    }
+    if (strcmp(changes[i].name, "replace") == 0) {
+        return replace_member(story, leader, config, id);
     }
     (void)raft_config_set(config, id, flags); /* All nodes fit. */
     if (is_new) {

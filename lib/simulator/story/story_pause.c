@@ -8,19 +8,54 @@
 #include "base/text.h"
 #include "story/story.h"
 
-enum { TERMS_MAX = 1024, STEPS_MAX = 10000 };
+enum { TERMS_MAX = 1024, STEPS_MAX = 10000, STEPS_UNTIL_DEFAULT = 500 };
 
 static bool add_break(struct raft_story *story);
 static bool remove_break(struct raft_story *story);
 static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edit,
                      raft_term terms[TERMS_MAX]);
 
-/* "step", "step n2 count=3" */
+static bool step_all(struct raft_story *story, raft_id id, uint64_t count)
+{
+    for (; count > 0 && raft_sim_await_input(story->sim, id); count--) {
+        if (raft_sim_input(story->sim, id, NULL, 0) == 0) {
+            break;
+        }
+    }
+    return true;
+}
+
+static bool step_until(struct raft_story *story, raft_id id, uint64_t count, const char *word)
+{
+    char condition[RAFT_STORY_LINE_MAX];
+    bool holds = false;
+    raft_text_format(condition, sizeof condition, "%s", word);
+    for (uint64_t steps = 0; raft_story_test(story, condition, &holds) && !holds; steps++) {
+        if (steps == count || raft_sim_input(story->sim, id, NULL, 0) == 0) {
+            story->is_unmet = true;
+            return raft_story_fail(story, "not true after %llu steps: %s",
+                                   (unsigned long long)steps, condition);
+        }
+    }
+    return holds;
+}
+
+/* "step", "step n2 count=3", "step --all", "step --until leader" */
 bool raft_story_step_command(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
     raft_id id = RAFT_SIM_ALL;
+    const char *until = raft_story_value(story, "until");
+    bool is_all = raft_story_has(story, "all=1");
     uint64_t count = 1;
+    if (is_all && until != NULL) {
+        return raft_story_fail(story, "step takes --all or --until, not both");
+    }
+    if (is_all) {
+        count = STEPS_MAX;
+    } else if (until != NULL) {
+        count = STEPS_UNTIL_DEFAULT;
+    }
     bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == NULL;
     for (unsigned i = 2; i < raft_story_first_option(story); i++) {
         raft_story_warn(story, "%s is ignored: step takes one node at most", story->words[i]);
@@ -34,6 +69,12 @@ bool raft_story_step_command(struct raft_story *story)
     }
     if (count > STEPS_MAX) {
         return raft_story_fail(story, "count is at most %d", STEPS_MAX);
+    }
+    if (is_all) {
+        return step_all(story, id, count);
+    }
+    if (until != NULL) {
+        return step_until(story, id, count, until);
     }
     for (; count > 0; count--) {
         if (raft_sim_input(sim, id, NULL, 0) == 0) {

@@ -14,6 +14,7 @@
 enum { CLIENT_TIMEOUT_US = 200 * 1000 };
 
 static bool read_fast_failover(struct raft_story *story);
+static bool read_service(struct raft_story *story);
 static bool read_times(struct raft_story *story);
 static bool read_number_options(struct raft_story *story);
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value);
@@ -47,7 +48,17 @@ bool raft_story_nodes_command(struct raft_story *story)
     }
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&
-           read_fast_failover(story) && read_number_options(story);
+           read_fast_failover(story) && read_service(story) && read_number_options(story);
+}
+
+static bool read_service(struct raft_story *story)
+{
+    const char *word = raft_story_value(story, "service");
+    if (word != NULL && strcmp(word, "slow") != 0) {
+        return raft_story_fail(story, "write service=slow, or leave service= out");
+    }
+    story->guest_options.has_slow_service = word != NULL;
+    return true;
 }
 
 static bool read_fast_failover(struct raft_story *story)
@@ -97,6 +108,7 @@ static bool read_number_options(struct raft_story *story)
         {"trailing", &options->snapshot_trailing, 1, UINT32_MAX},
         {"stagger", &options->snapshot_stagger, 0, 1000},
         {"tries", &story->tries, 1, 100000},
+        {"flood", &story->guest_options.flood, 1, UINT32_MAX},
         {"tail", &tail, 1, UINT32_MAX},
         {"loss", &options->loss_permille, 0, 1000},
         {"twice", &options->duplicate_permille, 0, 1000},

@@ -73,6 +73,7 @@ enum raft_error raft_adapter_start(struct raft_adapter *adapter,
     struct raft_node *node = &adapter->base;
     adapter->now = adapter->sent = now;
     adapter->has_restarted = promised->term != 0;
+    adapter->log_probe = (struct raft_adapter_log_probe){.leader = 0};
     raft_facts_restart(adapter->facts, promised, now);
     enum raft_error error = raft_comms_start(adapter->comms, raft_node_receive, node);
     raft_adapter_probe_begin(adapter, promised->term, promised->vote);
@@ -267,6 +268,7 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
         } else {
             (void)learn_names(adapter, &message); /* Only a sender reuses the message. */
             raft_adapter_probe_note(adapter, &message, line);
+            raft_adapter_log_probe_send(adapter, &message, line);
             raft_adapter_remember(adapter, &message, line);
             raft_facts_received(adapter->facts, &message, adapter->now);
             raft_adapter_count_snapshots(adapter, &message);
@@ -330,8 +332,9 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
     if (strcmp(message->dest, "raftctl") == 0) {
         pass_report(adapter, message);
     }
-    if (raft_adapter_probe_take(adapter, message)) { /* It answers our probe, not a node. */
-        return false;
+    if (raft_adapter_probe_take(adapter, message) ||
+        raft_adapter_log_probe_take(adapter, message)) {
+        return false; /* It answers our probe, not a node. */
     }
     if (message->to != 0) {
         adapter->has_sent = true;

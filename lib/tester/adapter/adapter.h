@@ -7,9 +7,9 @@
  * of node (node/kind.h) of these functions: cmd/raftadapter in real time, lib/tester/guest in
  * virtual time. The host's struct for a node begins with the adapter.
  *
- * adapter.c passes messages, requests.c translates the commands of clients, probe.c tests whether a
- * restart has lost a vote, snapshots.c counts snapshots, and proofs.c keeps the messages that prove
- * a verdict.
+ * adapter.c passes messages, requests.c translates the commands of clients, probe.c and
+ * log_probe.c test whether a restart has lost a vote or entries, snapshots.c counts snapshots, and
+ * proofs.c keeps the messages that prove a verdict.
  */
 #ifndef RAFT_ADAPTER_ADAPTER_H
 #define RAFT_ADAPTER_ADAPTER_H
@@ -90,6 +90,13 @@ struct raft_adapter {
     bool has_restarted;                   /* an earlier process has promised something */
     raft_index snapshot; /* the end of the newest one that it is known to have; 0 = none */
     raft_index offered;  /* the end of one that it needs and has got, until it has installed it */
+    struct raft_adapter_log_probe {
+        raft_id leader; /* in whose name this process has got it; 0 = it has got none */
+        raft_term term;
+        struct raft_program_kept entry; /* that it asks for */
+        bool is_refused;                /* and not yet reported */
+    } log_probe;
+    char unprobed_key[RAFT_PROGRAM_TYPE_BYTES]; /* it has prevented a probe of a vote; "" = none */
     struct raft_adapter_requests *requests;
     struct raft_adapter_probe *probe;
     struct raft_adapter_proofs *proofs;
@@ -148,6 +155,9 @@ const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule);
 struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
                                         const struct raft_program_verdict *verdict, raft_id node,
                                         const char *text, const char *other);
+/* Adds the last requests of this node to a peer, with their answers, to an array. */
+void raft_adapter_add_exchange(const struct raft_adapter *adapter, raft_id peer,
+                               struct raft_json *messages);
 /* Copies the newest message between nodes or to raftctl, as printable text. */
 void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t bytes);
 

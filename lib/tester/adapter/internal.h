@@ -48,6 +48,14 @@ void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_m
 bool raft_adapter_probe_take(struct raft_adapter *adapter,
                              const struct raft_program_message *message);
 
+/* log_probe.c */
+/* Call it before the facts get a message for the program. It may write a probe first. */
+void raft_adapter_log_probe_send(struct raft_adapter *adapter,
+                                 const struct raft_program_message *message, struct raft_span line);
+/* Call it for each message of the program. Returns true for the answer to the probe. */
+bool raft_adapter_log_probe_take(struct raft_adapter *adapter,
+                                 const struct raft_program_message *message);
+
 /* snapshots.c. Call it for each message between nodes or to raftctl, after the facts got it. */
 void raft_adapter_count_snapshots(struct raft_adapter *adapter,
                                   const struct raft_program_message *message);

@@ -151,6 +151,15 @@ static bool is_ignored(const struct raft_adapter *adapter, const struct raft_jso
            !raft_program_matches(senders, simple) && number != candidate && number != candidate - 1;
 }
 
+static void note_unprobed(struct raft_adapter *adapter, const char *key)
+{
+    raft_text_escape((struct raft_span){key, strlen(key)}, adapter->unprobed_key,
+                     sizeof adapter->unprobed_key);
+    if (adapter->host->unread != NULL) {
+        adapter->host->unread(adapter);
+    }
+}
+
 /* Changes each field that names the candidate `from`, so that it names `to`. A candidateId may be
  * the id minus 1, as in MIT's lab. Returns false if a field is not understood, because it may name
  * the candidate too. A flag that is false names nobody. */
@@ -176,6 +185,7 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
         } else if (strcasecmp(key, "candidateid") == 0 && (number == from || number == from - 1)) {
             raft_json_add_integer(body, key, number - from + to);
         } else if (!is_known) {
+            note_unprobed(adapter, key);
             return false;
         }
     }

@@ -21,8 +21,10 @@
 /* Of a long line, only HEAD_BYTES from its beginning and TAIL_BYTES from its end are kept. */
 enum { RING = 4096, HEAD_BYTES = 300, TAIL_BYTES = 150, TEXT_BYTES = HEAD_BYTES + TAIL_BYTES + 8 };
 enum { TYPES = RAFT_MESSAGE_APPEND_REPLY + 1 }; /* 1 to 4: vote, append, and their replies */
-enum { COUNTED_MAX = 12 };  /* the most votes or acknowledgements that a verdict quotes */
-enum { ANSWERS_MAX = 4 };   /* the most answers to one request that it quotes */
+enum { COUNTED_MAX = 12 };     /* the most votes or acknowledgements that a verdict quotes */
+enum { ANSWERS_MAX = 4 };      /* the most answers to one request that it quotes */
+enum { EXCHANGES = 3 };        /* requests with their answers that show a loop */
+enum { UNANSWERED_MAX = 200 }; /* After so many requests, older answers show nothing. */
 enum { HASHES = 1024 };     /* entries whose hash is kept, so that the host gets each only once */
 enum { ENTRY_BYTES = 150 }; /* of a quoted command */
 
@@ -224,6 +226,11 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
         explain_vote_keys(adapter->proofs,
                           check == RAFT_LIVE_PROMISES ? "its part about votes: " : "", why,
                           why_bytes);
+    } else if (check == RAFT_LIVE_PROMISES && adapter->unprobed_key[0] != '\0') {
+        (void)snprintf(why, why_bytes,
+                       "its part about votes: none is tested after a restart, because %s in "
+                       "request_vote may name the candidate; call that field candidate_id",
+                       adapter->unprobed_key);
     } else {
         return false;
     }
@@ -379,6 +386,45 @@ static void quote(const char *line, char *text, size_t bytes)
     *text = '\0';
 }
 
+static void add_shown(const struct raft_adapter_proofs *proofs, const bool is_shown[RING],
+                      struct raft_json *messages)
+{
+    for (uint64_t i = proofs->count > RING ? proofs->count - RING : 0; i < proofs->count; i++) {
+        char safe[4 * TEXT_BYTES];
+        if (is_shown[i % RING]) {
+            quote(proofs->ring[i % RING].text, safe, sizeof safe);
+            raft_json_add_string(messages, NULL, safe);
+        }
+    }
+}
+
+/* In a flood the newest requests are still on their way, so this prefers those with an answer. */
+void raft_adapter_add_exchange(const struct raft_adapter *adapter, raft_id peer,
+                               struct raft_json *messages)
+{
+    const struct raft_adapter_proofs *proofs = adapter->proofs;
+    bool is_answered[RING] = {false};
+    bool is_newest[RING] = {false};
+    uint32_t answers = 0;
+    uint32_t count = 0;
+    for (uint64_t i = proofs->count; i > 0 && i + RING > proofs->count; i--) {
+        const struct kept_message *kept = &proofs->ring[(i - 1) % RING];
+        if (kept->from != peer && kept->to != peer) {
+            continue;
+        }
+        is_newest[(i - 1) % RING] = count++ < 2 * EXCHANGES;
+        if (kept->from == peer && kept->reply_to >= 0) {
+            mark_proof(proofs, (struct raft_program_proof){adapter->id, kept->reply_to}, kept->term,
+                       is_answered);
+            answers++;
+        }
+        if (answers == EXCHANGES || (answers == 0 && count == UNANSWERED_MAX)) {
+            break;
+        }
+    }
+    add_shown(proofs, answers == EXCHANGES ? is_answered : is_newest, messages);
+}
+
 /* Adds the messages that prove a verdict, and the newest message, which has led to it. Returns the
  * clues. */
 static uint32_t add_messages(const struct raft_adapter *adapter, struct raft_json *messages,
@@ -391,14 +437,10 @@ static uint32_t add_messages(const struct raft_adapter *adapter, struct raft_jso
         mark_proof(proofs, verdict->proofs[i], verdict->term, is_shown);
     }
     uint32_t clues = find_clues(adapter, verdict, is_shown);
-    for (uint64_t i = proofs->count > RING ? proofs->count - RING : 0; i < proofs->count; i++) {
-        char safe[4 * TEXT_BYTES];
-        const char *text = proofs->ring[i % RING].text;
-        if (is_shown[i % RING] || i + 1 == proofs->count) {
-            quote(text, safe, sizeof safe);
-            raft_json_add_string(messages, NULL, safe);
-        }
+    if (proofs->count > 0) {
+        is_shown[(proofs->count - 1) % RING] = true;
     }
+    add_shown(proofs, is_shown, messages);
     return clues;
 }
 

@@ -78,17 +78,31 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
     add_causes(causes, sizeof causes / sizeof causes[0], text, bytes);
 }
 
+/* Has the node that stays behind all entries that the leader has applied? */
+static bool has_entries_to_apply(const struct raft_guest *guest, raft_id leader)
+{
+    const struct raft_guest_node *node = &guest->list[leader - 1];
+    return guest->has_reports && !guest->flood.is_found &&
+           raft_facts_stored(node->adapter.facts, guest->sim->suspect) >= node->told.applied;
+}
+
+static void explain_flood(char *text, size_t bytes)
+{
+    const struct guest_cause causes[] = {
+        {true, "after a refusal the leader sends again at once, but nextIndex has not moved"},
+        {true, "the follower's hint is wrong, such as a place in its array after a snapshot"},
+        {true, "the leader sends a snapshot or entries again, although they were accepted"}};
+    add_causes(causes, sizeof causes / sizeof causes[0], text, bytes);
+}
+
 static void explain_standstill(const struct raft_guest *guest, char *text, size_t bytes)
 {
     struct raft_sim *sim = guest->sim;
     raft_id leader = raft_sim_leader(sim);
-    struct raft_facts *facts = leader != 0 ? guest->list[leader - 1].adapter.facts : NULL;
     bool hangs = find_silent(guest) != 0;
     bool lacks_leader = !hangs && leader == 0;
     bool is_behind = !hangs && leader != 0 && sim->suspect != 0;
-    bool has_entries =
-        is_behind && guest->has_reports &&
-        raft_facts_stored(facts, sim->suspect) >= guest->list[leader - 1].told.applied;
+    bool has_entries = is_behind && has_entries_to_apply(guest, leader);
     const struct guest_cause causes[] = {
         {hangs, "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock"},
         {hangs, "the thread or timer for elections and heartbeats has ended, or was never started"},
@@ -117,7 +131,11 @@ void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
         explain_answers(guest, text, bytes);
         break;
     case RAFT_CHECK_LIVENESS:
-        explain_standstill(guest, text, bytes);
+        if (guest->flood.is_found) {
+            explain_flood(text, bytes);
+        } else {
+            explain_standstill(guest, text, bytes);
+        }
         break;
     }
 }
@@ -145,11 +163,51 @@ static void describe_node(const struct raft_guest_node *node, char *text, size_t
                      (double)measure_silence(node) / 1e6);
 }
 
+/* Returns the running follower that has acknowledged least, if the leader has more; else 0. */
+static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
+{
+    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
+    raft_id behind = leader;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        if (guest->list[id - 1].process->node != NULL &&
+            raft_facts_stored(facts, id) < raft_facts_stored(facts, behind)) {
+            behind = id;
+        }
+    }
+    return behind != leader ? behind : 0;
+}
+
+struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
+{
+    raft_id leader = raft_sim_leader(guest->sim);
+    raft_id behind = guest->sim->suspect;
+    if (leader != 0 && behind == 0) {
+        behind = find_behind(guest, leader);
+    }
+    if (leader == 0 || behind == 0 || behind == leader) {
+        return NULL;
+    }
+    struct raft_json *proof = raft_json_object();
+    raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind,
+                              raft_json_add_array(proof, "messages"));
+    return proof;
+}
+
+/* Returns the node whose threads may explain the standstill; 0 = its messages do. */
+static raft_id find_stuck(const struct raft_guest *guest, raft_id leader)
+{
+    raft_id suspect = guest->sim->suspect;
+    if (suspect == 0) {
+        return leader;
+    }
+    return leader != 0 && has_entries_to_apply(guest, leader) ? suspect : 0;
+}
+
 void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
 {
-    raft_id silent = find_silent(guest);
-    raft_id other = guest->sim->suspect != 0 ? guest->sim->suspect : raft_sim_leader(guest->sim);
-    raft_id id = silent != 0 ? silent : other;
+    raft_id leader = raft_sim_leader(guest->sim);
+    raft_id silent = guest->flood.is_found ? 0 : find_silent(guest);
+    raft_id id = silent != 0 ? silent : find_stuck(guest, leader);
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         describe_node(&guest->list[i], text, bytes);
     }

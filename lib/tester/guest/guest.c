@@ -317,6 +317,7 @@ static void begin_world(void *context, struct raft_sim *sim)
     guest->id = 0;
     guest->entry_count = 0;
     guest->unread = 0;
+    memset(&guest->flood, 0, sizeof guest->flood);
     memset(guest->leads, 0, sizeof guest->leads);
     memset(guest->applied, 0, sizeof guest->applied);
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
@@ -410,6 +411,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
     while (seen->chain.count + 1 < entry->index && seen->chain.count < LOG_MAX) {
         raft_chain_push(&seen->chain, (struct raft_chain_entry){.term = 0});
     }
+    raft_guest_note_progress(node->guest);
     node->guest->report.has_entry |= entry->term != 0;
     node->guest->report.has_logged_read |=
         entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != NULL;
@@ -435,9 +437,9 @@ static void note_term(void *context, raft_term from, raft_term to)
 }
 
 /* Measures the election timeout (the silence before a vote request) and the heartbeat interval. */
-static void measure_timing(void *context, bool outgoing, const struct raft_message *message)
+static void measure_timing(struct raft_guest_node *node, bool outgoing,
+                           const struct raft_message *message)
 {
-    struct raft_guest_node *node = context;
     struct raft_guest_report *report = &node->guest->report;
     raft_time now = node->adapter.now;
     raft_time silence = now - node->heard;
@@ -460,13 +462,24 @@ static void measure_timing(void *context, bool outgoing, const struct raft_messa
     }
 }
 
+static void note_message(void *context, bool outgoing, const struct raft_message *message)
+{
+    struct raft_guest_node *node = context;
+    measure_timing(node, outgoing, message);
+    if (outgoing) {
+        node->told.has_sent = true;
+    } else {
+        raft_guest_count_arrival(node, message);
+    }
+}
+
 void raft_guest_observe(struct raft_guest_node *node)
 {
     node->observer = (struct raft_node_observer){.context = node,
                                                  .role = compare_leader_log,
                                                  .term = note_term,
                                                  .promise = note_promise,
-                                                 .message = measure_timing,
+                                                 .message = note_message,
                                                  .appended = note_appended,
                                                  .applied = note_applied};
     raft_node_observe(&node->adapter.base, &node->observer);

@@ -66,6 +66,8 @@ struct raft_guest_report {
     char skipped[RAFT_GUEST_TEXT]; /* a line for each step of the lab's tester that was left out */
     uint32_t cuts;
     uint32_t situations[RAFT_SITUATION_COUNT];
+    bool has_ended_in_restart; /* ENDED: after a restart, before its first message */
+    uint32_t idle_messages;    /* the most that have arrived in a second without progress */
     bool has_leader;
     bool has_entry;       /* in an append; one of term 0 does not count */
     bool has_commit;      /* of such an entry */
@@ -78,11 +80,15 @@ struct raft_guest_report {
 };
 const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest);
 
-/* These two need a world that has failed and still exists. The first appends the likeliest causes.
+/* These three need a world that has failed and still exists. The first appends the likeliest
+ * causes.
  */
 void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes);
-/* For a cluster without progress: appends a line about each node. Ends the node that seems to hang,
- * and puts its stacks into the report. */
+/* For a cluster without progress: returns an object whose "messages" are the last ones between the
+ * leader and the node that stays behind. The caller frees it. NULL = there are no such nodes. */
+struct raft_json *raft_guest_exchange(const struct raft_guest *guest);
+/* For the same: appends a line about each node. Ends the node that seems to hang, and puts its
+ * stacks into the report. */
 void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes);
 
 /* Returns true if no node of the newest world has sent a message to another node. NULL: false. */

@@ -41,6 +41,7 @@ struct raft_guest_node {
     raft_term led;           /* .. in this term */
     struct raft_guest_told { /* what this life has reported */
         raft_index applied;  /* the highest index */
+        bool has_sent;       /* a message of Raft */
         bool has_state;      /* a lab's GetState() has returned the next two */
         bool leads;
         int64_t term;
@@ -52,6 +53,21 @@ struct raft_guest_lead {
     raft_term term;
     raft_id id;
     char line[600];
+};
+
+enum { RAFT_GUEST_PLACES = 1024 };
+
+/* The messages that have arrived since the cluster last made progress (flood.c). */
+struct raft_guest_flood {
+    raft_time second; /* when the present second of counting began */
+    raft_time since;  /* when the count began */
+    uint32_t count;
+    uint32_t requests[RAFT_NODES_MAX]; /* of them, appends and snapshots by receiver */
+    raft_term term;                    /* the highest in a message */
+    raft_index commit;                 /* the same */
+    /* By receiver and previous index: has such an append arrived in this second? */
+    bool has_place[RAFT_NODES_MAX][RAFT_GUEST_PLACES];
+    bool is_found;
 };
 
 struct raft_guest {
@@ -74,6 +90,7 @@ struct raft_guest {
     struct raft_guest_lead leads[RAFT_GUEST_TERMS];          /* by term */
     struct raft_program_applied applied[RAFT_GUEST_APPLIED]; /* the first report, by index */
     char applied_lines[RAFT_GUEST_APPLIED][300];
+    struct raft_guest_flood flood;
     uint64_t entry_count;
     char entries[RAFT_GUEST_ENTRIES][RAFT_ADAPTER_NOTE_BYTES]; /* a ring of the newest notes */
     struct raft_guest_node list[RAFT_NODES_MAX];
@@ -94,6 +111,11 @@ void raft_guest_print(struct raft_adapter *adapter, struct raft_span line);
 void raft_guest_note_report(struct raft_guest_node *node,
                             const struct raft_program_message *message);
 void raft_guest_progress(void *context, struct raft_sim_progress *progress);
+
+/* flood.c */
+void raft_guest_note_progress(struct raft_guest *guest);
+/* Counts a message that a node has got. Stops the world at a flood. */
+void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message);
 
 /* crashes.c. sim/guest.h describes the first four. */
 void raft_guest_cut_power(void *context, raft_id id, bool is_torn);

@@ -96,6 +96,9 @@ static void report_end(struct raft_guest_node *node)
         (void)snprintf(guest->report.errors, sizeof guest->report.errors, "%.*s",
                        RAFT_GUEST_TEXT - 1, guest->errors);
     }
+    if (raft_sim_failure(guest->sim) == NULL) {
+        guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
+    }
     raft_guest_stop(guest, stop, "program", text);
 }
 
@@ -246,6 +249,9 @@ static enum raft_error start(struct raft_node *base, raft_time now)
         .switch_odds = seed % SWITCH_SHARE == 0 ? SWITCH_ODDS : 0};
     const struct raft_program_promise promised = adapter->promised;
     struct raft_json *init = raft_adapter_init(adapter->id, &adapter->options, RAFT_VIRTUAL_FOLDER);
+    if (node->guest->sim->guest_options.has_slow_service) {
+        raft_json_add_string(init, "service", "slow");
+    }
     node->waiting_from = node->waiting_bytes = 0;
     node->init_end = now + INIT_US;
     node->begin = now + (node->process->lives == 1 ? life.seed % STAGGER_US : 0);

@@ -336,6 +336,7 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     raft_facts_follow_commit(facts, request->commit, match);
     const struct raft_program_had *had = &facts->rules.had;
     note_promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
+    raft_rules_note_kept(facts, request);
     facts->open_bytes -= request->bytes;
     raft_program_request_free_entries(request);
 }

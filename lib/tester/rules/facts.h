@@ -80,6 +80,19 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
  * itself, the end of its log. 0 if some entries or acknowledgements were not understood. */
 raft_index raft_facts_stored(struct raft_facts *facts, raft_id id);
 
+/* The newest committed entry that the program has acknowledged. No later leader can remove it. */
+struct raft_program_kept {
+    struct raft_last last; /* index 0 = there is none */
+    raft_term term;        /* of the acknowledgement */
+    raft_id leader;
+    int64_t id;       /* msg_id of that leader's message */
+    uint32_t process; /* the number of the process that has answered it */
+};
+/* Returns true, and that entry, if a restarted program must accept a heartbeat after it from this
+ * leader, and has not yet shown that it has the entry. */
+bool raft_facts_kept(const struct raft_facts *facts, raft_id leader, raft_term term,
+                     struct raft_program_kept *kept);
+
 /* Returns whether commits cannot be judged, because some message was not understood. */
 bool raft_facts_doubts_commits(const struct raft_facts *facts);
 /* Names that message, and what the user can do. */

@@ -52,6 +52,9 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
         had->snapshot = request->prev.index;
         had->snapshot_id = request->id;
     }
+    if (is_snapshot || message->may_have_snapshot) {
+        facts->rules.covered = MAX(facts->rules.covered, meaning->append.commit);
+    }
     raft_facts_note_carried(facts, &meaning->append, is_snapshot || message->may_have_snapshot);
     if (meaning->term >= facts->term) {
         const struct raft_append *append = &meaning->append;

@@ -202,6 +202,8 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
                           ID_TEXT(request->id), (ull)request->last.index, (ull)request->last.term,
                           (ull)had->last.index, of_term,
                           had->process == facts->rules.process ? "" : " before a restart");
+    } else if (!vote.may_be_pre) {
+        raft_rules_judge_granted_end(facts, message->meaning.to, request);
     }
     return true;
 }
@@ -329,6 +331,8 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
         (void)snprintf(proof, sizeof proof, "its message %s says that its log ends at %llu",
                        ID_TEXT(message->id), (ull)meaning->vote.last_index);
         report_lost(facts, proof, facts->options.self, message->id, last.index);
+    } else {
+        raft_rules_judge_own_end(facts, message);
     }
 }
 
@@ -520,6 +524,7 @@ void raft_rules_restart(struct raft_facts *facts)
     struct raft_program_rules *rules = &facts->rules;
     bool is_past_unknown = rules->process == 0 && promised->term > 0;
     rules->restart_term = promised->term;
+    rules->covered = MAX(rules->covered, rules->bound);
     rules->higher = (struct raft_program_higher){.led = 0};
     /* The program may ask again in that term, without the entries that it had not stored. */
     rules->campaign_last = 0;

@@ -19,12 +19,12 @@
 #ifndef RAFT_PROGRAM_RULES_H
 #define RAFT_PROGRAM_RULES_H
 
+#include "rules/facts.h"
 #include "rules/requests.h"
 #include "rules/verdict.h"
 
 enum { RAFT_PROGRAM_VOTES = 64 };
 
-struct raft_facts;
 struct raft_program_peer;
 
 struct raft_program_vote {
@@ -86,6 +86,8 @@ struct raft_program_rules {
     raft_term restart_term; /* an earlier process has promised something in this term */
     struct raft_program_vote votes[RAFT_PROGRAM_VOTES]; /* at term % RAFT_PROGRAM_VOTES */
     struct raft_program_had had;
+    struct raft_program_kept kept;
+    raft_index covered; /* a snapshot that it has taken as a follower, or got, ends here at most */
     struct raft_program_success success;
     struct raft_program_higher higher;
     struct raft_program_refusals refusals;
@@ -151,6 +153,13 @@ void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program
 void raft_rules_acknowledged(struct raft_facts *facts);
 /* Remembers the newest entry that the program has certainly had in its newest term. */
 void raft_rules_note_had(struct raft_facts *facts, const struct raft_program_had *had);
+/* rules_kept.c. Call it after an acknowledgement has updated the log and the commit index. */
+void raft_rules_note_kept(struct raft_facts *facts, const struct raft_program_request *request);
+/* Judges the end of a candidate's log: its own, or that of a request which it grants. */
+void raft_rules_judge_own_end(struct raft_facts *facts, const struct raft_program_message *message);
+void raft_rules_judge_granted_end(struct raft_facts *facts, raft_id candidate,
+                                  const struct raft_program_request *request);
+
 /* Reports if an entry of `term` replaces a committed entry at this index. */
 void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_term term);
 

@@ -28,9 +28,10 @@
 #include "virtual/parts.h"
 
 /* A program seeds its random numbers while it starts, so all forks of a template draw the same
- * numbers. Therefore each of a node's first KEPT_LIVES lives has VARIANTS templates, and the seed
- * chooses one. To save memory, each later life starts a new template in SHARED_SLOT. */
-enum { VARIANTS = 2, KEPT_LIVES = 8, SHARED_SLOT = VARIANTS * KEPT_LIVES };
+ * numbers. Therefore no two lives of a run share a template. Starting one costs as much as a whole
+ * run, so a node keeps those of its first lives. To save memory, each later life starts a new
+ * template in SHARED_SLOT. */
+enum { SHARED_SLOT = 16 };
 
 #define TIME_MAX (UINT64_C(1) << 61) /* ns; sums of such times fit into an int64_t */
 
@@ -49,6 +50,7 @@ struct raft_virtual_node {
     bool is_blind;         /* the model of its disk, since the last cut */
     struct raft_disk disk; /* open if it has a folder */
     uint32_t lives;        /* in this run */
+    bool swaps_templates;  /* in this run, those of its lives 1 and 2, 3 and 4, and so on */
     uint64_t start_time;   /* its clock at the start of the life */
     uint64_t due;          /* when it needs its next turn, on its clock */
     struct raft_virtual_end end;
@@ -131,8 +133,11 @@ static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
-    /* Each life has VARIANTS numbers of its own. */
-    uint64_t number = (uint64_t)node->lives++ * VARIANTS + (seed ^ seed >> 32) % VARIANTS;
+    if (node->lives == 0) {
+        node->swaps_templates = (seed ^ seed >> 32) % 2 != 0;
+    }
+    uint64_t number = node->swaps_templates ? node->lives ^ 1 : node->lives;
+    node->lives++;
     struct raft_template *template = &node->templates[number < SHARED_SLOT ? number : SHARED_SLOT];
     char path[PATH_MAX];
     node->template = template;

@@ -47,7 +47,7 @@ static void test_our_raft_survives_each_story_with_any_steps_left_out(void **sta
     (void)state;
     for (uint64_t seed = 1; seed <= 120; seed++) {
         struct raft_hunt_plan plan = make_plan(seed, 1 + (uint32_t)(seed % 5));
-        plan.draws_snapshots = plan.draws_faults = true;
+        plan.draws_snapshots = plan.draws_faults = plan.draws_service = plan.has_cas = true;
         plan = raft_hunt_draw(&plan, seed);
         struct raft_random random;
         char *story = raft_hunt_write(&plan);
@@ -119,7 +119,7 @@ static void test_a_seed_draws_only_the_settings_that_are_not_given(void **state)
     struct raft_hunt_plan open = given;
     unsigned changes[3] = {0};
     (void)state;
-    open.draws_nodes = open.draws_snapshots = open.draws_faults = true;
+    open.draws_five = open.draws_snapshots = open.draws_faults = true;
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct raft_hunt_plan plan = raft_hunt_draw(&given, seed);
         assert_true(plan.nodes == 3 && plan.snapshot_every == 0 && plan.faults == given.faults);
@@ -139,7 +139,7 @@ static bool is_in_a_short_search(const char *steps)
     struct raft_hunt_plan search = make_plan(0, 3);
     search.election_timeout = 500 * 1000;
     search.heartbeat = 100 * 1000;
-    search.draws_nodes = search.draws_snapshots = search.draws_faults = true;
+    search.draws_five = search.draws_snapshots = search.draws_faults = true;
     bool is_found = false;
     for (uint64_t seed = 1; seed <= 60 && !is_found; seed++) {
         struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
@@ -165,6 +165,37 @@ static void test_a_short_search_has_the_steps_of_each_situation(void **state)
         }
     }
     globfree(&files);
+}
+
+static void test_each_place_has_a_turn_in_the_first_30_seeds(void **state)
+{
+    static const char *const places[] = {"nodes 4 ",
+                                         "nodes 5 ",
+                                         " service=slow",
+                                         " cas key=5 count=2",
+                                         "\nuntil snapshot\n",
+                                         "--before write",
+                                         "\nstart all\nelect ",
+                                         ":all\nrelease *>*",
+                                         " append_reply\n",
+                                         "\nuntil vote within",
+                                         "\nuntil snapshot within"};
+    struct raft_hunt_plan search = make_plan(0, 3);
+    (void)state;
+    search.draws_four = search.draws_five = search.draws_service = true;
+    search.draws_snapshots = search.draws_faults = search.has_cas = search.has_files = true;
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        bool is_found = false;
+        for (uint64_t seed = 1; seed <= 30; seed++) {
+            struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+            char *story = raft_hunt_write(&plan);
+            is_found |= strstr(story, places[i]) != NULL;
+            free(story);
+        }
+        if (!is_found) {
+            fail_msg("no seed has \"%s\"", places[i]);
+        }
+    }
 }
 
 static bool has_the_steps(void *context, const char *story)
@@ -209,7 +240,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x9651743b32cb0fb9));
+    assert_int_equal(hash, UINT64_C(0x66bff9cbb2ab70ea));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
@@ -260,6 +291,7 @@ int main(void)
         cmocka_unit_test(test_a_fault_that_is_not_allowed_is_in_no_story),
         cmocka_unit_test(test_a_seed_draws_only_the_settings_that_are_not_given),
         cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
+        cmocka_unit_test(test_each_place_has_a_turn_in_the_first_30_seeds),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
         cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),

@@ -96,6 +96,21 @@ static void a_probe_is_sent_only_if_it_names_another_candidate(void **state)
     }
 }
 
+static void a_vote_that_cannot_be_tested_is_named(void **state)
+{
+    char why[RAFT_LIVE_WHY_BYTES];
+    (void)state;
+    begin();
+    assert_true(raft_program_names_add(&names, "ignore=From", why, sizeof why));
+    ask("n2", 5, "'From':1");
+    answer("n2", 5, true);
+    assert_false(raft_adapter_unread(&adapter, RAFT_LIVE_PROMISES, why, sizeof why));
+    restart();
+    assert_true(raft_adapter_unread(&adapter, RAFT_LIVE_PROMISES, why, sizeof why));
+    assert_non_null(strstr(why, "From in request_vote may name the candidate"));
+    end();
+}
+
 static void an_answer_without_an_id_may_be_for_a_real_request(void **state)
 {
     (void)state;
@@ -498,6 +513,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vote_is_tested_if_other_requests_came_before_the_answer),
         cmocka_unit_test(a_probe_is_sent_only_if_it_names_another_candidate),
+        cmocka_unit_test(a_vote_that_cannot_be_tested_is_named),
         cmocka_unit_test(an_answer_without_an_id_may_be_for_a_real_request),
         cmocka_unit_test(a_probe_has_only_one_answer),
         cmocka_unit_test(the_notice_of_a_vote_for_a_third_node_is_no_vote),

@@ -391,8 +391,51 @@ static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state
         /* At the time limit, the runs that a worker has finished meanwhile count too. */
         assert_in_range(search.counts.runs, 1, results[i] == SIM_HELD ? UINT32_MAX - 1 : 1);
         assert_int_equal(search.worst.verdict, results[i]);
+        assert_int_equal(search.cut_off.count, results[i] == SIM_HELD ? 1 : 0);
         assert_true(waitpid(-1, NULL, WNOHANG) < 0); /* No worker is left. */
     }
+    assert_int_equal(search.cut_off.list[0], 5 + search.counts.runs);
+}
+
+static void a_seed_that_does_not_end_is_named_with_its_command(void **state)
+{
+    static const char *const rows[][2] = {
+        {"--faults loss", "\nCut short for too much work, without a verdict: seed 2. To play one: "
+                          "raftctl sim --for 1h --seeds 2..2 --faults loss -- x\nCut off by --for, "
+                          "without a verdict: seed 3, seed 4. To play one: "},
+        {"--json", "'cut_off':[{'seed':3,'replay':'raftctl sim --for 1h --seeds 3..3 -- x'},"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        begin_search(rows[i][0]);
+        count(1, SIM_HELD);
+        count(2, SIM_CUT);
+        search.cut_off = (struct sim_unfinished){2, {3, 4}};
+        assert_int_equal(conclude(NULL), 0);
+        expect_output(rows[i][1]);
+    }
+}
+
+static void hang(const char *file, int line, const char *text)
+{
+    (void)file, (void)line, (void)text;
+    for (;;) {
+        pause();
+    }
+}
+
+static void a_first_seed_that_does_not_end_gives_no_verdict(void **state)
+{
+    (void)state;
+    begin_search("");
+    search.plan.nodes = 0; /* The writer of stories asserts that there is a node. */
+    search.grace_seconds = 0.001;
+    CPU_SET((size_t)sched_getcpu(), &search.cores);
+    raft_assert_hook former = raft_assert_set_hook(hang);
+    sim_play_seeds(&search, 5, 2, 1e-6);
+    (void)raft_assert_set_hook(former);
+    assert_int_equal(conclude(NULL), 11);
+    expect_output("no verdict: the first seed has not ended within --for and 0.001 s more");
+    expect_output("Again: raftctl sim --for 1h --seeds 5..5");
 }
 
 static void end_silently(const char *file, int line, const char *text)
@@ -472,6 +515,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_page_names_the_checkers_that_any_cluster_left_out),
         cmocka_unit_test(liveness_has_held_only_if_it_was_checked_for_each_cluster),
         cmocka_unit_test(a_search_ends_at_its_time_limit_or_when_it_has_a_result),
+        cmocka_unit_test(a_seed_that_does_not_end_is_named_with_its_command),
+        cmocka_unit_test(a_first_seed_that_does_not_end_gives_no_verdict),
         cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
         cmocka_unit_test(a_pass_sums_up_what_it_has_tried),
         cmocka_unit_test(a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it),

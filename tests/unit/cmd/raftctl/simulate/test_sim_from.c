@@ -34,6 +34,8 @@ int call_spec(const struct call *call, struct raft_spec *spec)
     spec->pre_vote = false;
     spec->check_quorum = true;
     spec->fast_failover = false;
+    spec->append_max = 1;
+    spec->snapshot_every = 80;
     return EXIT_DONE;
 }
 
@@ -130,7 +132,8 @@ static void the_story_has_each_part_of_the_state(void **state)
     assert_string_equal(
         output, "# Cluster demo as it was frozen. Its messages on their way are lost.\n"
                 "# n3 is rome.\n"
-                "nodes 3 T=1000us beat=200us prevote=off checkquorum=on\n"
+                "nodes 3 T=1000us beat=200us prevote=off checkquorum=on batch=1 snapshot=80 "
+                "trailing=10\n"
                 "state n1 term=9 commit=2 log=2x2,2x1,3x2 vote=n1\n"
                 "state n2 term=9 commit=4 log=2x2,2x1,3x1,9x2 vote=n2 role=leader next=n1:5,n3:7 "
                 "match=n1:0,n3:4\n"
@@ -172,7 +175,7 @@ static void a_node_without_a_term_begins_empty(void **state)
     nodes[1].node.term = 0;
     nodes[2].node.role = RAFT_ROLE_LEADER; /* Without its own vote a story refuses the role. */
     assert_int_equal(convert(), EXIT_DONE);
-    expect_output("checkquorum=on\nstate n3 term=9 commit=0\nstart n1 n2 n3\n");
+    expect_output("trailing=10\nstate n3 term=9 commit=0\nstart n1 n2 n3\n");
 }
 
 static void unreadable_entries_get_the_committed_terms(void **state)

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds nodes that flood each other. A leader that answers each refusal with the same message
+ * begins one more endless exchange at each heartbeat, and the run would never reach its checks.
+ *
+ * A flood is a number of messages within one virtual second, without progress between them.
+ * Progress is a new term, commit or entry. It is also an append after another entry than before,
+ * because a correct leader may search for the end of a log one entry at a time.
+ */
+#include <string.h>
+#include <sys/param.h>
+
+#include "check/check.h"
+#include "guest/internal.h"
+
+enum { SECOND = 1000 * 1000 };
+enum { FLOOD_PER_PEER = 5000 }; /* the default; heartbeats each millisecond make 2000 */
+
+void raft_guest_note_progress(struct raft_guest *guest)
+{
+    guest->flood.since = guest->sim->now;
+    guest->flood.count = 0;
+    memset(guest->flood.requests, 0, sizeof guest->flood.requests);
+}
+
+/* Returns whether the message has anything new, and remembers that. */
+static bool note_news(struct raft_guest_flood *flood, raft_id to,
+                      const struct raft_message *message)
+{
+    bool is_new = message->term > flood->term;
+    flood->term = MAX(flood->term, message->term);
+    if (message->type == RAFT_MESSAGE_APPEND) {
+        bool *has_place = &flood->has_place[to - 1][message->append.prev_index % RAFT_GUEST_PLACES];
+        is_new |= message->append.commit > flood->commit || !*has_place;
+        flood->commit = MAX(flood->commit, message->append.commit);
+        *has_place = true;
+    }
+    return is_new;
+}
+
+static void report_flood(struct raft_guest *guest)
+{
+    struct raft_guest_flood *flood = &guest->flood;
+    struct raft_sim *sim = guest->sim;
+    raft_id most = 1;
+    for (raft_id id = 2; id <= raft_sim_nodes(sim); id++) {
+        if (flood->requests[id - 1] > flood->requests[most - 1]) {
+            most = id;
+        }
+    }
+    flood->is_found = true;
+    sim->suspect = most;
+    raft_sim_fail(sim, &raft_check_liveness,
+                  "the nodes flood each other: %u messages in %.0f ms without a new commit or "
+                  "term; n%u got %u appends or snapshots",
+                  flood->count, (double)(sim->now - flood->since) / 1000, most,
+                  flood->requests[most - 1]);
+}
+
+void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message)
+{
+    struct raft_guest *guest = node->guest;
+    struct raft_guest_flood *flood = &guest->flood;
+    struct raft_sim *sim = guest->sim;
+    uint32_t limit = sim->guest_options.flood;
+    if (limit == 0) {
+        limit = FLOOD_PER_PEER * (raft_sim_nodes(sim) - 1);
+    }
+    if (sim->now - flood->second >= SECOND) {
+        flood->second = sim->now;
+        memset(flood->has_place, 0, raft_sim_nodes(sim) * sizeof flood->has_place[0]);
+        raft_guest_note_progress(guest);
+    }
+    if (note_news(flood, node->adapter.id, message)) {
+        raft_guest_note_progress(guest);
+    }
+    flood->count++;
+    if (message->type == RAFT_MESSAGE_APPEND || message->type == RAFT_MESSAGE_SNAPSHOT) {
+        flood->requests[node->adapter.id - 1]++;
+    }
+    guest->report.idle_messages = MAX(guest->report.idle_messages, flood->count);
+    bool can_see_progress = guest->report.has_entry;
+    if (flood->count >= limit && can_see_progress && raft_sim_failure(sim) == NULL) {
+        report_flood(guest);
+    }
+}
