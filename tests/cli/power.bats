@@ -44,6 +44,27 @@ result() {
 }
 obey() { order "$1" && result; }
 
+@test "a full disk refuses new blocks, also in holes, but not overwrites and freed space" {
+  up_obedient
+  obey 'os.write(f, bytes(8192)), os.fsync(f)'
+  obey '(g := os.open("other", os.O_RDWR | os.O_CREAT)), os.ftruncate(g, 1 << 20)'
+  obey '(h := os.open("reserved", os.O_RDWR | os.O_CREAT)), os.posix_fallocate(h, 0, 8192)'
+  raftctl disk n1 full
+  full='No space left on device'
+  assert_equal "$(obey 'os.write(f, b"x")')" "$full"
+  assert_equal "$(obey 'os.pwrite(g, b"x", 4096)')" "$full"
+  assert_equal "$(obey 'os.posix_fallocate(g, 0, 4096)')" "$full"
+  assert_equal "$(obey 'os.pwrite(h, bytes(8192), 0), os.pwrite(h, b"x", 1)')" '(8192, 1)'
+  assert_equal "$(obey 'os.statvfs(".").f_bavail, os.fstatvfs(f).f_bfree')" '(0, 0)'
+  obey 'os.ftruncate(f, 0)'
+  raftctl restart n1 -t 100ms || true # It never leads.
+  assert_equal "$(obey '(s := os.statvfs(".")).f_bavail * s.f_frsize')" 8192
+  assert_equal "$(obey 'os.write(f, bytes(8192))')" 8192
+  assert_equal "$(obey 'os.write(f, b"x")')" "$full"
+  raftctl heal
+  assert_equal "$(obey 'os.write(f, b"x")')" 1
+}
+
 @test "kill --power and disk are refused without --disk-faults, which up can add later" {
   cluster_up 1
   for command in 'kill --power n1' 'disk n1 hold' 'disk n1 sync' 'chaos --faults power'; do

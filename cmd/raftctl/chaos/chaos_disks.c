@@ -18,12 +18,18 @@ static void refuse_broken_disks(const struct chaos *chaos)
         (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0 || (chaos->plan.disks & CHAOS_CUTS) != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_disk_fault fault;
-        if (raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault) &&
-            (fault.fails || (fault.holds && restarts))) {
+        const char *why = NULL;
+        (void)raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault);
+        if (fault.fails) {
+            why = "fails, so the node may die";
+        } else if (fault.holds && restarts) {
+            why = "is held, so the node may not start after a crash";
+        } else if (fault.is_full && restarts) {
+            why = "is full, so the node may not start after a crash";
+        }
+        if (why != NULL) {
             fatal(chaos->call, EXIT_REFUSED, "the disk of n%u %s (raftctl heal ends that)",
-                  view->nodes[i].id,
-                  fault.fails ? "fails, so the node may die"
-                              : "is held, so the node may not start after a crash");
+                  view->nodes[i].id, why);
         }
     }
 }

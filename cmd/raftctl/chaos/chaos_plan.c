@@ -177,6 +177,10 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
         return (plan->disks >> fault->kind & 1) != 0;
     }
     fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
+    if ((plan->disks & RAFT_FAULT_BIT(FULL)) != 0 && dice % 3 == 0) {
+        fault->kind = RAFT_FAULT_FULL;
+        return true;
+    }
     if (dice < 9) {
         fault->kind = RAFT_FAULT_HOLD;
         return (plan->disks & RAFT_FAULT_BIT(HOLD)) != 0;

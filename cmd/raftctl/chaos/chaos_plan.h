@@ -16,9 +16,11 @@
 #include "raft/types.h"
 
 /* The faults that a plan can draw. CHAOS_ALL are those that every cluster has. */
-#define CHAOS_NAMES "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay|torn"
-#define CHAOS_CUTS  (RAFT_FAULT_BIT(POWER) | RAFT_FAULT_BIT(TORN))
-#define CHAOS_DISKS (CHAOS_CUTS | RAFT_FAULT_BIT(HOLD) | RAFT_FAULT_BIT(DELAY))
+#define CHAOS_NAMES                                                                                \
+    "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay|torn|full"
+#define CHAOS_CUTS (RAFT_FAULT_BIT(POWER) | RAFT_FAULT_BIT(TORN))
+#define CHAOS_DISKS                                                                                \
+    (CHAOS_CUTS | RAFT_FAULT_BIT(HOLD) | RAFT_FAULT_BIT(DELAY) | RAFT_FAULT_BIT(FULL))
 #define CHAOS_LINKS                                                                                \
     (RAFT_FAULT_BIT(LOSS) | RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(REORDER) |                  \
      RAFT_FAULT_BIT(CORRUPT))

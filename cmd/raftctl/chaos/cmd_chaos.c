@@ -77,7 +77,7 @@ const struct command command_chaos = {
                "faults: crash pause partition loss duplicate reorder corrupt. The default is\n"
                "all, but without crash while the nodes have written no file, and for a server\n"
                "without duplicate and corrupt. After up --disk-faults also: power hold delay,\n"
-               "and torn if the list names it.\n"
+               "and torn and full if the list names them.\n"
                "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
                "judged, 12 a leader or follower is missing or the healed cluster does not\n"
                "work, 20 a node died by itself or by a breakpoint.",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * disk: holds, delays or fails the syncs of nodes (faults/disks.h), or counts their files as
- * synced.
+ * disk: holds, delays or fails the syncs of nodes, fills their disks (faults/disks.h), or counts
+ * their files as synced.
  */
 #include "chaos/fault_make.h"
 #include "common/disk_faults.h"
@@ -21,7 +21,7 @@ static const struct option_row disk_options[] = {
 const struct command command_disk = {
     .name = "disk",
     .group = GROUP_FAULTS,
-    .summary = "make disks slow or failing",
+    .summary = "make disks slow, failing or full",
     .usage = "TARGET.. " RAFT_DISK_FAULTS(RAFT_DISK_USAGE, "|"),
     .details =
         "Needs a cluster of up --disk-faults. heal ends a fault.\n" RAFT_DISK_FAULTS(HELP, "\n"),

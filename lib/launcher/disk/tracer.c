@@ -26,6 +26,7 @@
 #include "base/clock.h"
 #include "base/process.h"
 #include "base/text.h"
+#include "disk/full.h"
 #include "disk/power.h"
 #include "faults/disks.h"
 #include "shm/shm.h"
@@ -48,6 +49,7 @@ struct raft_disk_tracer {
     uint64_t epoch; /* of `faults` */
     struct raft_faults faults;
     struct raft_disk_fault fault; /* as last read */
+    struct raft_full_disk full;
     _Atomic int held_count;
     struct {
         _Atomic pid_t thread;
@@ -86,7 +88,7 @@ struct raft_disk_tracer *raft_disk_tracer_open(const char *folder, bool is_serve
 
 bool raft_disk_tracer_filter(void)
 {
-    enum { X32_BIT = 1 << 30, FIXED = 13, INSTRUCTIONS_MAX = 128 };
+    enum { X32_BIT = 1 << 30, FIXED = 17, INSTRUCTIONS_MAX = 128 };
     struct sock_filter filter[INSTRUCTIONS_MAX] = {
         LOAD(arch),
         UNLESS(BPF_JEQ, AUDIT_ARCH_X86_64),
@@ -96,6 +98,10 @@ bool raft_disk_tracer_filter(void)
         RETURN(SECCOMP_RET_ERRNO | ENOSYS),
         IF(BPF_JEQ, SYS_io_uring_setup), /* It would hide syncs. Programs then use other calls. */
         RETURN(SECCOMP_RET_ERRNO | ENOSYS),
+        IF(BPF_JEQ, SYS_statfs), /* for a full disk */
+        RETURN(SECCOMP_RET_TRACE | DISK_CALL),
+        IF(BPF_JEQ, SYS_fstatfs),
+        RETURN(SECCOMP_RET_TRACE | DISK_CALL),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 4), /* Most mappings are private. */
         LOAD(args[3]),
         IF(BPF_JSET, MAP_SHARED),
@@ -162,13 +168,15 @@ static bool read_call(pid_t thread, struct __ptrace_syscall_info *info)
     return ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof *info, info) > 0;
 }
 
-static void fail_call(pid_t thread)
+/* The kernel does not make the call, and returns this result. */
+static void skip_call(pid_t thread, long result)
 {
 #ifdef __x86_64__
     ptrace(PTRACE_POKEUSER, thread, offsetof(struct user_regs_struct, orig_rax), -1L);
-    ptrace(PTRACE_POKEUSER, thread, offsetof(struct user_regs_struct, rax), (long)-EIO);
+    ptrace(PTRACE_POKEUSER, thread, offsetof(struct user_regs_struct, rax), result);
 #else
     (void)thread;
+    (void)result;
 #endif
 }
 
@@ -189,8 +197,16 @@ static bool enter_call(struct raft_disk_tracer *tracer, pid_t thread, bool may_w
     if (is_hit && may_wait && (tracer->fault.holds || tracer->fault.delay_us > 0)) {
         return false;
     }
+    bool is_full = tracer->fault.is_full;
+    if (is_full) {
+        raft_full_disk_begin(&tracer->full, &tracer->disk, tracer->fault.full_since);
+    }
     if (is_hit && tracer->fault.fails && call.number != SYS_sync) { /* sync() has no result. */
-        fail_call(thread);
+        skip_call(thread, -EIO);
+    } else if (is_full && raft_full_disk_refuses(&tracer->full, &tracer->disk, &call)) {
+        skip_call(thread, -ENOSPC);
+    } else if (is_full && raft_full_disk_answers(&tracer->full, &tracer->disk, &call)) {
+        skip_call(thread, 0);
     } else if (!tracer->is_blind && !raft_disk_enter(&tracer->disk, &call)) {
         /* A thread that was just killed hides its descriptors too, but makes no call. */
         tracer->is_blind = read_call(thread, &info);

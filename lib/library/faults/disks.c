@@ -26,6 +26,11 @@ static void add_effect(struct raft_disk_fault *sum, const struct raft_fault *fau
         sum->delay_us += fault->link.quality[RAFT_LINK_DELAY];
         break;
     case RAFT_FAULT_FULL:
+        if (!sum->is_full || fault->made < sum->full_since) {
+            sum->full_since = fault->made;
+        }
+        sum->is_full = true;
+        break;
     case RAFT_FAULT_SYNC:
     case RAFT_FAULT_CRASH:
     case RAFT_FAULT_PAUSE:
@@ -52,7 +57,7 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
             add_effect(sum, fault);
         }
     }
-    return sum->holds || sum->fails || sum->delay_us > 0;
+    return sum->holds || sum->fails || sum->is_full || sum->delay_us > 0;
 }
 
 bool raft_faults_hold_disk(const struct raft_faults *faults, raft_time now, uint32_t slot)

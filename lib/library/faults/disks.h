@@ -9,11 +9,13 @@
 
 #include "faults/faults.h"
 
-/* What happens to the syncs of one node. */
+/* What happens to the disk of one node. */
 struct raft_disk_fault {
     bool holds;
     bool fails;
     uint64_t delay_us;
+    bool is_full;
+    raft_time full_since; /* when the oldest such fault was made */
 };
 
 /* Adds the disks of these slots, which may contain RAFT_FAULT_LATER_BIT. */

@@ -46,11 +46,6 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
                          .why =
                              "torn needs files, and raftctl's own nodes have none in the "
                              "simulator: use a program, or a real cluster with up --disk-faults"},
-    [RAFT_FAULT_FULL] = {{"full"},
-                         DISK,
-                         .refused = ~(uint32_t)RAFT_FAULT_IN_SIM_NODES,
-                         .why = "a full disk works only with raftctl's own nodes in the simulator: "
-                                "in a real cluster, fail comes closest"},
     [RAFT_FAULT_LOSS] = {{"loss"}, PER_MESSAGE},
     [RAFT_FAULT_DUPLICATE] = {{"dup", "duplicate", "twice"}, PER_MESSAGE},
     [RAFT_FAULT_REORDER] = {{"reorder"}, PER_MESSAGE},

@@ -44,6 +44,9 @@ enum raft_fault_scope { RAFT_FAULT_OF_LINKS, RAFT_FAULT_OF_DISKS, RAFT_FAULT_OF_
          .stored = "disk-delay", NO_SIM_PROGRAMS)                                                  \
     OR X(FAIL, "fail", "", "", "        syncs return EIO", .names[1] = "io",                       \
          .stored = "disk-fail", NO_FAILING_SIM)                                                    \
+    OR X(FULL, "full", "", "",                                                                     \
+         "        writes that need new blocks return ENOSPC, but not by mmap",                     \
+         .stored = "disk-full", .needs_naming = true, NO_SIM_PROGRAMS)                             \
     OR X(SYNC, "sync", "", "",                                                                     \
          "        all that was written so far counts as synced for kill --power", NO_SIM_PROGRAMS)
 #define RAFT_DISK_USAGE(kind, word, value, ...) word value

@@ -180,6 +180,14 @@ static bool is_write(const struct raft_operation *operation)
 /* Runs the operation. Returns false when the disk is too full for a write. */
 static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *operation)
 {
+    struct raft_disk_fault fault;
+    const struct raft_sim *sim = disk->sim;
+    if (is_write(operation) && raft_faults_disk(&sim->faults, sim->now, disk->id - 1, &fault) &&
+        fault.is_full) {
+        bool is_store = operation->kind == RAFT_OPERATION_STORE;
+        operation->error = is_store ? RAFT_FULL : RAFT_OK;
+        return is_store;
+    }
     if (operation->kind == RAFT_OPERATION_PERSIST) {
         return finish_write(disk, &operation->write) != RAFT_FULL;
     }

@@ -113,7 +113,7 @@ static struct raft_fault_set find_faults(const char *word, bool has_variants)
             set.simulated |= UINT64_C(1) << fault;
         }
     }
-    return add_counterparts(set);
+    return is_all ? set : add_counterparts(set);
 }
 
 static void change_set(struct raft_fault_set *set, struct raft_fault_set faults, bool removes)

@@ -240,8 +240,8 @@ static void hold_disks(struct raft_sim *sim, uint64_t slots, raft_time duration)
     }
 }
 
-/* Only a delay is in the list of faults. `sync` has nothing to do, because a simulated disk syncs
- * each write that it finishes. */
+/* Only a delay, and a full disk with --for, are in the list of faults. `sync` has nothing to do,
+ * because a simulated disk syncs each write that it finishes. */
 bool raft_story_disk(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
@@ -267,7 +267,7 @@ bool raft_story_disk(struct raft_story *story)
         break;
     case RAFT_FAULT_FULL:
         if (line.duration != 0) {
-            return raft_story_fail(story, "a disk is full until disk SET space: leave out --for");
+            return add_fault(story, &fault);
         }
         for (uint64_t set = raft_fault_slots(&fault); set != 0; set &= set - 1) {
             raft_sim_disk_full(sim, 1 + (raft_id)__builtin_ctzll(set), true);

@@ -186,7 +186,6 @@ static const struct wrong wrongs[] = {
     {"nodes 3\npartition cut", "2: partition: cut needs links"},
     {"nodes 3\npartition n1 --for 0s", "2: for=0s: it would end at once"},
     {"nodes 3\ndisk n1 fail", "2: disk: the simulator lacks a disk that keeps failing"},
-    {"nodes 3\ndisk n1 full --for 1", "2: a disk is full until"},
     {"nodes 3\ndisk n1 release --for 1", "2: release takes no options"},
     {"nodes 3\ndisk hold --for 1", "2: no node is named"},
     {"nodes 3\ncut --for 1", "2: no link is named"},

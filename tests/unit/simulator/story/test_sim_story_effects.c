@@ -106,6 +106,8 @@ static void faults_decide_where_an_entry_gets(void **state)
         {WRITE("kill follower", "9ms"), "n1 commit=2", "all up"},
         {WRITE("kill minority", "9ms"), "quorum", "all up"},
         {WRITE("disk n2 full", "9ms"), "n3 durable=2", "n2 durable=2"},
+        {WRITE("disk n2 full --for 5ms", "4ms"), "n2 durable=1", "n2 durable=2"},
+        {WRITE("disk n2 full --for 5ms", "300ms"), "n2 durable=2", "n2 durable=1"},
         {WRITE("disk n2 hold", "9ms\nkill n2"), "n2 log=1", "n2 log=1,1"},
         {WRITE("disk n2 hold", "9ms\nkill n2 keep=1"), "n2 log=1,1", "n2 log=1"},
         {WRITE("disk n2 hold", "9ms\nkill -15 n2"), "n2 log=1,1", "n2 log=1"},

@@ -18,8 +18,8 @@ static void a_list_names_disk_faults_or_has_them_by_default(void **state)
         uint64_t named;
         uint64_t chosen;
     } rows[] = {
-        {"all", 0, CHAOS_DISKS & ~RAFT_FAULT_BIT(TORN)},
-        {"all,torn", RAFT_FAULT_BIT(TORN), CHAOS_DISKS},
+        {"all", 0, CHAOS_DISKS & ~(RAFT_FAULT_BIT(TORN) | RAFT_FAULT_BIT(FULL))},
+        {"all,torn,full", RAFT_FAULT_BIT(TORN) | RAFT_FAULT_BIT(FULL), CHAOS_DISKS},
         {"torn,-crash", 0, 0},
         {"crash", 0, 0},
         {"power,loss", RAFT_FAULT_BIT(POWER), RAFT_FAULT_BIT(POWER)},
@@ -41,6 +41,7 @@ static void exactly_the_chosen_disk_faults_are_drawn(void **state)
     static const uint32_t bits[RAFT_FAULT_KINDS] = {[RAFT_FAULT_POWER] = RAFT_FAULT_BIT(POWER),
                                                     [RAFT_FAULT_TORN] = RAFT_FAULT_BIT(TORN),
                                                     [RAFT_FAULT_HOLD] = RAFT_FAULT_BIT(HOLD),
+                                                    [RAFT_FAULT_FULL] = RAFT_FAULT_BIT(FULL),
                                                     [RAFT_FAULT_DELAY] = RAFT_FAULT_BIT(DELAY)};
     (void)state;
     for (uint32_t disks = 0; disks <= CHAOS_DISKS; disks++) {

@@ -86,7 +86,7 @@ static struct raft_fault read_command(const char *text)
 
 static struct raft_fault read_story(const char *text)
 {
-    play("disk all release\nheal");
+    play("disk all release\ndisk all space\nheal");
     play(text);
     struct raft_fault fault = story.sim->faults.list[0];
     for (uint32_t slot = 0; slot < NODES; slot++) {
@@ -95,6 +95,9 @@ static struct raft_fault read_story(const char *text)
             snprintf(fault.kind, sizeof fault.kind, "disk-hold");
             fault.row[slot] = UINT64_C(1) << slot;
             fault.until = disk->held_until != UINT64_MAX ? disk->held_until : 0;
+        } else if (disk->full) {
+            snprintf(fault.kind, sizeof fault.kind, "disk-full");
+            fault.row[slot] = UINT64_C(1) << slot;
         }
     }
     return fault;
