@@ -14,6 +14,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "copy.h"
+#include "log/table.h"
 #include "options.h"
 #include "parts.h"
 #include "server/differences.h"
@@ -126,6 +127,12 @@ static bool is_log_readable(const struct node_options *options)
     return is_readable;
 }
 
+static bool has_other_lmdb(const struct node_options *options)
+{
+    const struct raft_table_options table = {.directory = options->data};
+    return options->data != NULL && raft_table_is_of_other_lmdb(&table, NULL, 0);
+}
+
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
  * a supervisor and other voters that have the data, and replaces only a voter. */
 static void add_advice(const struct node_options *options, enum raft_error error)
@@ -196,7 +203,11 @@ static int serve(struct node_options *options, prepare_node prepare)
         report_ready(options, error);
         code = raft_server_run(parts.server);
     } else {
-        add_advice(options, error);
+        if (error == RAFT_VERSION && has_other_lmdb(options)) {
+            code = RAFT_SHM_EXIT_CONFIG; /* The data is intact, and the message has the way out. */
+        } else {
+            add_advice(options, error);
+        }
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
         report_ready(options, error);
     }

@@ -136,3 +136,18 @@ leader_health() { curl -fsS "http://$(raftctl status "$(leader)" -o http)/health
   raftctl disk n1 fail
   run -5 raftctl chaos --faults pause
 }
+
+@test "a queue whose disks are full refuses new messages, and can be emptied" {
+  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
+  cluster_up 1 --disk-faults --app queue --timing wan
+  raftctl queue create jobs
+  raftctl disk n1 full
+  message=$(head -c 50000 /dev/zero | tr '\0' x)
+  for ((count = 0; count < 100; count++)); do
+    raftctl queue put jobs "$message" --at n1 || break
+  done
+  raftctl wait "substate n1=disk_full"
+  for ((i = 0; i < count; i++)); do raftctl queue get jobs > /dev/null; done
+  raftctl queue put jobs more
+  assert_equal "$(raftctl queue get jobs)" more
+}

@@ -148,6 +148,16 @@ ssize_t writev(int fd, const struct iovec *parts, int count)
     return written > 0 && lseek(fd, offset + written, SEEK_SET) < 0 ? -1 : written;
 }
 
+/* LMDB writes a compact copy with this function. */
+ssize_t write(int fd, const void *from, size_t bytes)
+{
+    (void)pthread_mutex_lock(&recorder.mutex);
+    bool is_recorded = find_file(fd) != NOT_RECORDED;
+    (void)pthread_mutex_unlock(&recorder.mutex);
+    const struct iovec part = {(void *)(uintptr_t)from, bytes};
+    return is_recorded ? writev(fd, &part, 1) : syscall(SYS_write, fd, from, bytes);
+}
+
 int fdatasync(int fd)
 {
     return sync_file(fd, SYS_fdatasync);
@@ -173,21 +183,41 @@ int fallocate(int fd, int mode, off_t offset, off_t bytes)
     return result;
 }
 
-int rename(const char *from, const char *to)
+/* A new file may get the inode of one that was replaced. */
+static void forget_inode(ino_t inode)
 {
+    for (uint32_t i = 0; i < recorder.files_count; i++) {
+        if (recorder.files[i] == inode) {
+            recorder.files[i] = 0;
+        }
+    }
+}
+
+int renameat(int from_directory, const char *from, int to_directory, const char *to)
+{
+    struct stat replaced;
     int result = -1;
     (void)pthread_mutex_lock(&recorder.mutex);
-    int fd = open(from, O_RDONLY | O_CLOEXEC);
+    int fd = strstr(from, "lock") != NULL ? -1 : openat(from_directory, from, O_RDONLY | O_CLOEXEC);
     uint32_t file = find_file(fd);
+    bool replaces = fstatat(to_directory, to, &replaced, 0) == 0;
     if (file == NOT_RECORDED || !count_call()) {
-        result = (int)syscall(SYS_rename, from, to);
+        result = (int)syscall(SYS_renameat2, from_directory, from, to_directory, to, 0L);
     }
     if (file != NOT_RECORDED && result == 0) {
         add_name(file, to);
     }
+    if (replaces && result == 0) {
+        forget_inode(replaced.st_ino);
+    }
     (void)close(fd);
     (void)pthread_mutex_unlock(&recorder.mutex);
     return result;
+}
+
+int rename(const char *from, const char *to)
+{
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
 
 /* -- the record ---------------------------------------------------------------------------------*/

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "log/journal.h"
-#include "log/log.h"
+#include "log/log_journal.h"
 #include "power.h"
 
 enum {
@@ -15,7 +15,9 @@ enum {
     IMAGE_BYTES_MAX = 80 * 1024,
     BATCH_MAX = 3,
     COUNT_MAX = 4,
-    JOURNAL_BYTES = 65536
+    JOURNAL_BYTES = 65536,
+    TRIM_STEP = 30, /* this step and the one TRIM_AGAIN later replace data.mdb */
+    TRIM_AGAIN = 100
 };
 
 /* A log as it was after one step. */
@@ -202,6 +204,22 @@ static enum raft_error reopen(struct raft_log **log, const char *directory,
     return open_log(directory, raft_random_below(random, 4) > 0, log, &state);
 }
 
+/* Makes data.mdb so long that a compact copy replaces it. The record does not have that length. */
+static enum raft_error trim(struct raft_log *log, const char *directory)
+{
+    char path[128];
+    struct raft_store *store = (struct raft_store *)log;
+    if (log->ops != &raft_store_ops) {
+        raft_worker_wait(((struct raft_log_journal *)log)->worker);
+        store = ((struct raft_log_journal *)log)->store;
+    }
+    (void)snprintf(path, sizeof path, "%s/data.mdb", directory);
+    int failed = truncate(path, 32 << 20);
+    ASSERT(failed == 0);
+    enum raft_error error = raft_store_trim(store, 0, raft_log_folder(log));
+    return error == RAFT_FULL ? RAFT_OK : error;
+}
+
 static enum raft_error take_step(struct raft_log **log, const char *directory, struct model *model,
                                  struct raft_random *random)
 {
@@ -237,7 +255,9 @@ struct power_script *power_script_run(const char *directory, uint64_t seed, uint
         struct model *model = &script->models[++script->steps];
         *model = model[-1];
         ASSERT(model->last + 32 < ENTRIES_MAX);
-        error = take_step(&log, directory, model, &random);
+        error = script->steps % TRIM_AGAIN == TRIM_STEP
+                    ? trim(log, directory)
+                    : take_step(&log, directory, model, &random);
         if (error == RAFT_OK) {
             power_record_acknowledge(script->steps);
         }

@@ -10,6 +10,7 @@ enum {
     VERSION_LOAD = 4,    /* the first one with freeze and load */
     VERSION_APPLIED = 5, /* the first one with applied, recall and stored */
     VERSION_STATE_BYTES = 6,
+    VERSION_SHRINKS = 7, /* and items */
 };
 
 bool raft_app_freeze(struct raft_app *app)
@@ -38,6 +39,18 @@ uint64_t raft_app_state_bytes(const struct raft_app *app)
         return RAFT_APP_BYTES_UNKNOWN;
     }
     return ops->state_bytes(app);
+}
+
+bool raft_app_shrinks(const struct raft_app *app, struct raft_span command)
+{
+    const struct raft_app_ops *ops = app->ops;
+    return ops->version >= VERSION_SHRINKS && ops->shrinks != NULL && ops->shrinks(app, command);
+}
+
+uint64_t raft_app_items(const struct raft_app *app)
+{
+    const struct raft_app_ops *ops = app->ops;
+    return ops->version >= VERSION_SHRINKS && ops->items != NULL ? ops->items(app) : 0;
 }
 
 void raft_app_destroy(struct raft_app **app)

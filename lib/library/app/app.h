@@ -21,7 +21,7 @@
 #include "base/span.h"
 #include "raft/types.h"
 
-enum { RAFT_APP_VERSION = 6, RAFT_APP_RESULT_BYTES_MAX = 1028 << 10 };
+enum { RAFT_APP_VERSION = 7, RAFT_APP_RESULT_BYTES_MAX = 1028 << 10 };
 
 struct raft_app;
 
@@ -31,8 +31,8 @@ struct raft_app_sink {
 };
 
 struct raft_app_ops {
-    uint32_t version; /* RAFT_APP_VERSION. 5 lacks state_bytes; 4 also lacks applied, recall and
-                         stored; 3 also lacks freeze and load */
+    uint32_t version; /* RAFT_APP_VERSION. 6 lacks shrinks and items; 5 also lacks state_bytes; 4
+                         also lacks applied, recall and stored; 3 also lacks freeze and load */
     /* Applies a command. Writes at most RAFT_APP_RESULT_BYTES_MAX to result and returns its length.
      */
     size_t (*apply)(struct raft_app *app, raft_index index, struct raft_span command, void *result);
@@ -87,6 +87,11 @@ struct raft_app_ops {
     /* Returns about how many bytes a snapshot of the present state has. It must be as fast as
      * digest(). If the state has shrunk, the node soon replaces its large snapshot. May be NULL. */
     uint64_t (*state_bytes)(const struct raft_app *app);
+    /* The next two let a node with a full disk make room; both may be NULL. It then accepts only
+     * commands for which shrinks() is true: they would remove something from the present state.
+     * items() returns how many such commands empty the state, and must be as fast as digest(). */
+    bool (*shrinks)(const struct raft_app *app, struct raft_span command);
+    uint64_t (*items)(const struct raft_app *app);
 };
 
 struct raft_app {
@@ -108,6 +113,10 @@ bool raft_app_applied(struct raft_app *app, raft_index *index);
 /* Calls state_bytes(), or returns RAFT_APP_BYTES_UNKNOWN without it. */
 uint64_t raft_app_state_bytes(const struct raft_app *app);
 #define RAFT_APP_BYTES_UNKNOWN UINT64_MAX
+
+/* Call shrinks() or items(), if the app has it; else return false or 0. */
+bool raft_app_shrinks(const struct raft_app *app, struct raft_span command);
+uint64_t raft_app_items(const struct raft_app *app);
 
 /* Frees the app and sets *app to NULL. NULL is fine. */
 void raft_app_destroy(struct raft_app **app);

@@ -93,6 +93,19 @@ static uint64_t measure(const void *state)
     return map->bytes + map->count * LENGTHS_BYTES;
 }
 
+static bool removes_pair(const void *map, struct raft_span command)
+{
+    struct raft_kv_command decoded;
+    struct raft_span value;
+    return raft_kv_decode(command, &decoded) && decoded.op == RAFT_KV_DEL &&
+           raft_kv_map_get(map, decoded.key, &value);
+}
+
+static uint64_t count_pairs(const void *state)
+{
+    return ((const struct raft_kv_map *)state)->count;
+}
+
 static uint64_t freeze(void *state)
 {
     struct raft_kv_map *map = state;
@@ -171,6 +184,8 @@ struct raft_app *raft_app_kv_create(void)
                                                   .freeze = freeze,
                                                   .is_whole = has_all_pairs,
                                                   .measure = measure,
+                                                  .removes = removes_pair,
+                                                  .count = count_pairs,
                                                   .write = write_pairs,
                                                   .read = read_pair,
                                                   .shrink = shrink};

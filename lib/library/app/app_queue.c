@@ -92,6 +92,22 @@ static size_t query(const void *state, struct raft_span command, uint8_t *result
     return raft_queue_page_write(&queue->topics, &decoded, result);
 }
 
+static bool removes_message(const void *state, struct raft_span command)
+{
+    const struct queue *queue = state;
+    struct raft_queue_command decoded;
+    if (!raft_queue_decode(command, &decoded) || decoded.op != RAFT_QUEUE_GET) {
+        return false;
+    }
+    const struct raft_queue_topic *topic = raft_queue_topics_find(&queue->topics, decoded.topic);
+    return topic != NULL && topic->messages.count > 0;
+}
+
+static uint64_t count_messages(const void *state)
+{
+    return ((const struct queue *)state)->topics.messages;
+}
+
 static uint64_t digest(const void *state)
 {
     const struct queue *queue = state;
@@ -206,6 +222,8 @@ struct raft_app *raft_app_queue_create(void)
                                                   .freeze = begin_snapshot,
                                                   .is_whole = is_whole,
                                                   .measure = measure,
+                                                  .removes = removes_message,
+                                                  .count = count_messages,
                                                   .write = write_topics,
                                                   .read = read_record,
                                                   .shrink = shrink};

@@ -81,6 +81,18 @@ static uint64_t measure(const struct raft_app *app)
     return self->kind->measure != NULL ? self->kind->measure(self->state->content) : 0;
 }
 
+static bool shrinks(const struct raft_app *app, struct raft_span command)
+{
+    const struct builtin *self = (const struct builtin *)app;
+    return self->kind->removes != NULL && self->kind->removes(self->state->content, command);
+}
+
+static uint64_t count_items(const struct raft_app *app)
+{
+    const struct builtin *self = (const struct builtin *)app;
+    return self->kind->count != NULL ? self->kind->count(self->state->content) : 0;
+}
+
 /* A snapshot without records is written at once, so it needs no freeze. */
 static bool freeze(struct raft_app *app)
 {
@@ -222,4 +234,6 @@ static const struct raft_app_ops ops = {
     .freeze = freeze,
     .load = load,
     .state_bytes = measure,
+    .shrinks = shrinks,
+    .items = count_items,
 };

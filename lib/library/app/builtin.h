@@ -28,10 +28,13 @@ struct raft_builtin_kind {
     /* After the last record: whether the state is valid and agrees with the header number. */
     bool (*is_whole)(const void *state, uint64_t number);
 
-    /* The last four are NULL if the state has no records. */
+    /* The last six are NULL if the state has no records. */
 
     /* Returns the bytes of all records. */
     uint64_t (*measure)(const void *state);
+    /* shrinks() and items() of app.h. */
+    bool (*removes)(const void *state, struct raft_span command);
+    uint64_t (*count)(const void *state);
     /* Writes about so many bytes of frozen records. False: these were the last ones. */
     bool (*write)(void *state, size_t bytes_max, struct raft_app_sink *sink);
     /* Reads one record, or makes the reader bad. */

@@ -139,6 +139,16 @@ static uint64_t measure_state(const struct raft_app *app)
     return raft_app_state_bytes(((const struct raft_watched_app *)app)->inner);
 }
 
+static bool shrinks_state(const struct raft_app *app, struct raft_span command)
+{
+    return raft_app_shrinks(((const struct raft_watched_app *)app)->inner, command);
+}
+
+static uint64_t count_items(const struct raft_app *app)
+{
+    return raft_app_items(((const struct raft_watched_app *)app)->inner);
+}
+
 static void destroy_app(struct raft_app *app)
 {
     (void)app; /* The inner app is only borrowed. */
@@ -160,6 +170,8 @@ static const struct raft_app_ops watched_ops = {
     .recall = recall_result,
     .stored = report_stored,
     .state_bytes = measure_state,
+    .shrinks = shrinks_state,
+    .items = count_items,
 };
 
 struct raft_watched_app raft_watched_app(struct raft_app *inner, const struct raft_app_watch *watch,

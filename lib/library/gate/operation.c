@@ -84,6 +84,7 @@ void raft_operation_call(const struct raft_operation *operation, struct raft_wri
                                 operation->offset, (uint32_t)operation->bytes_max);
         break;
     case RAFT_OPERATION_SPACE_GONE:
+    case RAFT_OPERATION_SPACE_LOW:
     case RAFT_OPERATION_SPACE_BACK:
     case RAFT_OPERATION_FAILED:
         break;
@@ -128,6 +129,7 @@ static void describe_outcome(const struct raft_gate_input *input, struct raft_ga
         [RAFT_OPERATION_IMAGE] =
             is_ok ? "a part of the snapshot was read" : "a part of the snapshot could not be read",
         [RAFT_OPERATION_SPACE_GONE] = "the disk is full",
+        [RAFT_OPERATION_SPACE_LOW] = "the disk is full, and the log uses its reserve",
         [RAFT_OPERATION_SPACE_BACK] = "the disk has room again",
         [RAFT_OPERATION_FAILED] = "the log failed"};
     if (operation->kind == RAFT_OPERATION_PERSIST) {
@@ -180,8 +182,13 @@ static void deliver(struct raft_gate_input *input)
                     (struct raft_span){operation->buffer, operation->bytes_max});
         break;
     case RAFT_OPERATION_SPACE_GONE:
+        sink->space(sink->context, RAFT_SPACE_GONE);
+        break;
+    case RAFT_OPERATION_SPACE_LOW:
+        sink->space(sink->context, RAFT_SPACE_LOW);
+        break;
     case RAFT_OPERATION_SPACE_BACK:
-        sink->space(sink->context, operation->kind == RAFT_OPERATION_SPACE_GONE);
+        sink->space(sink->context, RAFT_SPACE_ENOUGH);
         break;
     case RAFT_OPERATION_FAILED:
         sink->failed(sink->context, operation->error);

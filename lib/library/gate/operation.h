@@ -14,7 +14,8 @@ enum raft_operation_kind {
     RAFT_OPERATION_STORE,      /* writes a snapshot */
     RAFT_OPERATION_READ,       /* reads entries */
     RAFT_OPERATION_IMAGE,      /* reads a part of the bytes of a snapshot */
-    RAFT_OPERATION_SPACE_GONE, /* this and the next two: only an outcome */
+    RAFT_OPERATION_SPACE_GONE, /* this and the next three: only an outcome */
+    RAFT_OPERATION_SPACE_LOW,
     RAFT_OPERATION_SPACE_BACK,
     RAFT_OPERATION_FAILED
 };
@@ -27,7 +28,7 @@ struct raft_operation_sink {
                     const struct raft_entry *entries, uint32_t count);
     void (*stored)(void *context, enum raft_error error);
     void (*image)(void *context, uint64_t token, enum raft_error error, struct raft_span data);
-    void (*space)(void *context, bool gone);
+    void (*space)(void *context, enum raft_space space);
     void (*failed)(void *context, enum raft_error error); /* no operation follows */
 };
 

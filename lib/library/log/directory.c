@@ -17,8 +17,10 @@
 #include "base/file.h"
 #include "base/forks.h"
 
-enum { SPACE_STEP_BYTES = 1024 * 1024 };      /* allocated in advance, if there is room */
-enum { SPARSE_BYTES_MIN = 16 * 1024 * 1024 }; /* fewer bytes of holes are allocated again */
+enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
+
+/* What raft_directory_reserve_ahead() leaves free: an eighth of the file, but at most 4 MiB. */
+enum { LEFT_SHARE = 8, LEFT_BYTES_MAX = 4 * 1024 * 1024 };
 
 bool raft_directory_is_recovering(const char *directory, char *text, size_t text_bytes)
 {
@@ -114,7 +116,7 @@ enum raft_error raft_directory_sync_parents(const char *directory)
 }
 
 /* Whether the disk has fewer free bytes than these; root may use the reserved blocks too. False if
- * the file system reports no size. */
+ * the file system reports no size. False promises nothing: only an allocation does. */
 static bool lacks_space(int fd, uint64_t bytes)
 {
     struct statvfs disk;
@@ -146,49 +148,26 @@ static int allocate_blocks(int fd, uint64_t from, uint64_t to)
     return code;
 }
 
-/* For a file system without fallocate(). LMDB does not write pages that a transaction has freed
- * again, so its file could end before its last page and would look truncated. Returns 0 or errno.
- */
+/* For a file system without fallocate(): glibc then writes to each new block. With another C
+ * library the file only gets its size, because LMDB does not write pages that a transaction has
+ * freed again, and its file would look truncated. Returns 0 or errno. */
 static int extend_file(int fd, uint64_t bytes)
 {
     struct stat file;
     if (fstat(fd, &file) != 0) {
         return errno;
     }
-    return (uint64_t)file.st_size >= bytes || ftruncate(fd, (off_t)bytes) == 0 ? 0 : errno;
-}
-
-uint64_t raft_directory_allocated(int fd)
-{
-    struct stat file;
-    return fstat(fd, &file) == 0 ? (uint64_t)file.st_blocks * S_BLKSIZE : 0;
-}
-
-static uint64_t count_hole_bytes(int fd, uint64_t file_bytes)
-{
-    uint64_t allocated = raft_directory_allocated(fd);
-    return file_bytes - MIN(file_bytes, allocated);
-}
-
-void raft_directory_find_holes(struct raft_directory_space *space, int fd)
-{
-    struct stat file;
-    space->is_sparse =
-        fstat(fd, &file) == 0 && count_hole_bytes(fd, (uint64_t)file.st_size) >= SPARSE_BYTES_MIN;
-    space->bytes = space->is_sparse ? (uint64_t)file.st_size : 0;
-}
-
-bool raft_directory_can_write_holes(const struct raft_directory_space *space, int fd,
-                                    uint64_t bytes)
-{
-    return !space->is_sparse || !lacks_space(fd, bytes);
-}
-
-/* Whether the growth to this size takes the space that raft_directory_fill_holes() would need.
- * Without that call, a file on a full disk cannot reuse its own space. */
-static bool takes_space_of_holes(const struct raft_directory_space *space, int fd, uint64_t bytes)
-{
-    return space->is_sparse && lacks_space(fd, count_hole_bytes(fd, bytes));
+    if ((uint64_t)file.st_size >= bytes) {
+        return 0;
+    }
+    int code = posix_fallocate(fd, file.st_size, (off_t)bytes - file.st_size);
+    if (code == EOPNOTSUPP || code == ENOSYS) {
+        return ftruncate(fd, (off_t)bytes) == 0 ? 0 : errno;
+    }
+    if (code != 0) {
+        (void)!ftruncate(fd, file.st_size); /* If it fails, the file only stays larger. */
+    }
+    return code;
 }
 
 uint64_t raft_directory_file_limit(void)
@@ -213,11 +192,6 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     uint64_t wanted = bytes + SPACE_STEP_BYTES;
     wanted = MIN(wanted, space->bytes_max);
     wanted = MIN(wanted, limit);
-    if (takes_space_of_holes(space, fd, wanted)) {
-        uint64_t filled;
-        (void)raft_directory_fill_holes(space, fd,
-                                        &filled); /* Others may have the space already. */
-    }
     int code = allocate_blocks(fd, space->bytes, wanted);
     if ((code == ENOSPC || code == EDQUOT) && wanted > bytes) {
         wanted = bytes;
@@ -234,22 +208,37 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     return RAFT_OK;
 }
 
+bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, uint64_t bytes)
+{
+    struct stat file;
+    if (bytes <= space->bytes) {
+        return true;
+    }
+    if (bytes > space->bytes_max || fstat(fd, &file) != 0) {
+        return false;
+    }
+    uint64_t size = (uint64_t)file.st_size;
+    if (bytes > size && lacks_space(fd, bytes - size + MIN(size / LEFT_SHARE, LEFT_BYTES_MAX))) {
+        return false;
+    }
+    return raft_directory_reserve(space, fd, bytes) == RAFT_OK;
+}
+
 bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint64_t *bytes)
 {
     struct stat file;
     if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > raft_directory_file_limit()) {
         return false;
     }
-    if (space->is_unsupported || takes_space_of_holes(space, fd, (uint64_t)file.st_size)) {
+    if (space->is_unsupported) {
         return false;
     }
     /* Allocates the whole file. That takes new blocks only for its holes. */
-    if (space->is_sparse || space->bytes < (uint64_t)file.st_size) {
+    if (space->bytes < (uint64_t)file.st_size) {
         if (allocate_blocks(fd, 0, (uint64_t)file.st_size) != 0) {
             return false;
         }
         space->bytes = (uint64_t)file.st_size;
-        space->is_sparse = false;
     }
     *bytes = space->bytes;
     return true;

@@ -44,24 +44,16 @@ struct raft_directory_space {
     uint64_t bytes;      /* allocated */
     uint64_t bytes_max;  /* upper limit */
     bool is_unsupported; /* the file system cannot reserve space */
-    bool is_sparse;      /* blocks within `bytes` were given back to the file system */
 };
-
-/* Returns the disk space that a file takes. */
-uint64_t raft_directory_allocated(int fd);
-
-/* Call it at the open and after blocks were given back, so that they are not allocated again. */
-void raft_directory_find_holes(struct raft_directory_space *space, int fd);
-
-/* Whether so many bytes can be written into the holes of the file at present. Another program can
- * take that space before the write, which then fails like any other. */
-bool raft_directory_can_write_holes(const struct raft_directory_space *space, int fd,
-                                    uint64_t bytes);
 
 /* Allocates disk space for the first `bytes` of a file, so that writing them cannot fail for lack
  * of space. RAFT_FULL: there is no room and nothing was written. */
 enum raft_error raft_directory_reserve(struct raft_directory_space *space, int fd,
                                        uint64_t bytes) RAFT_MUST_USE;
+
+/* The same for space that is not needed yet. It leaves a few megabytes of the disk to other files.
+ * Returns whether the space is allocated. */
+bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, uint64_t bytes);
 
 /* Allocates blocks for any holes in the file, and sets *bytes to the allocated size. Returns false
  * if that fails, or if the file is larger than ulimit -f allows. */

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,9 +18,11 @@
 #include "base/file.h"
 #include "base/lock.h"
 #include "log/directory.h"
+#include "log/folder.h"
 
 #define MAP_BYTES_DEFAULT (64ULL << 30)
 #define MAP_BYTES_MIN     (16ULL << 20)
+#define LMDB_MAGIC        0xBEEFC0DEU
 
 enum { LOCK_FILE_BYTES = 8192 }; /* as LMDB makes it for its default number of readers */
 
@@ -28,6 +31,7 @@ static bool has_warned;                       /* of a network file system */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static _Thread_local volatile sig_atomic_t open_transactions; /* of this thread */
 
+static void find_data_file(const struct raft_table_options *options, char path[PATH_MAX]);
 static struct raft_environment *find_open(const char *directory);
 static int open_largest(struct raft_environment *self, const struct raft_table_options *options);
 static enum raft_error check_file(struct raft_environment *self);
@@ -68,6 +72,50 @@ static void warn_once(const struct raft_table_options *options)
     }
 }
 
+/* Returns the release of LMDB that writes such a first page, or NULL. Its header is followed by a
+ * magic number and the version of the format. LMDB 1.0 has added 8 bytes to that header. */
+static const char *name_release(int fd)
+{
+    static const struct {
+        off_t offset;
+        uint32_t format;
+        const char *release;
+    } formats[] = {{sizeof(size_t) + 8, 1, "0.9"}, {2 * sizeof(size_t) + 8, 3, "1.0"}};
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        uint32_t words[2];
+        if (pread(fd, words, sizeof words, formats[i].offset) == (ssize_t)sizeof words &&
+            words[0] == LMDB_MAGIC && words[1] == formats[i].format) {
+            return formats[i].release;
+        }
+    }
+    return NULL;
+}
+
+bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char *message,
+                                 size_t message_bytes)
+{
+    char path[PATH_MAX];
+    char own[32];
+    int major;
+    int minor;
+    (void)mdb_version(&major, &minor, NULL); /* It also returns them as text. */
+    (void)snprintf(own, sizeof own, "%d.%d", major, minor);
+    find_data_file(options, path);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const char *release = name_release(fd);
+    raft_file_close(&fd);
+    if (release == NULL || strcmp(release, own) == 0) {
+        return false;
+    }
+    (void)snprintf(
+        message, message_bytes,
+        "log: only LMDB %s reads this format, and this program has LMDB %s. Build it with LMDB "
+        "%s, or move the data with mdb_dump and mdb_load (man raftnode)%s%s",
+        release, own, release, raft_directory_is_open_file(options->directory) ? "" : ": ",
+        raft_directory_is_open_file(options->directory) ? "" : path);
+    return true;
+}
+
 static enum raft_error make_environment(const struct raft_table_options *options,
                                         struct raft_environment **environment, char *message,
                                         size_t message_bytes)
@@ -79,7 +127,10 @@ static enum raft_error make_environment(const struct raft_table_options *options
     self->process = getpid();
     int code = open_largest(self, options);
     enum raft_error error = raft_environment_error(code);
-    if (error != RAFT_OK) {
+    if ((code == MDB_INVALID || code == MDB_VERSION_MISMATCH) &&
+        raft_table_is_of_other_lmdb(options, message, message_bytes)) {
+        error = RAFT_VERSION;
+    } else if (error != RAFT_OK) {
         snprintf(message, message_bytes, "log: cannot open %s%s: %s", options->directory,
                  code == ENOENT && options->read_only ? "/data.mdb" : "", mdb_strerror(code));
     } else {
@@ -110,7 +161,7 @@ enum raft_error raft_environment_open(const struct raft_table_options *options,
 {
     enum raft_error error = RAFT_OK;
     raft_lock(&mutex);
-    *environment = find_open(options->directory);
+    *environment = options->is_copy ? NULL : find_open(options->directory);
     if (*environment == NULL) {
         error = make_environment(options, environment, message, message_bytes);
     } else if ((*environment)->is_read_only && !options->read_only) {
@@ -178,6 +229,50 @@ enum raft_error raft_environment_bound(struct raft_environment *environment, uin
     return code == 0 ? RAFT_OK : RAFT_IO;
 }
 
+static void take_file(struct raft_environment *to, const struct raft_environment *from)
+{
+    to->env = from->env;
+    to->numbered = from->numbered;
+    to->named = from->named;
+    to->file_fd = from->file_fd;
+    to->device = from->device;
+    to->inode = from->inode;
+}
+
+/* LMDB's lock file has the number of the newest transaction, so each data file needs its own. A
+ * reader in another process opens the data file first. So with this order of the renames, it never
+ * gets the new data with the old lock, which the writer does not look at. */
+enum raft_error raft_environment_replace(struct raft_environment *environment,
+                                         struct raft_environment *copy, int directory_fd,
+                                         struct raft_folder *folder)
+{
+    struct raft_environment former;
+    raft_lock(&mutex);
+    if (environment->users > 1 ||
+        renameat(directory_fd, RAFT_TABLE_COPY_LOCK, directory_fd, "lock.mdb") != 0) {
+        raft_unlock(&mutex);
+        return RAFT_BUSY;
+    }
+    bool is_renamed = raft_folder_replace_data(folder, directory_fd, RAFT_TABLE_COPY);
+    if (is_renamed) {
+        int failed = pthread_rwlock_wrlock(&environment->map_lock);
+        ASSERT(failed == 0);
+        take_file(&former, environment);
+        take_file(environment, copy);
+        take_file(copy, &former);
+        raft_environment_leave(environment);
+    }
+    raft_unlock(&mutex);
+    return is_renamed && fsync(directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+}
+
+static void find_data_file(const struct raft_table_options *options, char path[PATH_MAX])
+{
+    const char *name = options->is_copy ? "/" RAFT_TABLE_COPY : "/data.mdb";
+    (void)snprintf(path, PATH_MAX, "%s%s", options->directory,
+                   raft_directory_is_open_file(options->directory) ? "" : name);
+}
+
 /* Returns the environment whose data file is in this directory, or NULL. */
 static struct raft_environment *find_open(const char *directory)
 {
@@ -197,11 +292,12 @@ static struct raft_environment *find_open(const char *directory)
 
 /* Allocates the lock file's blocks: LMDB maps it without them, so a full disk would raise SIGBUS.
  * Returns ENOSPC, EDQUOT or 0; LMDB reports other errors itself. */
-static int reserve_lock_file(const char *directory)
+static int reserve_lock_file(const struct raft_table_options *options)
 {
     char path[PATH_MAX];
     struct stat file;
-    (void)snprintf(path, sizeof path, "%s/lock.mdb", directory);
+    (void)snprintf(path, sizeof path, "%s/%s", options->directory,
+                   options->is_copy ? RAFT_TABLE_COPY_LOCK : "lock.mdb");
     if (stat(path, &file) == 0 && file.st_blocks > 0) {
         return 0;
     }
@@ -217,15 +313,16 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
 {
     unsigned flags = MDB_NOTLS | (options->read_only ? MDB_RDONLY : 0U);
     bool is_file = raft_directory_is_open_file(options->directory);
-    if (is_file) {
-        flags |= MDB_NOSUBDIR | MDB_NOLOCK;
-    }
     char path[PATH_MAX];
     struct stat file;
-    (void)snprintf(path, sizeof path, "%s%s", options->directory, is_file ? "" : "/data.mdb");
+    find_data_file(options, path);
+    if (is_file) {
+        flags |= MDB_NOSUBDIR | MDB_NOLOCK;
+    } else if (options->is_copy) {
+        flags |= MDB_NOSUBDIR;
+    }
     bool is_new = stat(path, &file) == 0 ? file.st_size == 0 : errno == ENOENT;
-    int code =
-        is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options->directory);
+    int code = is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options);
     if (code == 0) {
         code = mdb_env_create(&self->env);
     }
@@ -237,7 +334,7 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
         code = mdb_env_set_mapsize(self->env, map_bytes);
     }
     if (code == 0) {
-        code = mdb_env_open(self->env, options->directory, flags, 0600);
+        code = mdb_env_open(self->env, options->is_copy ? path : options->directory, flags, 0600);
     }
     if (code != 0) {
         mdb_env_close(self->env);

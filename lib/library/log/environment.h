@@ -48,9 +48,12 @@ void raft_environment_close(struct raft_environment **environment);
 enum raft_error raft_environment_bound(struct raft_environment *environment,
                                        uint64_t bytes) RAFT_MUST_USE;
 
-/* free_pages.c. For the writer, between two transactions: turns unused pages into holes of the
- * file. After an error the file only keeps its space. */
-void raft_environment_punch_free_pages(struct raft_environment *environment);
+/* Makes `copy`, an environment of RAFT_TABLE_COPY, that of data.mdb: renames its two files, and
+ * exchanges the content of the two structs. RAFT_BUSY: another table uses the environment, and
+ * nothing has changed. After RAFT_IO it must not be written any more. */
+enum raft_error raft_environment_replace(struct raft_environment *environment,
+                                         struct raft_environment *copy, int directory_fd,
+                                         struct raft_folder *folder) RAFT_MUST_USE;
 
 /* Take and release map_lock for a reader. */
 void raft_environment_enter(struct raft_environment *environment);

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/lock.h"
 
 /* No other file gets this identity while the file is open. */
 struct identity {
@@ -27,6 +28,7 @@ struct raft_folder {
     char path[PATH_MAX]; /* as it was given */
     char path_via_parent[NAME_MAX + 4]; /* "../NAME", used instead of path; "" = none */
     bool had_root;                      /* at the open, ".." led to the root directory */
+    pthread_mutex_t mutex;              /* guards `data`, and the name of that file */
     struct identity data;
     struct identity journal;
     atomic_bool has_journal;
@@ -89,6 +91,8 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
 {
     struct raft_folder *self = raft_calloc(1, sizeof *self);
     *folder = self;
+    int failed = pthread_mutex_init(&self->mutex, NULL);
+    ASSERT(failed == 0);
     (void)snprintf(self->path, sizeof self->path, "%s", path);
     self->base_fd = path[0] == '/' ? AT_FDCWD : open(".", O_PATH | O_CLOEXEC);
     self->fd = self->base_fd == -1 ? -1 : open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -106,6 +110,8 @@ void raft_folder_close(struct raft_folder **folder)
     if (*folder != NULL) {
         raft_file_close(&(*folder)->fd);
         raft_file_close(&(*folder)->base_fd); /* AT_FDCWD is negative */
+        int failed = pthread_mutex_destroy(&(*folder)->mutex);
+        ASSERT(failed == 0);
     }
     free(*folder);
     *folder = NULL;
@@ -175,13 +181,33 @@ const char *raft_folder_check_files(struct raft_folder *folder)
     if (folder == NULL) {
         return NULL;
     }
+    raft_lock(&folder->mutex);
     const char *fault = check_file(folder, "data.mdb", &folder->data,
                                    "its data folder or data.mdb in it was deleted or replaced");
+    raft_unlock(&folder->mutex);
     if (fault == NULL && folder->has_journal) {
         fault = check_file(folder, "journal", &folder->journal,
                            "its data folder or the journal in it was deleted or replaced");
     }
     return fault != NULL ? keep_first_fault(folder, fault) : first_fault(folder);
+}
+
+bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name)
+{
+    struct identity data;
+    if (folder == NULL) {
+        return renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
+    }
+    if (raft_folder_check_files(folder) != NULL || identify(directory_fd, name, &data) != 0) {
+        return false;
+    }
+    raft_lock(&folder->mutex);
+    bool is_renamed = renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
+    if (is_renamed) {
+        folder->data = data;
+    }
+    raft_unlock(&folder->mutex);
+    return is_renamed;
 }
 
 const char *raft_folder_check(struct raft_folder *folder)

@@ -22,6 +22,10 @@ void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
 /* Notes the open journal. Call it once. */
 void raft_folder_add_journal(struct raft_folder *folder, int fd);
 
+/* Renames a file of the directory to data.mdb, which the checks expect from then on. Returns false
+ * if that fails, or if a check fails before. folder may be NULL. */
+bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name);
+
 /* Allows the directories above the folder to be renamed: only its name in its parent is checked.
  * For a host that can find the folder after such a rename. Call it right after the open. */
 void raft_folder_follow_parent(struct raft_folder *folder);

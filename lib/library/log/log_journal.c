@@ -20,6 +20,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/lock.h"
@@ -35,7 +36,14 @@ enum {
     ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
 };
 
+/* Parts of the reserve. A leader may have FLIGHT_BYTES of entries under way when it hears of a full
+ * disk; a smaller log reserves only its own size for them. A log that has lacked its reserve needs
+ * MARGIN_BYTES more, so that its state does not change with each write. */
+enum { BASE_BYTES = 1024 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024, MARGIN_BYTES = 256 * 1024 };
+
 static const struct raft_log_ops journal_ops;
+
+static void record_transaction(struct raft_log_journal *self);
 
 static struct raft_log_journal *cast_log(struct raft_log *log)
 {
@@ -70,10 +78,25 @@ static void make_file(void *context)
 static void copy_frames(void *context)
 {
     struct raft_log_journal *self = context;
-    self->task_error =
-        raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
-    if (self->task_error == RAFT_OK && self->trims) {
-        self->task_error = raft_store_trim(self->store);
+    self->task_error = RAFT_OK;
+    if (self->copy_end.seq != self->journal->tail.seq) {
+        self->task_error =
+            raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
+    }
+    if (self->is_trimming) {
+        self->trim_error = self->task_error;
+    }
+    if (self->is_trimming && self->task_error == RAFT_OK) {
+        self->trim_error = raft_store_trim(self->store, BASE_BYTES, self->folder);
+    }
+}
+
+/* The file last_write names the files of the store, and data.mdb may be a new one. */
+static void finish_trim(struct raft_log_journal *self)
+{
+    break_if_fatal(self, self->trim_error);
+    if (self->trim_error == RAFT_OK) {
+        record_transaction(self);
     }
 }
 
@@ -93,14 +116,20 @@ static enum raft_error finish_task(struct raft_log_journal *self)
     }
     if (self->is_copying) {
         self->is_copying = false;
-        self->trims = false;
+        if (self->is_trimming) {
+            self->is_trimming = false;
+            finish_trim(self);
+        }
+        if (self->task_error == RAFT_OK) {
+            self->uncopied_bytes -= self->copy_bytes;
+        }
         /* After RAFT_FULL, copy_end is where the copy has stopped. */
         if (self->task_error == RAFT_OK || self->task_error == RAFT_FULL) {
             self->journal->tail = self->copy_end;
             raft_recent_trim(&self->recent, self->copy_end.position);
         }
         break_if_fatal(self, self->task_error);
-        return self->task_error;
+        return self->is_broken && self->task_error == RAFT_OK ? RAFT_IO : self->task_error;
     }
     return RAFT_OK;
 }
@@ -110,6 +139,7 @@ static void start_copy(struct raft_log_journal *self)
     self->is_copying = true;
     self->copy_end = self->journal->head;
     self->copy_base = self->summary.base;
+    self->copy_bytes = self->uncopied_bytes;
     self->images = 0;
     raft_worker_run(self->worker, copy_frames, self);
 }
@@ -136,24 +166,57 @@ static enum raft_error flush_journal(struct raft_log_journal *self)
     return error;
 }
 
-/* After a new snapshot: gives disk space back if the state has shrunk. It begins at once, because
- * no further write may come. The snapshot is durable, so an error only fails the next write. */
-static void trim_store(struct raft_log_journal *self, const struct raft_snapshot *former)
+/* Gives disk space back if the file is too large. An error only fails the next write. */
+static void trim_store(struct raft_log_journal *self)
 {
-    const struct raft_snapshot *snapshot = &self->summary.snapshot;
-    if (former->bytes > SMALL_IMAGE_BYTES && snapshot->bytes < former->bytes) {
-        self->may_be_oversized = true;
-    }
     /* A log that only grew for a slow peer keeps its space, because it may soon need it again. */
-    if (!self->may_be_oversized || !raft_store_is_oversized(self->store, snapshot)) {
+    if (!self->may_be_oversized || !raft_store_is_oversized(self->store, &self->summary.snapshot)) {
         self->may_be_oversized = false;
         return;
     }
     if (!self->is_active) {
-        break_if_fatal(self, raft_store_trim(self->store));
-    } else if (wait_for_store(self) == RAFT_OK) {
-        self->trims = true;
+        self->trim_error = raft_store_trim(self->store, BASE_BYTES, self->folder);
+        finish_trim(self);
+        return;
+    }
+    (void)wait_for_store(self); /* After RAFT_FULL, the next copy may succeed. */
+    if (!self->is_broken) {
+        self->is_trimming = true;
         start_copy(self);
+    }
+}
+
+/* After a new snapshot. The trim begins at once, because no further write may come. */
+static void trim_if_shrunk(struct raft_log_journal *self, const struct raft_snapshot *former)
+{
+    if (former->bytes > SMALL_IMAGE_BYTES && self->summary.snapshot.bytes < former->bytes) {
+        self->may_be_oversized = true;
+    }
+    self->may_be_oversized |= self->lacks_reserve;
+    trim_store(self);
+}
+
+/* Allocates what is missing of the reserve. */
+static void keep_reserve(struct raft_log_journal *self)
+{
+    uint64_t frames = MIN(self->uncopied_bytes, FLIGHT_BYTES);
+    uint64_t bytes = self->uncopied_bytes + frames + BASE_BYTES + self->app_bytes;
+    if (self->lacks_reserve) {
+        bytes += MARGIN_BYTES;
+    }
+    self->lacks_reserve = !raft_table_keep_room(self->store->table, bytes, FLIGHT_BYTES - frames);
+}
+
+/* Counts what a write in the journal will take in the store. */
+static void count_uncopied(struct raft_log_journal *self, const struct raft_log_write *write)
+{
+    const struct raft_table *table = self->store->table;
+    for (uint32_t i = 0; i < write->count; i++) {
+        self->uncopied_bytes += raft_table_record_bytes(table, sizeof(struct raft_record_head) +
+                                                                   write->entries[i].bytes);
+    }
+    if (write->install != NULL && raft_frame_has_image(write->install, write->image)) {
+        self->uncopied_bytes += raft_table_record_bytes(table, write->install->bytes);
     }
 }
 
@@ -322,6 +385,9 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
     if (error == RAFT_OK) {
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
+        for (uint32_t i = 0; i < count; i++) {
+            count_uncopied(self, &writes[i]);
+        }
     }
     break_if_fatal(self, error);
     return error;
@@ -334,7 +400,10 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     const struct raft_snapshot former = self->summary.snapshot;
     enum raft_error error = store_writes(log, writes, count);
     if (error == RAFT_OK && self->summary.snapshot.index != former.index) {
-        trim_store(self, &former);
+        trim_if_shrunk(self, &former);
+    }
+    if (error == RAFT_OK) {
+        keep_reserve(self);
     }
     return error;
 }
@@ -361,6 +430,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     if (error == RAFT_OK) {
         raft_recent_add_image(&self->recent, snapshot, image, position + used);
         self->summary = summary;
+        count_uncopied(self, &(struct raft_log_write){.install = snapshot, .image = image});
         self->is_compacted = true;
         self->images += !raft_frame_has_image(snapshot, image); /* counts the large ones */
     }
@@ -381,18 +451,70 @@ bool raft_log_is_quick(const struct raft_log *log)
            raft_journal_has_room(self->journal, self->journal->bytes / ROOM_SHARE);
 }
 
-void raft_log_store_snapshots(struct raft_log *log, bool at_once)
+/* Returns NULL for a log without a journal. */
+static struct raft_log_journal *find_journal_log(struct raft_log *log)
 {
     log = raft_log_codec_inner(log);
-    if (log->ops == &journal_ops) {
-        cast_log(log)->stores_snapshots = at_once;
+    return log->ops == &journal_ops ? cast_log(log) : NULL;
+}
+
+void raft_log_store_snapshots(struct raft_log *log, bool at_once)
+{
+    struct raft_log_journal *self = find_journal_log(log);
+    if (self != NULL) {
+        self->stores_snapshots = at_once;
     }
 }
 
 struct raft_folder *raft_log_folder(struct raft_log *log)
 {
-    log = raft_log_codec_inner(log);
-    return log->ops == &journal_ops ? cast_log(log)->folder : NULL;
+    const struct raft_log_journal *self = find_journal_log(log);
+    return self != NULL ? self->folder : NULL;
+}
+
+void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes)
+{
+    struct raft_log_journal *self = find_journal_log(log);
+    if (self != NULL) {
+        atomic_store_explicit(&self->app_bytes, app_bytes, memory_order_relaxed);
+    }
+}
+
+bool raft_log_lacks_reserve(struct raft_log *log)
+{
+    const struct raft_log_journal *self = find_journal_log(log);
+    return self != NULL && self->lacks_reserve;
+}
+
+/* Copies the journal, whose size in the store is only estimated, and removes what a snapshot has
+ * replaced. An error only fails the next write. */
+static void tidy_store(struct raft_log_journal *self)
+{
+    enum raft_error error = flush_journal(self);
+    if (error == RAFT_OK || error == RAFT_FULL) {
+        break_if_fatal(self, raft_store_tidy(self->store));
+    }
+}
+
+bool raft_log_renew_reserve(struct raft_log *log)
+{
+    struct raft_log_journal *self = find_journal_log(log);
+    if (self == NULL || self->store->lock_fd < 0) {
+        return true;
+    }
+    if (raft_worker_is_idle(self->worker)) {
+        (void)finish_task(self); /* A fatal error fails the next write. */
+    }
+    if (!self->is_broken && !self->is_copying && self->trim_error == RAFT_FULL) {
+        self->trim_error = RAFT_OK;
+        trim_store(self);
+    }
+    keep_reserve(self);
+    if (self->lacks_reserve && !self->is_broken) {
+        tidy_store(self);
+        keep_reserve(self);
+    }
+    return !self->lacks_reserve;
 }
 
 static enum raft_error store_compaction(struct raft_log *log, const struct raft_snapshot *snapshot,
@@ -417,7 +539,8 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     const struct raft_snapshot former = cast_log(log)->summary.snapshot;
     enum raft_error error = store_compaction(log, snapshot, image, first);
     if (error == RAFT_OK) {
-        trim_store(cast_log(log), &former);
+        trim_if_shrunk(cast_log(log), &former);
+        keep_reserve(cast_log(log));
     }
     return error;
 }
@@ -445,10 +568,15 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     if (error == RAFT_OK) {
         error = raft_log_load(&self->store->base, state);
     }
-    if (is_writable) {
-        return adopt_store_state(self, error);
+    if (!is_writable) {
+        raft_log_summary_to_state(&self->summary, state);
+        return error;
     }
-    raft_log_summary_to_state(&self->summary, state);
+    error = adopt_store_state(self, error);
+    if (error == RAFT_OK) {
+        trim_store(self);
+        keep_reserve(self);
+    }
     return error;
 }
 

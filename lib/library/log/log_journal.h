@@ -7,6 +7,7 @@
 #define RAFT_LOG_LOG_JOURNAL_H
 
 #include <limits.h>
+#include <stdatomic.h>
 
 #include "log/folder.h"
 #include "log/journal.h"
@@ -31,13 +32,18 @@ struct raft_log_journal {
     bool is_making;  /* the worker's task is to make the file */
     bool is_copying; /* the worker's task is to copy up to copy_end */
     struct raft_journal_place copy_end;
-    bool trims;            /* after this copy the worker gives unused disk space back */
-    raft_index copy_base;  /* summary.base at copy_end */
-    uint32_t images;       /* compactions with a large image since the last copy */
-    bool is_compacted;     /* by the last write */
-    bool may_be_oversized; /* the store: after the open, and after the state has shrunk */
-    bool stores_snapshots; /* at once: see raft_log_store_snapshots() */
+    bool is_trimming;           /* the worker's task is to copy, and then to give disk space back */
+    enum raft_error trim_error; /* RAFT_FULL: it is tried again */
+    raft_index copy_base;       /* summary.base at copy_end */
+    uint32_t images;            /* compactions with a large image since the last copy */
+    bool is_compacted;          /* by the last write */
+    bool may_be_oversized;      /* the store: after the open, and after the state has shrunk */
+    bool stores_snapshots;      /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
+    uint64_t uncopied_bytes;    /* that the frames of the journal will take in the store */
+    uint64_t copy_bytes;        /* of these, up to copy_end */
+    _Atomic uint64_t app_bytes; /* see raft_log_set_reserve() */
+    bool lacks_reserve;
 };
 
 /* Makes a log from an open store without a mark, and takes over both. The journal may be NULL. */
@@ -74,6 +80,17 @@ enum raft_error raft_log_journal_read_image(struct raft_log *log, raft_index ind
  * lose it. An app on disk needs this (node/snapshot/durable_app.c). It has no effect on other logs.
  */
 void raft_log_store_snapshots(struct raft_log *log, bool at_once);
+
+/* The "reserve" is disk space in data.mdb for the journal's frames and for more writes, with which
+ * the app can shrink its state. Each write allocates what is missing. If that fails, the writes
+ * still succeed and use the reserve up, so the node should accept only those that free space.
+ *
+ * set_reserve() adds what the app needs; any thread may call it. renew_reserve() frees what it can
+ * and tries again, which may take a few disk syncs. It must be called also while nothing is
+ * written, and returns whether the reserve is complete. Other logs never lack a reserve. */
+void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes);
+bool raft_log_lacks_reserve(struct raft_log *log);
+bool raft_log_renew_reserve(struct raft_log *log);
 
 /* Whether the next writes of a log need only one disk sync: it has a journal with room. False for
  * any other log. */

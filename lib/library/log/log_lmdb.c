@@ -11,27 +11,9 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "log/directory.h"
-#include "log/environment.h"
+#include "log/table_state.h"
 
-enum {
-    PAGES_SLACK = 64,     /* pages of a transaction besides its records */
-    RECORD_SLACK = 64,    /* key and header of a record */
-    READERS_COMMITS = 128 /* commits between two checks for readers that were killed */
-};
-
-struct raft_table {
-    struct raft_environment *environment;
-    MDB_txn *txn;          /* the open write transaction, or NULL */
-    MDB_txn *pinned;       /* after raft_table_pin(): the read transaction of all views */
-    size_t txn_id_at_open; /* of the newest committed transaction */
-    struct raft_directory_space space;
-    uint64_t new_bytes; /* disk space that the transaction needs at most */
-    uint32_t commits;
-    bool is_new;     /* this open has created the databases */
-    bool is_bounded; /* uses only the disk space that the file already has */
-    bool is_broken;  /* the outcome of a commit is unknown: refuse writes */
-};
+enum { READERS_COMMITS = 128 }; /* commits between two checks for readers that were killed */
 
 struct raft_table_view {
     struct raft_table *table;
@@ -91,50 +73,12 @@ enum raft_error raft_table_begin(struct raft_table *table)
     }
     int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
     raft_environment_count_use(code == 0 ? 1 : 0);
+    /* The lock file belongs to another data file, and a reader keeps LMDB from renewing it. */
+    if (code == 0 && mdb_txn_id(table->txn) != raft_table_transaction(table) + 1) {
+        raft_table_abort(table);
+        return RAFT_IO;
+    }
     return translate_write_error(code);
-}
-
-void raft_table_toggle_growth(struct raft_table *table)
-{
-    ASSERT(table->txn == NULL);
-    if (table->is_broken) {
-        return;
-    }
-    struct raft_environment *environment = table->environment;
-    uint64_t bytes = 0; /* the new bound; it stays 0, for none, if the file may grow again */
-    if (!table->is_bounded &&
-        !raft_directory_fill_holes(&table->space, environment->file_fd, &bytes)) {
-        return;
-    }
-    table->is_bounded = !table->is_bounded;
-    table->is_broken = raft_environment_bound(environment, bytes) != RAFT_OK;
-}
-
-uint64_t raft_table_disk_bytes(const struct raft_table *table)
-{
-    return raft_directory_allocated(table->environment->file_fd);
-}
-
-void raft_table_trim(struct raft_table *table)
-{
-    ASSERT(table->txn == NULL);
-    if (table->is_bounded) { /* This mode needs a file without holes. */
-        raft_table_toggle_growth(table);
-    }
-    if (!table->is_broken) {
-        raft_environment_punch_free_pages(table->environment);
-        raft_directory_find_holes(&table->space, table->environment->file_fd);
-    }
-}
-
-/* Adds the disk space that a record needs at most. A large one has its own pages; of the others, at
- * least two fit on a page. */
-void raft_table_reserve(struct raft_table *table, size_t bytes)
-{
-    size_t page = table->environment->page_bytes;
-    bool is_small = bytes < page / 2 - RECORD_SLACK;
-    table->new_bytes += 2 * RECORD_SLACK;
-    table->new_bytes += is_small ? 2 * bytes : (bytes + RECORD_SLACK + page - 1) / page * page;
 }
 
 enum raft_error raft_table_put(struct raft_table *table, const char *name, struct raft_span record)
@@ -246,36 +190,18 @@ enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, 
     return code == MDB_NOTFOUND ? RAFT_OK : translate_write_error(code);
 }
 
-/* Reserves space for the worst case, in which no page is reused. */
-static enum raft_error reserve_space(struct raft_table *table)
-{
-    MDB_envinfo info;
-    if (table->is_bounded) {
-        return RAFT_OK; /* The map ends where the space ends. */
-    }
-    if (mdb_env_info(table->environment->env, &info) != 0) {
-        return RAFT_IO;
-    }
-    int fd = table->environment->file_fd;
-    uint64_t page = table->environment->page_bytes;
-    uint64_t written = PAGES_SLACK * page + table->new_bytes;
-    enum raft_error error =
-        raft_directory_reserve(&table->space, fd, (info.me_last_pgno + 1) * page + written);
-    if (error == RAFT_OK && !raft_directory_can_write_holes(&table->space, fd, written)) {
-        return RAFT_FULL;
-    }
-    return error;
-}
-
 enum raft_error raft_table_commit(struct raft_table *table)
 {
-    enum raft_error error = reserve_space(table);
+    enum raft_error error = raft_table_reserve_commit(table);
     if (error != RAFT_OK) {
         raft_table_abort(table);
     } else {
+        uint64_t used = raft_table_count_used(table, table->txn);
         int code = mdb_txn_commit(table->txn);
         if (code != 0) {
             error = code == MDB_MAP_FULL ? RAFT_FULL : RAFT_IO;
+        } else {
+            raft_table_note_used(table, used);
         }
         table->txn = NULL;
         raft_environment_count_use(-1);
@@ -423,18 +349,32 @@ static enum raft_error create_databases(struct raft_table *table)
     return translate_write_error(code);
 }
 
+static enum raft_error measure_at_open(struct raft_table *table)
+{
+    struct raft_table_view *view;
+    enum raft_error error = raft_table_view_open(table, &view);
+    if (error == RAFT_OK) {
+        raft_table_note_used(table, raft_table_count_used(table, view->txn));
+    }
+    raft_table_view_close(&view);
+    return error;
+}
+
 enum raft_error raft_table_open(const struct raft_table_options *options, struct raft_table **table,
                                 char *message, size_t message_bytes)
 {
     struct raft_table *self = raft_calloc(1, sizeof *self);
+    int failed = pthread_mutex_init(&self->space_mutex, NULL);
+    ASSERT(failed == 0);
     enum raft_error error =
         raft_environment_open(options, &self->environment, message, message_bytes);
     if (error == RAFT_OK) {
         self->txn_id_at_open = raft_table_transaction(self);
         self->space.bytes_max = self->environment->map_bytes;
-        raft_directory_find_holes(&self->space, self->environment->file_fd);
         if (!self->environment->has_databases) {
             error = options->read_only ? RAFT_NOT_FOUND : create_databases(self);
+        } else if (!options->read_only) {
+            error = measure_at_open(self);
         }
         /* The caller reads the message only after an error. */
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
@@ -459,6 +399,8 @@ void raft_table_close(struct raft_table **table)
         mdb_txn_abort((*table)->pinned);
     }
     raft_environment_close(&(*table)->environment);
+    int failed = pthread_mutex_destroy(&(*table)->space_mutex);
+    ASSERT(failed == 0);
     free(*table);
     *table = NULL;
 }

@@ -101,10 +101,11 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
         journal->salt = store->mark.salt;
         struct raft_log_journal *self = raft_log_journal_make(store, journal, options);
         *log = &self->base;
-        error = raft_store_is_mark_current(store) ? add_frames(self) : RAFT_BUSY;
+        error =
+            raft_store_is_mark_current(store, options->directory) ? add_frames(self) : RAFT_BUSY;
     } else if (options->repairable && (error == RAFT_NOT_FOUND || error == RAFT_CORRUPT)) {
         store->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
-        error = raft_store_is_mark_current(store) ? RAFT_OK : RAFT_BUSY;
+        error = raft_store_is_mark_current(store, options->directory) ? RAFT_OK : RAFT_BUSY;
     }
     (void)snprintf(message, message_bytes, "log: cannot read %s/journal: %s", options->directory,
                    error == RAFT_NOT_FOUND ? "it is missing" : raft_error_text(error));

@@ -34,11 +34,11 @@ static uint64_t to_nanoseconds(struct statx_timestamp time)
     return (uint64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
-/* Returns the origin record that fits the present data.mdb and the empty file that `turn` selects.
+/* Returns the origin record that fits this data file and the empty file that `turn` selects.
  * Its `files` is 0 if a file is missing or cannot be examined. */
-static struct raft_record_origin examine_files(int directory_fd, uint64_t turn)
+static struct raft_record_origin examine_files(int directory_fd, const char *data, uint64_t turn)
 {
-    const char *const files[2] = {"data.mdb", empty_names[turn % 2]};
+    const char *const files[2] = {data, empty_names[turn % 2]};
     struct raft_record_origin found = {.turn = turn};
     struct statx status;
     uint64_t hash = RAFT_HASH_SEED;
@@ -90,7 +90,8 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     if (origin->directory_fd < 0 || stored->files == 0) {
         return false;
     }
-    const struct raft_record_origin found = examine_files(origin->directory_fd, stored->turn);
+    const struct raft_record_origin found =
+        examine_files(origin->directory_fd, "data.mdb", stored->turn);
     const struct raft_last_write_record *last = &last_write->record;
     bool has_other_files = found.files != stored->files;
     bool is_data_outdated = last->files == stored->files && last->transaction > transaction;
@@ -102,7 +103,7 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
 bool raft_origin_has_other_files(const struct raft_record_origin *stored, const char *directory)
 {
     int fd = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    bool has_other = fd >= 0 && examine_files(fd, stored->turn).files != stored->files;
+    bool has_other = fd >= 0 && examine_files(fd, "data.mdb", stored->turn).files != stored->files;
     raft_file_close(&fd);
     return has_other;
 }
@@ -120,7 +121,7 @@ void raft_origin_renew(struct raft_origin *origin)
     int fd = openat(origin->directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         (void)close(fd); /* Nothing was written. */
-        origin->next = examine_files(origin->directory_fd, turn);
+        origin->next = examine_files(origin->directory_fd, "data.mdb", turn);
     }
 }
 
@@ -129,6 +130,11 @@ enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin)
     raft_origin_renew(origin);
     bool has_file = origin->directory_fd >= 0 && origin->next.files != 0;
     return !has_file || fsync(origin->directory_fd) == 0 ? RAFT_OK : RAFT_IO;
+}
+
+struct raft_record_origin raft_origin_of_file(const struct raft_origin *origin, const char *name)
+{
+    return examine_files(origin->directory_fd, name, origin->next.turn);
 }
 
 void raft_origin_stored(struct raft_origin *origin)

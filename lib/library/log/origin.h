@@ -50,6 +50,9 @@ bool raft_origin_has_other_files(const struct raft_record_origin *stored, const 
 void raft_origin_renew(struct raft_origin *origin);
 enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin) RAFT_MUST_USE;
 
+/* Returns origin->next for a file that is about to replace data.mdb. Its `files` may be 0. */
+struct raft_record_origin raft_origin_of_file(const struct raft_origin *origin, const char *name);
+
 /* Call it when origin->next is durable. */
 void raft_origin_stored(struct raft_origin *origin);
 

@@ -122,6 +122,9 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
 {
     copy->bytes_max = UINT64_MAX;
     enum raft_error error = copy_part(store, reader, copy);
+    if (error == RAFT_FULL) { /* The store has switched whether its file may grow. */
+        error = copy_part(store, reader, copy);
+    }
     int attempts = RAFT_STORE_ATTEMPTS;
     /* One transaction can skip the entries up to store->obsolete, because a later frame removes
      * them. A part cannot: it may end before that frame. */

@@ -61,8 +61,8 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
 /* The next transaction stores this mark; salt 0 removes it. */
 void raft_store_set_mark(struct raft_store *store, const struct raft_record_journal *mark);
 
-/* Returns whether the table still has the mark that was read at the open. */
-bool raft_store_is_mark_current(struct raft_store *store);
+/* Returns whether the store in this directory still has the mark that was read at the open. */
+bool raft_store_is_mark_current(struct raft_store *store, const char *directory);
 
 /* Begins a transaction. summary becomes what is durable. */
 enum raft_error raft_store_begin(struct raft_store *store,
@@ -113,21 +113,29 @@ enum raft_error raft_store_put_image(struct raft_store *store, const struct raft
 enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
 enum raft_error raft_store_put_label(struct raft_store *store) RAFT_MUST_USE;
 
-/* After RAFT_FULL: removes data that is no longer needed, and switches between growing the file and
- * using only its present space (raft_table_toggle_growth). */
+/* store_space.c. After RAFT_FULL: removes data that is no longer needed, and switches between
+ * growing the file and using only its present space (raft_table_toggle_growth). */
 void raft_store_free_space(struct raft_store *store);
 
 /* Whether the file takes far more disk space than a log with this snapshot needs. */
 bool raft_store_is_oversized(const struct raft_store *store, const struct raft_snapshot *snapshot);
 
-/* Removes all data that is no longer needed, and gives its space back to the file system. A full
- * disk is no error. */
-enum raft_error raft_store_trim(struct raft_store *store) RAFT_MUST_USE;
+/* Removes all data that is no longer needed. */
+enum raft_error raft_store_tidy(struct raft_store *store) RAFT_MUST_USE;
+
+/* Does the same. If most of the file is unused then, replaces it by a compact copy with room for
+ * so many more bytes. After RAFT_FULL the old file is in use. folder may be NULL. */
+enum raft_error raft_store_trim(struct raft_store *store, uint64_t room,
+                                struct raft_folder *folder) RAFT_MUST_USE;
+
+/* Call it before the first transaction. Removes a copy that a crash has left. Replaces a file with
+ * large holes, as version 0.5 made them: a commit would have to allocate them all. */
+enum raft_error raft_store_prepare_file(struct raft_store *store) RAFT_MUST_USE;
 
 /* A write fails with RAFT_FULL only after so many attempts, each with raft_store_free_space(). */
 enum { RAFT_STORE_ATTEMPTS = 3 };
 
-/* Shared by log_store.c, store_image.c and store_open.c. */
+/* Shared by log_store.c and store_*.c. */
 enum raft_error raft_store_upgrade(struct raft_store *store) RAFT_MUST_USE;
 enum raft_error raft_store_commit(struct raft_store *store, enum raft_error error) RAFT_MUST_USE;
 enum raft_error raft_store_put_identity(struct raft_store *store) RAFT_MUST_USE;

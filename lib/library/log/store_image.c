@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the image and the label of an LMDB log (store.h). Another thread than the log's may do
- * this, so each transaction holds the mutex. Also frees space when the disk is full, or when
- * the state has shrunk.
+ * this, so each transaction holds the mutex.
  *
  * An "image" is the bytes of a snapshot. It is stored in records of equal size, the "pieces"
  * (image.h). A large one is stored in steps, so that other writers never wait long:
@@ -22,11 +21,6 @@ enum {
     PART_BYTES = 2 * RAFT_IMAGE_PIECE_BYTES, /* in one transaction */
     REMOVED_PIECES = 8                       /* removed in one transaction */
 };
-
-/* Under steady load the file holds up to three images, the entries between them, and the space that
- * is reserved for the next image. */
-enum { USUAL_IMAGES = 6, USUAL_LOG_BYTES = 64 * 1024 * 1024 };
-enum { TRIMMED_PIECES = 256 }; /* removed in one transaction of raft_store_trim() */
 
 static bool is_read_only(const struct raft_store *self)
 {
@@ -136,71 +130,6 @@ enum raft_error raft_store_put_image(struct raft_store *self, const struct raft_
     }
     return error == RAFT_OK ? remove_old_images(self, snapshot->index, snapshot->index, &pieces)
                             : error;
-}
-
-/* Removes up to pieces_max old image pieces and a limited number of old entries. */
-static enum raft_error remove_unneeded(struct raft_store *self, uint32_t pieces_max,
-                                       bool *has_removed)
-{
-    uint32_t pieces = pieces_max;
-    uint64_t entries = UINT16_MAX;
-    enum raft_error error =
-        remove_old_images(self, self->summary.snapshot.index, self->image.index, &pieces);
-    if (error == RAFT_OK) {
-        error = raft_table_drop_until(self->table, self->summary.base, &entries);
-    }
-    *has_removed = pieces > 0 || entries > 0;
-    return error;
-}
-
-/* Commits remove_unneeded(). With pieces_max 0, commits a transaction that removes nothing. */
-static enum raft_error commit_removal(struct raft_store *self, uint32_t pieces_max,
-                                      bool *has_removed)
-{
-    enum raft_error error = raft_table_begin(self->table);
-    if (error != RAFT_OK) {
-        return error;
-    }
-    if (pieces_max > 0) {
-        error = remove_unneeded(self, pieces_max, has_removed);
-    }
-    if (error == RAFT_OK) { /* Rewrites a record, so that the transaction is not empty. */
-        error = raft_store_put_snapshot(self, &self->summary);
-    }
-    return raft_store_commit(self, error);
-}
-
-/* Commits twice, because LMDB reuses freed pages only from the second transaction after that. */
-void raft_store_free_space(struct raft_store *self)
-{
-    bool has_removed;
-    raft_lock(&self->mutex);
-    raft_table_toggle_growth(self->table);
-    if (commit_removal(self, REMOVED_PIECES, &has_removed) == RAFT_OK) {
-        (void)commit_removal(self, 0, &has_removed); /* The caller tries again in any case. */
-    }
-    raft_unlock(&self->mutex);
-}
-
-bool raft_store_is_oversized(const struct raft_store *self, const struct raft_snapshot *snapshot)
-{
-    return raft_table_disk_bytes(self->table) > USUAL_IMAGES * snapshot->bytes + USUAL_LOG_BYTES;
-}
-
-/* The last transaction removes nothing, so the pages of all earlier ones are free. */
-enum raft_error raft_store_trim(struct raft_store *self)
-{
-    enum raft_error error = RAFT_OK;
-    bool has_removed = true;
-    raft_lock(&self->mutex);
-    while (error == RAFT_OK && has_removed) {
-        error = commit_removal(self, TRIMMED_PIECES, &has_removed);
-    }
-    if (error == RAFT_OK) {
-        raft_table_trim(self->table);
-    }
-    raft_unlock(&self->mutex);
-    return error == RAFT_FULL ? RAFT_OK : error;
 }
 
 /* -- the label ----------------------------------------------------------------------------------*/

@@ -197,7 +197,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     return error;
 }
 
-bool raft_store_is_mark_current(struct raft_store *self)
+bool raft_store_is_mark_current(struct raft_store *self, const char *directory)
 {
     struct raft_table_view *view;
     struct raft_span bytes = {0};
@@ -206,7 +206,7 @@ bool raft_store_is_mark_current(struct raft_store *self)
                    bytes.bytes == sizeof self->mark &&
                    memcmp(bytes.data, &self->mark, sizeof self->mark) == 0;
     raft_table_view_close(&view);
-    return is_same;
+    return is_same && !raft_table_is_replaced(self->table, directory);
 }
 
 static enum raft_error read_store(struct raft_store *self, struct raft_table_view *view,
@@ -249,6 +249,9 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
 {
     raft_origin_renew(&self->origin);
     enum raft_error error = sync_directories(self, directory);
+    if (error == RAFT_OK) {
+        error = raft_store_prepare_file(self);
+    }
     snprintf(message, message_bytes, "log: cannot sync the directory %s: %s", directory,
              raft_error_text(error));
     return error;

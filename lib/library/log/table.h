@@ -18,6 +18,11 @@
 
 enum { RAFT_TABLE_NAME_BYTES = 48 };
 
+/* A compact copy of data.mdb that is being made, and its lock file as LMDB names it. */
+#define RAFT_TABLE_COPY      "compact.mdb"
+#define RAFT_TABLE_COPY_LOCK RAFT_TABLE_COPY "-lock"
+
+struct raft_folder;
 struct raft_table;
 struct raft_table_view;
 
@@ -25,12 +30,18 @@ struct raft_table_options {
     const char *directory;
     size_t map_bytes; /* 0 = default */
     bool read_only;
+    bool is_copy; /* opens RAFT_TABLE_COPY */
 };
 
 /* Opens or makes a table. A new one begins with an open write transaction, so that the table and
  * its first records are created in one step. On error, *table is NULL and message says why. */
 enum raft_error raft_table_open(const struct raft_table_options *options, struct raft_table **table,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
+
+/* Whether the file has the format of another release of LMDB, for which the open fails with
+ * RAFT_VERSION. The message then explains that. */
+bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char *message,
+                                 size_t message_bytes);
 
 /* *table becomes NULL; NULL is allowed. */
 void raft_table_close(struct raft_table **table);
@@ -42,12 +53,36 @@ bool raft_table_is_new(const struct raft_table *table);
  * grow, or transactions use only the space that the file has, including that of removed records. */
 void raft_table_toggle_growth(struct raft_table *table);
 
-/* Returns the disk space that the table takes. Any thread may call it. */
-uint64_t raft_table_disk_bytes(const struct raft_table *table);
+struct raft_table_size {
+    uint64_t file;      /* its length */
+    uint64_t allocated; /* less than that if the file has holes */
+    uint64_t used;      /* by records */
+};
 
-/* Between two transactions: gives back the space of records that were removed before the last one.
- */
-void raft_table_trim(struct raft_table *table);
+/* Any thread may call the next three. */
+struct raft_table_size raft_table_measure(struct raft_table *table);
+
+/* Returns the disk space that a record needs at most. */
+uint64_t raft_table_record_bytes(const struct raft_table *table, size_t bytes);
+
+/* Allocates disk space so that the file has room for `bytes` of new records, and for as many as it
+ * has now, up to `again_max`. Returns false if the disk is too full. */
+bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max);
+
+/* LMDB never shrinks its file, so a smaller one has to replace it. All three are called between two
+ * transactions, by the only writer.
+ * - copy() writes the records to RAFT_TABLE_COPY, syncs that and opens it.
+ * - replace() makes that file data.mdb, durably, and the table uses it from then on. After
+ *   RAFT_BUSY nothing has changed; after RAFT_IO the table accepts no further transaction.
+ * - drop_copy() closes *copy, which may be NULL, and removes what is left of the files. */
+enum raft_error raft_table_copy(struct raft_table *table, int directory_fd,
+                                struct raft_table **copy) RAFT_MUST_USE;
+enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *copy,
+                                   int directory_fd, struct raft_folder *folder) RAFT_MUST_USE;
+void raft_table_drop_copy(int directory_fd, struct raft_table **copy);
+
+/* For a reader: whether the writer has replaced the file since it was opened. */
+bool raft_table_is_replaced(const struct raft_table *table, const char *directory);
 
 /* Makes everything that can be read durable. */
 enum raft_error raft_table_sync(struct raft_table *table) RAFT_MUST_USE;

@@ -57,15 +57,15 @@ struct raft_native {
     raft_time now;
     raft_time deadline; /* of the core's next timer */
     bool started;
-    bool is_in_step;  /* raft_node_step() runs */
-    bool leading;     /* the core's role is leader */
-    bool is_full;     /* the core was told that the disk is full */
-    uint64_t boots;   /* starts on this log */
-    raft_index first; /* of the log, once all submitted writes are done */
-    uint64_t durable; /* newest completed persist */
-    uint64_t issued;  /* newest persist */
-    uint64_t events;  /* stepped so far */
-    raft_term term;   /* of the newest write */
+    bool is_in_step;       /* raft_node_step() runs */
+    bool leading;          /* the core's role is leader */
+    enum raft_space space; /* as the core was told */
+    uint64_t boots;        /* starts on this log */
+    raft_index first;      /* of the log, once all submitted writes are done */
+    uint64_t durable;      /* newest completed persist */
+    uint64_t issued;       /* newest persist */
+    uint64_t events;       /* stepped so far */
+    raft_term term;        /* of the newest write */
 
     struct raft_event *queue; /* events that arose during a step: a ring */
     size_t queue_room;        /* a power of two, or 0 */

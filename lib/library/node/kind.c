@@ -365,5 +365,10 @@ void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error err
 
 void raft_node_space(struct raft_node *node, bool gone)
 {
-    CALL(space, node, gone);
+    raft_node_set_space(node, gone ? RAFT_SPACE_GONE : RAFT_SPACE_ENOUGH);
+}
+
+void raft_node_set_space(struct raft_node *node, enum raft_space space)
+{
+    CALL(space, node, space);
 }

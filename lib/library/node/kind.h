@@ -98,7 +98,7 @@ struct raft_node_kind {
     void (*stored)(struct raft_node *node, enum raft_error error);
     void (*image)(struct raft_node *node, uint64_t token, enum raft_error error,
                   struct raft_span data);
-    void (*space)(struct raft_node *node, bool gone);
+    void (*space)(struct raft_node *node, enum raft_space space);
 };
 
 /* Chooses what a host runs. */

@@ -113,10 +113,18 @@ static void handle_read_entries(struct raft_node *base, uint64_t token, enum raf
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 
-static void step_space(struct raft_node *base, bool is_full)
+static void step_space(struct raft_node *base, enum raft_space space)
 {
-    struct raft_event event = {.type = is_full ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_BACK};
-    raft_node_step(raft_native_of(base), &event);
+    static const enum raft_event_type types[] = {[RAFT_SPACE_ENOUGH] = RAFT_EVENT_SPACE_BACK,
+                                                 [RAFT_SPACE_LOW] = RAFT_EVENT_SPACE_LOW,
+                                                 [RAFT_SPACE_GONE] = RAFT_EVENT_SPACE_GONE};
+    struct raft_native *node = raft_native_of(base);
+    node->space = space;
+    raft_node_step(node, &(struct raft_event){.type = types[space]});
+    if (space == RAFT_SPACE_LOW) {
+        node->taking.is_due_for_space = true;
+        raft_node_snapshot_consider(node);
+    }
 }
 
 static void gather_commands(struct raft_node *base)

@@ -289,14 +289,12 @@ static enum raft_error force_role(const struct raft_native *node, struct raft_ev
     return is_valid ? RAFT_OK : RAFT_INVALID;
 }
 
-/* Updates is_full, and returns what the core may do in an election. A node with a full disk cannot
- * campaign. It abstains, so that it forgets a silent leader. */
+/* Returns what the core may do in an election. A node that cannot write cannot campaign. It
+ * abstains, so that it forgets a silent leader. */
 static enum raft_standing find_standing(struct raft_native *node, enum raft_event_type type)
 {
     enum raft_standing standing = raft_node_folders_begin_step(node);
-    node->is_full =
-        type == RAFT_EVENT_SPACE_GONE || (node->is_full && type != RAFT_EVENT_SPACE_BACK);
-    bool abstains = node->is_full && !node->leading && type == RAFT_EVENT_TIME;
+    bool abstains = node->space == RAFT_SPACE_GONE && !node->leading && type == RAFT_EVENT_TIME;
     return abstains ? RAFT_STANDING_ABSTAINS : standing;
 }
 

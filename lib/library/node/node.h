@@ -203,6 +203,8 @@ void raft_node_image(struct raft_node *node, uint64_t token, enum raft_error err
                      struct raft_span data);
 /* The disk is full (the writer keeps trying), or has space again. */
 void raft_node_space(struct raft_node *node, bool gone);
+/* The same for a log with a reserve. */
+void raft_node_set_space(struct raft_node *node, enum raft_space space);
 
 /* Starts an election now. */
 void raft_node_campaign(struct raft_node *node);

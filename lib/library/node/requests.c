@@ -244,8 +244,14 @@ static bool can_forward(const struct raft_native *node, const struct raft_pendin
 static void propose_entries(struct raft_native *node, struct raft_pending *pending,
                             const struct raft_entry *entries, uint32_t count)
 {
-    struct raft_event event = {.type = RAFT_EVENT_PROPOSE,
-                               .propose = {.entries = entries, .count = count}};
+    struct raft_event event = {
+        .type = RAFT_EVENT_PROPOSE,
+        .propose = {.entries = entries, .count = count, .frees_space = true}};
+    for (uint32_t i = 0; i < count && event.propose.frees_space; i++) {
+        event.propose.frees_space =
+            node->leading && raft_node_has_state(node) &&
+            raft_app_shrinks(node->ports.app, raft_node_command(&entries[i]));
+    }
     node->proposed = pending;
     raft_node_step(node, &event);
     node->proposed = NULL;

@@ -128,13 +128,14 @@ static void accept_append(struct raft *r, const struct raft_message *message, ui
 }
 
 /* Raft paper figure 2, AppendEntries 3 and 4: removes conflicting entries and appends new ones.
- * Returns how many it has stored. With a full disk it stores none. The reply then still confirms
- * the older entries, and reports the full disk, so the leader does not hand over to this node. */
+ * Returns how many it has stored. While a write waits for space it stores none. The reply then
+ * still confirms the older entries, and reports the full disk, so the leader does not hand over to
+ * this node. */
 static uint32_t store_entries(struct raft *r, const struct raft_entry *entries, uint32_t count)
 {
     raft_index first = entries[0].index;
     uint32_t stored = 0;
-    if (r->disk_full || !raft_persist_has_room(r)) {
+    if (r->space == RAFT_SPACE_GONE || !raft_persist_has_room(r)) {
         return 0;
     }
     if (first <= r->log_terms.last) {

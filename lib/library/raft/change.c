@@ -199,7 +199,7 @@ static enum raft_refusal check_can_append(const struct raft *r)
     if (r->commit < r->as_leader.term_start) {
         return RAFT_REFUSAL_NOT_READY;
     }
-    if (r->disk_full) {
+    if (r->space == RAFT_SPACE_GONE) {
         return RAFT_REFUSAL_DISK_FULL;
     }
     if (r->as_leader.transferee != 0) {

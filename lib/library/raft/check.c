@@ -240,7 +240,7 @@ static const char *check_reported(const struct raft *r)
 {
     FAIL_IF(r->reported_leader != r->leader || r->reported_term != r->term,
             "the host was not told of the present leader");
-    FAIL_IF(r->disk_full != (r->reported_substate == RAFT_SUBSTATE_DISK_FULL),
+    FAIL_IF((r->space != RAFT_SPACE_ENOUGH) != (r->reported_substate == RAFT_SUBSTATE_DISK_FULL),
             "the reported substate does not show the state of the disk");
     return NULL;
 }

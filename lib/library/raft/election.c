@@ -21,7 +21,7 @@ static void win_election(struct raft *r);
  * state machine differs from the majority's must not lead. */
 bool raft_election_can_start(const struct raft *r)
 {
-    if (!raft_members_may_campaign(r) || r->disk_full || !raft_persist_has_slot(r) ||
+    if (!raft_members_may_campaign(r) || r->space == RAFT_SPACE_GONE || !raft_persist_has_slot(r) ||
         raft_persist_hangs(r, RAFT_DISK_HANGS) || raft_repair_is_needed(r)) {
         return false;
     }

@@ -58,12 +58,20 @@ struct raft_edit {
     X(EDIT, "edit")                                                                                \
     X(TIMERS, "timers")                                                                            \
     X(REPLACED, "replaced")                                                                        \
-    X(DIFFERS, "differs")
+    X(DIFFERS, "differs")                                                                          \
+    X(SPACE_LOW, "space_low")
 
 enum raft_event_type {
 #define X(name, text) RAFT_EVENT_##name,
     RAFT_EVENTS(X)
 #undef X
+};
+
+/* The space on a node's disk, as the events SPACE_BACK, SPACE_LOW and SPACE_GONE report it. */
+enum raft_space {
+    RAFT_SPACE_ENOUGH,
+    RAFT_SPACE_LOW, /* the disk is full, but writes succeed: the log has a reserve */
+    RAFT_SPACE_GONE /* a write waits for space */
 };
 
 /* What a node may do in an election. The host decides it for each event, because only the host
@@ -111,6 +119,7 @@ struct raft_event {
         struct { /* new entries: all are appended in this order, or none */
             const struct raft_entry *entries; /* only type and bytes are read */
             uint32_t count;
+            bool frees_space; /* each of them shrinks the state, so they may use the reserve */
         } propose;
         struct {                              /* a change of the members */
             const struct raft_config *target; /* voters, learners and joining members */

@@ -27,7 +27,7 @@ void raft_receive_snapshot(struct raft *r, const struct raft_message *message)
          * Nothing needs to be fetched, and the entries are committed. */
         raft_commit_to(r, offer->index, 0);
     }
-    if (offer->index > r->commit && !r->disk_full) {
+    if (offer->index > r->commit && r->space != RAFT_SPACE_GONE) {
         raft_role_set_substate(r, RAFT_SUBSTATE_INSTALLING_SNAPSHOT);
         struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_FETCH);
         effect->fetch.from = message->from;

@@ -76,7 +76,8 @@ bool raft_persist_is_installing(const struct raft *r)
  * it gets its own persist: a host must know after a restart that this vote no longer counts. */
 void raft_persist_removal(struct raft *r)
 {
-    r->persists.commit_dirty = r->persists.has_removal && r->persists.count == 0 && !r->disk_full;
+    r->persists.commit_dirty =
+        r->persists.has_removal && r->persists.count == 0 && r->space != RAFT_SPACE_GONE;
 }
 
 /* Issues all changes of this step as one persist. Term and vote are always written together. */

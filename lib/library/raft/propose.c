@@ -67,7 +67,9 @@ static enum raft_refusal check_proposal(const struct raft *r, const struct raft_
     if (r->as_leader.transferee != 0 || r->differs) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
-    if (r->disk_full) {
+    if (r->space == RAFT_SPACE_GONE ||
+        (!event->propose.frees_space &&
+         (r->space == RAFT_SPACE_LOW || raft_quorum_lacks_room(r)))) {
         return RAFT_REFUSAL_DISK_FULL;
     }
     if (count > r->limits.proposals_max || bytes > r->limits.uncommitted_bytes_max) {

@@ -89,6 +89,32 @@ bool raft_quorum_has_room(const struct raft *r)
     return is_majority(&tally);
 }
 
+/* Whether the leader hears a majority only together with peers whose disks are full. */
+bool raft_quorum_lacks_room(const struct raft *r)
+{
+    struct tally tally = {0};
+    count_member(&tally, own_flags(r), true);
+    for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
+        const struct raft_peer *peer = &r->peers[i];
+        count_member(&tally, peer->flags, !peer->full && is_recent(r, peer->heard));
+    }
+    return !is_majority(&tally) && raft_quorum_is_heard(r);
+}
+
+/* Whether a commit needs this peer, whose disk is full: there is no majority of the leader, the
+ * peers with room, and those that have more entries than this one. */
+bool raft_quorum_needs_peer(const struct raft *r, const struct raft_peer *peer)
+{
+    struct tally tally = {0};
+    count_member(&tally, own_flags(r), r->space != RAFT_SPACE_GONE);
+    for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
+        const struct raft_peer *other = &r->peers[i];
+        bool is_better = !other->full || other->match > peer->match;
+        count_member(&tally, other->flags, is_better && is_recent(r, other->heard));
+    }
+    return (peer->flags & ANY_VOTER) != 0 && !is_majority(&tally);
+}
+
 /* Returns how many voters, leader included, have an index on disk. */
 uint32_t raft_quorum_acks(const struct raft *r, raft_index index)
 {

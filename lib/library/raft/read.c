@@ -134,7 +134,7 @@ static enum raft_refusal forward(struct raft *r, uint64_t id)
  * empty entry. */
 static void commit_in_own_term(struct raft *r)
 {
-    if (r->log_terms.last < r->as_leader.term_start && !r->disk_full &&
+    if (r->log_terms.last < r->as_leader.term_start && r->space != RAFT_SPACE_GONE &&
         r->as_leader.transferee == 0 && raft_propose_has_room(r, 1)) {
         raft_election_append_noop(r);
     }

@@ -12,6 +12,9 @@
  *    peer->next move.
  * A heartbeat is such a request without entries. It does not set peer->batch.
  *
+ * A peer whose disk is full gets entries only if a commit needs it. It keeps its reserve for the
+ * entries that free space, or for the next snapshot.
+ *
  * peer->waiting stops entries until the next reply or tick. An id minus first_id is the number of a
  * request within this leadership; `round` is that of the first of the newest heartbeats.
  */
@@ -19,6 +22,7 @@
 
 static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft_index prev,
                               raft_index last);
+static bool is_spared(const struct raft *r, const struct raft_peer *peer);
 static void send_entries(struct raft *r, struct raft_peer *peer);
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer);
 static void offer_snapshot(struct raft *r, struct raft_peer *peer);
@@ -34,7 +38,7 @@ void raft_replicate_peer(struct raft *r, struct raft_peer *peer)
     if (peer->batch != 0) {
         return;
     }
-    bool room = raft_peer_has_room(r, peer);
+    bool room = raft_peer_has_room(r, peer) && !is_spared(r, peer);
     switch (peer->state) {
     case RAFT_PROGRESS_PROBE:
         if (!peer->waiting) {
@@ -180,6 +184,11 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
     peer->waiting = true;
 }
 
+static bool is_spared(const struct raft *r, const struct raft_peer *peer)
+{
+    return peer->full && raft_peer_can_append(r, peer->next) && !raft_quorum_needs_peer(r, peer);
+}
+
 /* Requests a batch from peer->next on. If these entries are discarded, turns to the snapshot. */
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
@@ -191,7 +200,7 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
         return;
     }
     peer->batch_prev = peer->next - 1;
-    peer->batch_last = r->log_terms.last;
+    peer->batch_last = is_spared(r, peer) ? peer->batch_prev : r->log_terms.last;
     peer->batch_commit = r->commit;
     peer->batch_at = r->now;
     peer->batch = request_batch(r, peer, peer->batch_prev, peer->batch_last);

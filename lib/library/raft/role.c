@@ -117,7 +117,7 @@ void raft_role_set_substate(struct raft *r, enum raft_substate substate)
 void raft_role_report_substate(struct raft *r)
 {
     enum raft_substate shown = r->substate;
-    if (r->disk_full) {
+    if (r->space != RAFT_SPACE_ENOUGH) {
         shown = RAFT_SUBSTATE_DISK_FULL;
     } else if (raft_repair_is_needed(r)) {
         shown = RAFT_SUBSTATE_REPAIRING;

@@ -34,7 +34,7 @@ void raft_send_append_reply(struct raft *r, const struct raft_message *request, 
                          .hint_term = raft_terms_at(&r->log_terms, hint),
                          .last =
                              !ok && raft_repair_is_needed(r) ? RAFT_LAST_LOST : r->log_terms.last,
-                         .full = r->disk_full},
+                         .full = r->space != RAFT_SPACE_ENOUGH},
     };
     raft_persist_flush(r);
     /* An acknowledgement waits for its entries, a rejection only for term and vote. */

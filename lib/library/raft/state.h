@@ -134,7 +134,7 @@ struct raft {
     enum raft_role role;
     enum raft_substate substate;          /* of the role */
     enum raft_substate reported_substate; /* the one that people see */
-    bool disk_full;
+    enum raft_space space;
     bool differs;        /* our state is not that of the majority */
     bool had_leader;     /* a leader was known since the start */
     bool vote_requested; /* a candidate with an older log has asked; see request_vote.c */
@@ -213,6 +213,8 @@ bool raft_quorum_is_heard(const struct raft *r);
 bool raft_quorum_leader_alive(const struct raft *r);
 bool raft_quorum_answered(const struct raft *r, uint64_t number);
 bool raft_quorum_has_room(const struct raft *r);
+bool raft_quorum_lacks_room(const struct raft *r);
+bool raft_quorum_needs_peer(const struct raft *r, const struct raft_peer *peer);
 bool raft_quorum_grants_lease(const struct raft *r, raft_time length);
 
 /* progress.c */

@@ -27,7 +27,7 @@ void raft_status(const struct raft *r, struct raft_status *status)
     status->heard = r->heard;
     status->deadline = r->reported_deadline;
     status->election_deadline = r->election_deadline;
-    status->disk_full = r->disk_full;
+    status->disk_full = r->space != RAFT_SPACE_ENOUGH;
     status->config = *raft_members(r);
     status->config_index = raft_members_index(r);
     status->config_committed = raft_members_is_committed(r);

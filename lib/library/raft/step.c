@@ -16,7 +16,7 @@ static void dispatch(struct raft *r, const struct raft_event *event);
 static void campaign(struct raft *r);
 static void pass_time(struct raft *r);
 static void complete_persist(struct raft *r, uint64_t seq);
-static void note_disk_full(struct raft *r);
+static void note_disk_full(struct raft *r, enum raft_space space);
 static void note_disk_space(struct raft *r);
 static void report_deadline(struct raft *r);
 
@@ -99,7 +99,10 @@ static void dispatch(struct raft *r, const struct raft_event *event)
         raft_hint_take(r, event->unreachable.peer);
         break;
     case RAFT_EVENT_SPACE_GONE:
-        note_disk_full(r);
+        note_disk_full(r, RAFT_SPACE_GONE);
+        break;
+    case RAFT_EVENT_SPACE_LOW:
+        note_disk_full(r, RAFT_SPACE_LOW);
         break;
     case RAFT_EVENT_SPACE_BACK:
         note_disk_space(r);
@@ -179,15 +182,18 @@ static void complete_persist(struct raft *r, uint64_t seq)
     }
 }
 
-/* A candidate steps down: neither its vote nor its first entry could be written. */
-static void note_disk_full(struct raft *r)
+/* A candidate without a reserve steps down: neither its vote nor its first entry could be written.
+ */
+static void note_disk_full(struct raft *r, enum raft_space space)
 {
-    if (r->disk_full) {
+    if (r->space == space) {
         return;
     }
-    raft_effect_trace(r, RAFT_TRACE_SPACE_GONE, 0, 0, 0);
-    r->disk_full = true;
-    if (r->role == RAFT_ROLE_CANDIDATE) {
+    if (r->space == RAFT_SPACE_ENOUGH) {
+        raft_effect_trace(r, RAFT_TRACE_SPACE_GONE, 0, 0, 0);
+    }
+    r->space = space;
+    if (r->role == RAFT_ROLE_CANDIDATE && space == RAFT_SPACE_GONE) {
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_DISK);
     }
     raft_role_report_substate(r);
@@ -196,11 +202,11 @@ static void note_disk_full(struct raft *r)
 
 static void note_disk_space(struct raft *r)
 {
-    if (!r->disk_full) {
+    if (r->space == RAFT_SPACE_ENOUGH) {
         return;
     }
     raft_effect_trace(r, RAFT_TRACE_SPACE_BACK, 0, 0, 0);
-    r->disk_full = false;
+    r->space = RAFT_SPACE_ENOUGH;
     if (r->role == RAFT_ROLE_LEADER && r->as_leader.for_disk) {
         raft_transfer_abort(r);
     }

@@ -41,7 +41,7 @@ void raft_transfer_for_disk(struct raft *r)
     if (target == 0) {
         return;
     }
-    if (!r->disk_full) {
+    if (r->space == RAFT_SPACE_ENOUGH) {
         raft_effect_trace(r, RAFT_TRACE_DISK_HANGS, 0, (r->now - r->persists.moved) / 1000, 0);
     }
     begin(r, target);
@@ -83,14 +83,14 @@ static bool is_disk_blocking(const struct raft *r)
 {
     bool other_disk_works = raft_quorum_acks(r, r->persists.durable + 1) > 0;
     bool hangs = raft_persist_hangs(r, other_disk_works ? RAFT_DISK_HANGS : ALL_DISKS_HANG);
-    return (r->disk_full || hangs) && raft_quorum_has_room(r);
+    return (r->space != RAFT_SPACE_ENOUGH || hangs) && raft_quorum_has_room(r);
 }
 
 /* The target did not take over in time. If the disk hangs, the leader steps down all the same: the
  * others then elect one of themselves. */
 void raft_transfer_expire(struct raft *r)
 {
-    bool hangs = r->as_leader.for_disk && !r->disk_full && is_disk_blocking(r);
+    bool hangs = r->as_leader.for_disk && r->space == RAFT_SPACE_ENOUGH && is_disk_blocking(r);
     raft_transfer_abort(r);
     if (hangs) {
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_DISK_HANGS);

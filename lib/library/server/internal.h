@@ -110,7 +110,7 @@ void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
 void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft_shm_exit reason);
 void raft_server_publish_space(struct raft_server_publisher *publisher, bool gone);
 #define RAFT_SERVER_NO_SPACE                                                                       \
-    "no space left on its disk, or ulimit -f is reached: it continues when 5 MB are free"
+    "no space left on its disk, or ulimit -f is reached: it continues when there is room"
 /* Writes an event of this node; returns its seq. */
 uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
                                    const struct raft_shm_event *event);
@@ -277,6 +277,7 @@ struct raft_server {
     struct raft_shm *table; /* owned; NULL: options.shm is borrowed */
     int signal_fd;
     uint64_t slice_began_ns; /* by the coarse clock, see raft_server_must_yield() */
+    bool is_disk_full;       /* as it was reported */
     bool has_requests;       /* of HTTP or the control socket, since the last round */
     uint32_t backlog;        /* rounds in a row that left datagrams unread */
     struct {

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/lock.h"
 #include "gate/operation.h"
-#include "log/folder.h"
+#include "log/log_journal.h"
 #include "log/worker.h"
 #include "server/internal.h"
 
@@ -37,7 +37,8 @@ struct raft_server_log_thread {
     uint64_t open;                   /* operations that were requested and have not finished */
     uint64_t preparing;              /* of these, snapshots whose images are being stored */
     bool is_loop_writing;            /* the thread must wait meanwhile */
-    bool waits_for_space;            /* the disk is full, and it tries again */
+    enum raft_space space;           /* as it was reported */
+    bool is_renewing;                /* the thread uses the log for raft_log_renew_reserve() */
     bool is_slow;                    /* the thread's last write took more than SLOW_NS */
     struct raft_operations images;   /* snapshots whose images the worker stores, one by one */
     struct raft_worker *worker;      /* stores a snapshot's bytes, so that no write waits */
@@ -113,9 +114,29 @@ static void report_outcome(struct raft_server_log_thread *thread, struct raft_op
 {
     raft_lock(&thread->mutex);
     thread->open -= count;
-    thread->waits_for_space = operation->kind == RAFT_OPERATION_SPACE_GONE;
     raft_operation_push(&thread->finished, operation);
     unlock_and_wake(thread);
+}
+
+static void report_space(struct raft_server_log_thread *thread, enum raft_space space)
+{
+    static const enum raft_operation_kind kinds[] = {[RAFT_SPACE_ENOUGH] =
+                                                         RAFT_OPERATION_SPACE_BACK,
+                                                     [RAFT_SPACE_LOW] = RAFT_OPERATION_SPACE_LOW,
+                                                     [RAFT_SPACE_GONE] = RAFT_OPERATION_SPACE_GONE};
+    raft_lock(&thread->mutex);
+    if (thread->space == space) {
+        raft_unlock(&thread->mutex);
+        return;
+    }
+    thread->space = space;
+    raft_operation_push(&thread->finished, raft_operation_make(kinds[space], 0));
+    unlock_and_wake(thread);
+}
+
+static void renew_reserve(struct raft_server_log_thread *thread)
+{
+    report_space(thread, raft_log_renew_reserve(thread->log) ? RAFT_SPACE_ENOUGH : RAFT_SPACE_LOW);
 }
 
 static enum raft_error write_log(struct raft_server_log_thread *thread,
@@ -141,20 +162,26 @@ static void report_failure(struct raft_server_log_thread *thread, enum raft_erro
     report_outcome(thread, failed, 0);
 }
 
-/* If it is due, checks the data folder, and stops if it is lost. Unlocks the mutex meanwhile. */
+/* If it is due, checks the data folder, and stops if it is lost. Also looks after the reserve of
+ * the log, more often while that is not complete. Unlocks the mutex meanwhile. */
 static void watch_folder(struct raft_server_log_thread *thread)
 {
     if (thread->is_stopping || raft_clock_ms() < thread->folder_check_ms) {
         return;
     }
+    thread->is_renewing = !thread->is_loop_writing && thread->space != RAFT_SPACE_GONE;
     raft_unlock(&thread->mutex);
-    thread->folder_check_ms = raft_clock_ms() + FOLDER_MS;
-    thread->folder_check_at = raft_clock_after(FOLDER_MS);
     bool is_lost = raft_folder_check(raft_log_folder(thread->log)) != NULL;
     if (is_lost) {
         report_failure(thread, RAFT_IO);
+    } else if (thread->is_renewing) {
+        renew_reserve(thread);
     }
+    uint32_t pause_ms = thread->space == RAFT_SPACE_LOW ? FULL_RETRY_MS : FOLDER_MS;
+    thread->folder_check_ms = raft_clock_ms() + pause_ms;
+    thread->folder_check_at = raft_clock_after(pause_ms);
     raft_lock(&thread->mutex);
+    thread->is_renewing = false;
     thread->is_stopping = thread->is_stopping || is_lost;
 }
 
@@ -216,13 +243,15 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     thread->is_slow = took_ns > SLOW_NS;
     raft_unlock(&thread->mutex);
     if (error == RAFT_FULL) {
-        report_outcome(thread, raft_operation_make(RAFT_OPERATION_SPACE_GONE, 0), 0);
+        report_space(thread, RAFT_SPACE_GONE);
         while (error == RAFT_FULL && wait_for_space(thread)) {
             error = write_log(thread, writes, count, &took_ns);
         }
-        if (error == RAFT_OK) {
-            report_outcome(thread, raft_operation_make(RAFT_OPERATION_SPACE_BACK, 0), 0);
-        }
+    }
+    bool is_newly_low = thread->space == RAFT_SPACE_ENOUGH && raft_log_lacks_reserve(thread->log);
+    if (error == RAFT_OK && (is_newly_low || thread->space == RAFT_SPACE_GONE)) {
+        renew_reserve(thread);
+        thread->folder_check_ms = 0; /* The pause depends on the result. */
     }
     if (error != RAFT_OK && error != RAFT_FULL) {
         report_failure(thread, error);
@@ -281,6 +310,9 @@ static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_op
                      ? RAFT_EXISTS
                      : raft_log_compact(thread->log, &operation->snapshot, operation->image,
                                         operation->first);
+    }
+    if (thread->space == RAFT_SPACE_LOW) {
+        renew_reserve(thread);
     }
     if (*error == RAFT_OK || *error == RAFT_FULL || *error == RAFT_EXISTS) {
         return true;
@@ -351,8 +383,9 @@ static bool acquire_log(struct raft_server_log_thread *thread)
     }
     raft_lock(&thread->mutex);
     thread->is_loop_writing = thread->open == thread->preparing && thread->finished.head == NULL &&
-                              !thread->is_stopping && !thread->is_slow &&
-                              thread->sink.is_quick(thread->log);
+                              !thread->is_stopping && !thread->is_slow && !thread->is_renewing &&
+                              thread->sink.is_quick(thread->log) &&
+                              !raft_log_lacks_reserve(thread->log);
     raft_unlock(&thread->mutex);
     return thread->is_loop_writing;
 }
@@ -493,7 +526,7 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
 enum raft_server_work raft_server_log_work(struct raft_server_log_thread *thread)
 {
     raft_lock(&thread->mutex);
-    bool is_full = thread->waits_for_space;
+    bool is_full = thread->space == RAFT_SPACE_GONE;
     bool is_busy = thread->gathered.head != NULL || (thread->open > 0 && !is_full);
     raft_unlock(&thread->mutex);
     if (is_busy) {

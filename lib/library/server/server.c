@@ -29,8 +29,9 @@
 enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
 enum { BACKLOG_MAX = 16 }; /* rounds in a row with unread datagrams; then the timers run anyway */
 enum { WAKE_RETRY_NS = 1000000 }; /* the longest sleep while readers of the table must be woken */
-enum { SLICE_NS = 5000000 }; /* for callbacks in one round; a third of the heartbeat of "fast" */
-enum { LATE_NS = 10000000 }; /* the longest sleep while the table shows an outdated timer */
+enum { SLICE_NS = 5000000 };  /* for callbacks in one round; a third of the heartbeat of "fast" */
+enum { LATE_NS = 10000000 };  /* the longest sleep while the table shows an outdated timer */
+enum { REMOVAL_BYTES = 256 }; /* on disk, for a command that removes an item of the app */
 
 /* -- the turn -----------------------------------------------------------------------------------*/
 
@@ -75,11 +76,24 @@ void raft_server_turn_end(struct raft_server *server)
     raft_server_loop_wake_soon(server->loop);
 }
 
+/* To get out of a full disk, the app needs room for the commands that empty its state, or else for
+ * a snapshot of it. */
+static void set_reserve(struct raft_server *server)
+{
+    uint64_t bytes = raft_app_items(&server->app.base) * REMOVAL_BYTES;
+    if (bytes > 0) {
+        uint64_t state_bytes = raft_app_state_bytes(&server->app.base);
+        bytes = MIN(bytes, state_bytes);
+    }
+    raft_log_set_reserve(server->options.log, bytes);
+}
+
 /* Publishes the new state and sets the next wake-up. If work is left, the wake-up is at once. */
 static void finish_turn(struct raft_server *server, bool is_work_left)
 {
     raft_monitor_turn(&server->monitors);
     raft_server_control_turn(server->control);
+    set_reserve(server);
     if (server->publisher.members_changed) {
         server->publisher.members_changed = false;
         raft_server_update_peers(server);
@@ -240,14 +254,18 @@ static void on_image(void *context, uint64_t token, enum raft_error error, struc
     raft_node_image(server->node, token, error, data);
 }
 
-static void on_space(void *context, bool is_full)
+static void on_space(void *context, enum raft_space space)
 {
     struct raft_server *server = context;
-    if (is_full) {
+    bool is_full = space != RAFT_SPACE_ENOUGH;
+    if (is_full && !server->is_disk_full) {
         raft_errors_handled(server->errors, RAFT_TROUBLE_DISK_FULL, RAFT_SERVER_NO_SPACE);
     }
-    raft_server_publish_space(&server->publisher, is_full);
-    raft_node_space(server->node, is_full);
+    if (is_full != server->is_disk_full) {
+        raft_server_publish_space(&server->publisher, is_full);
+    }
+    server->is_disk_full = is_full;
+    raft_node_set_space(server->node, space);
 }
 
 /* -- start and end ------------------------------------------------------------------------------*/

@@ -46,6 +46,9 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
         report_unusable(node, RAFT_WAIT_OVERSIZE, effect->fetch.from, offer->index);
         return;
     }
+    if (fetch->refused && offer->bytes < fetch->snapshot.bytes) {
+        drop_fetch(node); /* The smaller one may fit on the disk. */
+    }
     if (fetch->whole && !is_ready(fetch)) {
         fetch->refused = false; /* If the writer had no room, it tries again. */
         raft_node_fetch_run(node);

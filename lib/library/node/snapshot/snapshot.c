@@ -26,6 +26,7 @@ enum {
     BYTES_EVERY = 16 * 1024 * 1024,     /* bytes of applied entries after which a snapshot is due */
     SMALL_IMAGE_BYTES = 1024 * 1024,    /* see find_bytes_min() */
     LOG_BYTES_MAX = 64 * 1024 * 1024,   /* see find_bytes_max() */
+    FULL_DISK_BYTES = 128 * 1024,       /* see may_free_space() */
     ENTRY_BYTES = 64,                   /* overhead of an entry */
     TRAILING_BYTES = 4 * 1024 * 1024,   /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,                 /* unless 1/8 of the new entries is more */
@@ -39,6 +40,7 @@ static raft_index find_newest(const struct raft_native *node);
 static bool is_due(const struct raft_native *node);
 static uint64_t measure_state(const struct raft_native *node);
 static bool has_shrunk(const struct raft_native *node);
+static bool may_free_space(const struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
 static uint64_t find_bytes_min(const struct raft_native *node);
 static uint64_t find_bytes_max(const struct raft_native *node);
@@ -117,6 +119,7 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     raft_node_image_discard(node, &taking->buffer);
     /* There was no room, or a leader's newer snapshot came meanwhile. */
     if (error != RAFT_OK || node->first > taking->first) {
+        raft_node_snapshot_consider(node);
         return;
     }
     node->stored = taking->snapshot;
@@ -219,9 +222,9 @@ static raft_index find_newest(const struct raft_native *node)
     return is_installing ? node->install.snapshot.index : node->stored.index;
 }
 
-/* A snapshot is due after enough entries or bytes, if the state has shrunk, or if the stored one is
- * damaged. It waits while this node or a peer catches up, but only until the log is too large. One
- * that found no room is not repeated before the next entry. */
+/* A snapshot is due after enough entries or bytes, if the state has shrunk, on a full disk, or if
+ * the stored one is damaged. It waits while this node or a peer catches up, but only until the log
+ * is too large. One that found no room is not repeated before the next entry. */
 static bool is_due(const struct raft_native *node)
 {
     uint64_t every = node->options.snapshot_every;
@@ -233,6 +236,9 @@ static bool is_due(const struct raft_native *node)
         return false;
     }
     if (node->image_check.has_failed && node->image_check.index == newest) {
+        return true;
+    }
+    if (node->space == RAFT_SPACE_LOW && may_free_space(node)) {
         return true;
     }
     bool has_long_log = (entries >= every || node->taking.bytes >= BYTES_EVERY) &&
@@ -263,6 +269,17 @@ static bool has_shrunk(const struct raft_native *node)
     bool is_own = node->taking.snapshot.index >= node->stored.index;
     uint64_t former = is_own ? node->taking.state_bytes : node->stored.bytes;
     return MIN(former, node->stored.bytes) > SMALL_IMAGE_BYTES && measure_state(node) < former / 2;
+}
+
+/* On a full disk only a snapshot frees space. One is tried at once, and again when the state has
+ * lost half of its size, or the log has used up a part of its reserve. */
+static bool may_free_space(const struct raft_native *node)
+{
+    const struct raft_node_taking *taking = &node->taking;
+    uint64_t log_bytes = taking->bytes + (node->applied - taking->snapshot.index) * ENTRY_BYTES;
+    uint64_t state_bytes = MAX(node->stored.bytes, taking->snapshot.bytes);
+    return taking->is_due_for_space || measure_state(node) < taking->state_bytes / 2 ||
+           log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
 }
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
@@ -303,6 +320,9 @@ static uint64_t count_entries_to_keep(const struct raft_native *node)
     uint64_t bytes = node->taking.bytes;
     uint64_t keep = node->options.snapshot_trailing +
                     (entries > every ? (entries - every) / TRAILING_SHARE : 0);
+    if (node->space == RAFT_SPACE_LOW) {
+        return 0;
+    }
     if (has_shrunk(node)) {
         keep = MIN(keep, entries); /* Older entries may be far larger than this average. */
     }

@@ -47,8 +47,8 @@ static void an_app_needs_the_functions_of_its_version(void **state)
     }
     ops = kept_ops;
     ops.recall = NULL; /* Versions before 5 lack it. */
-    for (ops.version = 2; ops.version <= 7; ops.version++) {
-        const enum raft_error errors[] = {RAFT_VERSION, RAFT_OK,      RAFT_OK,
+    for (ops.version = 2; ops.version <= 8; ops.version++) {
+        const enum raft_error errors[] = {RAFT_VERSION, RAFT_OK,      RAFT_OK,     RAFT_INVALID,
                                           RAFT_INVALID, RAFT_INVALID, RAFT_VERSION};
         assert_int_equal(check(&ops), errors[ops.version - 2]);
     }

@@ -311,9 +311,9 @@ static void a_reader_notices_that_the_journal_was_copied_meanwhile(void **state)
                                                   .read_only = true};
     assert_int_equal(raft_store_open(&options, &reader, message, sizeof message), RAFT_OK);
     assert_int_equal(append_one(fixture->log, 1), RAFT_OK);
-    assert_true(raft_store_is_mark_current(reader));
+    assert_true(raft_store_is_mark_current(reader, fixture->directory));
     assert_int_equal(raft_log_runs(fixture->log, 1, &run, 1, &count), RAFT_OK); /* It copies. */
-    assert_false(raft_store_is_mark_current(reader));
+    assert_false(raft_store_is_mark_current(reader, fixture->directory));
     struct raft_log *log = &reader->base;
     raft_log_close(&log);
 }

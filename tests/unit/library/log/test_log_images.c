@@ -115,13 +115,14 @@ static void a_refused_snapshot_is_stored_when_there_is_space(void **state)
 {
     struct fixture *fixture = *state;
     begin(fixture);
+    disk_bytes = measure_store(fixture);
+    assert_int_equal(prepare(fixture, 1, IMAGE_BYTES), RAFT_FULL);
+    disk_bytes = 0;
     for (raft_index index = 1; index <= 2; index++) {
-        disk_bytes = measure_store(fixture);
-        assert_int_equal(prepare(fixture, index, IMAGE_BYTES), RAFT_FULL);
-        disk_bytes = 0;
         assert_int_equal(prepare(fixture, index, IMAGE_BYTES), RAFT_OK);
         assert_int_equal(compact(fixture, index), RAFT_OK);
         assert_image(fixture, index);
+        disk_bytes = measure_store(fixture); /* The next one fits into the reserve. */
     }
 }
 
@@ -275,43 +276,109 @@ static uint64_t shrink_state(struct fixture *fixture, raft_index index)
     const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
     assert_int_equal(raft_log_compact(fixture->log, &small, image, index + 1), RAFT_OK);
     raft_worker_wait(log->worker);
-    return raft_table_disk_bytes(log->store->table);
+    return (uint64_t)measure_store(fixture);
 }
 
-static void space_is_given_back_unless_a_reader_needs_it(void **state)
+/* The file gets the space for a large image, which is never completed. */
+static void make_oversized(struct fixture *fixture)
 {
-    struct fixture *fixture = *state;
     const struct raft_snapshot large = {.index = 2, .term = 1, .bytes = 64 * MEGABYTE};
-    struct fixture reader = {.log = NULL};
-    struct raft_log_identity owner;
-    bool is_checked;
     uint64_t done = 0;
     begin(fixture);
     assert_int_equal(compact(fixture, 1), RAFT_OK);
-    if (raft_log_prepare(fixture->log, &large, image, &done) == RAFT_FULL) { /* reserves it all */
+    if (raft_log_prepare(fixture->log, &large, image, &done) == RAFT_FULL) {
         skip();
     }
+}
+
+static void space_is_given_back_unless_this_process_reads_the_file(void **state)
+{
+    struct fixture *fixture = *state;
+    struct fixture reader = {.log = NULL};
+    struct raft_log_identity owner;
+    bool is_checked;
+    make_oversized(fixture);
     assert_int_equal(raft_log_open_fixed(fixture->directory, &reader.log, &owner, &is_checked,
                                          reader.message, sizeof reader.message),
                      RAFT_OK);
-    assert_in_range(shrink_state(fixture, 2), IMAGE_BYTES, 2 * IMAGE_BYTES);
+    assert_true(shrink_state(fixture, 2) > 64 * MEGABYTE);
     assert_image(&reader, 1);
     raft_log_close(&reader.log);
-    assert_int_equal(raft_store_trim(((struct raft_log_journal *)fixture->log)->store), RAFT_OK);
-
-    raft_log_close(&fixture->log); /* A start does not take the space again. */
-    open_and_load(fixture);
-    assert_in_range(shrink_state(fixture, 3), 1, MEGABYTE);
+    assert_in_range(shrink_state(fixture, 3), 1, 4 * MEGABYTE);
     assert_int_equal(compact(fixture, 4), RAFT_OK);
     assert_image(fixture, 4);
     assert_int_equal(read_one(fixture->log, ENTRIES, 10), RAFT_OK);
+}
+
+static uint64_t read_folder_id(struct fixture *fixture)
+{
+    struct raft_log_label label = {.folder = 0x500000001};
+    assert_int_equal(raft_log_label(fixture->log, &label), RAFT_OK);
+    return label.folder;
+}
+
+static int steps_until_crash; /* 0 = none */
+
+static void count_step(void)
+{
+    if (steps_until_crash > 0 && --steps_until_crash == 0) {
+        _exit(0);
+    }
+}
+
+int renameat(int from_directory, const char *from, int to_directory, const char *to)
+{
+    count_step();
+    int result = (int)syscall(SYS_renameat2, from_directory, from, to_directory, to, 0L);
+    count_step();
+    return result;
+}
+
+static int start_and_crash(struct fixture *fixture)
+{
+    if (open_log(fixture) == RAFT_OK && raft_log_load(fixture->log, &fixture->state) == RAFT_OK) {
+        raft_worker_wait(((const struct raft_log_journal *)fixture->log)->worker);
+    }
+    return 1;
+}
+
+/* The process ends before and after each of the two renames. */
+static void a_start_gives_space_back_and_a_crash_in_it_makes_no_copy(void **state)
+{
+    struct fixture *fixture = *state;
+    char path[128];
+    char copy[128];
+    snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
+    snprintf(copy, sizeof copy, "%s/" RAFT_TABLE_COPY, fixture->directory);
+    begin(fixture);
+    assert_int_equal(compact(fixture, 1), RAFT_OK);
+    const uint64_t id = read_folder_id(fixture);
+    for (int step = 1; step <= 8; step++) {
+        raft_log_close(&fixture->log);
+        int fd = open(path, O_RDWR | O_CLOEXEC);
+        bool has_holes = step > 4; /* as version 0.5 has left them */
+        assert_int_equal(
+            has_holes ? ftruncate(fd, 128 * MEGABYTE) : posix_fallocate(fd, 0, 128 * MEGABYTE), 0);
+        close(fd);
+        steps_until_crash = (step - 1) % 4 + 1;
+        assert_int_equal(run_in_child(start_and_crash, fixture), 0);
+        steps_until_crash = 0;
+        open_and_load(fixture);
+        raft_worker_wait(((const struct raft_log_journal *)fixture->log)->worker);
+        assert_in_range(measure_store(fixture), 1, 3 * IMAGE_BYTES);
+        assert_int_equal(read_folder_id(fixture), id);
+        assert_int_equal(access(copy, F_OK), -1);
+        assert_image(fixture, 1);
+        assert_int_equal(read_one(fixture->log, ENTRIES, 10), RAFT_OK);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_store_opens_again_without_fallocate),
-        TEST(space_is_given_back_unless_a_reader_needs_it),
+        TEST(space_is_given_back_unless_this_process_reads_the_file),
+        TEST(a_start_gives_space_back_and_a_crash_in_it_makes_no_copy),
         TEST(a_snapshot_that_does_not_fit_leaves_the_disk_free),
         TEST(a_refused_snapshot_is_stored_when_there_is_space),
         TEST(the_space_of_an_unfinished_image_is_used),

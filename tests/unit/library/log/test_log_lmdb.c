@@ -462,6 +462,25 @@ static void descriptors_close_on_exec(void **state)
 #test " (journal)", test, setup_journal, teardown, NULL                                    \
     }
 
+/* Only the magic number and the version in the first page tell the two formats apart. */
+static void a_file_of_another_lmdb_is_named_as_that(void **state)
+{
+    struct fixture *fixture = *state;
+    const bool is_old = MDB_VERSION_MAJOR == 0;
+    const uint32_t words[] = {0xBEEFC0DE, is_old ? 3 : 1};
+    char path[128];
+    snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(ftruncate(fd, 65536), 0);
+    assert_int_equal(pwrite(fd, words, sizeof words, (is_old ? 2 : 1) * (off_t)sizeof(size_t) + 8),
+                     sizeof words);
+    close(fd);
+    assert_int_equal(open_log(fixture), RAFT_VERSION);
+    assert_non_null(
+        strstr(fixture->message, is_old ? "only LMDB 1.0 reads" : "only LMDB 0.9 reads"));
+    assert_non_null(strstr(fixture->message, "mdb_dump"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -473,6 +492,7 @@ int main(void)
         CASE(damaged_records_are_found),
         CASE(a_truncated_or_foreign_file_is_refused),
         CASE(a_foreign_store_is_refused),
+        CASE(a_file_of_another_lmdb_is_named_as_that),
         CASE(a_store_of_another_format_is_refused),
         CASE(a_stored_record_of_unknown_type_is_an_error),
         CASE(only_one_process_can_open_a_store_for_writing),

@@ -187,10 +187,11 @@ static int open_ballast(const char *directory)
     return fd;
 }
 
-/* The process dies with entries in the journal, and the next one finds no space to copy them. */
-static int start_without_space(struct fixture *fixture)
+enum { JOURNAL_ENTRIES = 600 };
+
+/* A process dies with entries in the journal. The disk becomes full before or after they came. */
+static int die_on_full_disk(struct fixture *fixture, bool is_full_before)
 {
-    enum { ENTRIES = 600 };
     int status;
     if (!mount_disk(fixture, "size=24m")) {
         return CHILD_SKIPS;
@@ -200,22 +201,37 @@ static int start_without_space(struct fixture *fixture)
     }
     pid_t child = fork();
     if (child == 0) {
-        bool is_fine = open_disk(fixture);
-        for (raft_index i = 1; i <= ENTRIES; i++) {
+        bool is_fine =
+            open_disk(fixture) && (!is_full_before || open_ballast(fixture->directory) >= 0);
+        for (raft_index i = 1; i <= JOURNAL_ENTRIES; i++) {
             is_fine = is_fine && append_one(fixture->log, i, 1, 3000) == RAFT_OK;
         }
-        _exit(is_fine ? 0 : 1);
+        _exit(is_fine && open_ballast(fixture->directory) >= 0 ? 0 : 1);
     }
-    if (waitpid(child, &status, 0) != child || status != 0) {
-        return 2;
+    return waitpid(child, &status, 0) == child && status == 0 ? 0 : 2;
+}
+
+static int start_with_reserve(struct fixture *fixture)
+{
+    int step = die_on_full_disk(fixture, false);
+    if (step != 0) {
+        return step;
     }
-    int ballast = open_ballast(fixture->directory);
+    return open_disk(fixture) && fixture->state.last == JOURNAL_ENTRIES ? 0 : 3;
+}
+
+static int start_without_space(struct fixture *fixture)
+{
+    int step = die_on_full_disk(fixture, true);
+    if (step != 0) {
+        return step;
+    }
     if (open_log(fixture) != RAFT_FULL ||
         strstr(fixture->message, ": a node needs up to 8 MB to start") == NULL) {
         return 3;
     }
-    return ftruncate(ballast, 0) == 0 && open_disk(fixture) && fixture->state.last == ENTRIES ? 0
-                                                                                              : 4;
+    bool is_started = ftruncate(open_ballast(fixture->directory), 0) == 0 && open_disk(fixture);
+    return is_started && fixture->state.last == JOURNAL_ENTRIES ? 0 : 4;
 }
 
 /* The first start fails at each of its first writes in turn. */
@@ -318,6 +334,11 @@ static void a_journal_does_not_need_its_size_again(void **state)
     check_child(use_all, *state);
 }
 
+static void a_start_on_a_full_disk_uses_the_reserve(void **state)
+{
+    check_child(start_with_reserve, *state);
+}
+
 static void a_start_without_space_names_the_cause(void **state)
 {
     check_child(start_without_space, *state);
@@ -334,11 +355,11 @@ static void a_first_start_without_space_leaves_no_damage(void **state)
 #test " (journal)", test, setup_journal, teardown, NULL                                    \
     }
 
-/* A write into a hole needs disk space, although the file does not grow. */
-static int lose_space_of_holes(struct fixture *fixture)
+/* Another writer takes the space that was given back. */
+static int lose_freed_space(struct fixture *fixture)
 {
     char ballast[128];
-    if (!mount_disk(fixture, "size=32m")) {
+    if (!mount_disk(fixture, "size=64m")) {
         return CHILD_SKIPS;
     }
     if (!open_disk(fixture)) {
@@ -352,12 +373,13 @@ static int lose_space_of_holes(struct fixture *fixture)
     if (commit(fixture->log, last) != RAFT_OK ||
         raft_log_compact(fixture->log, &snapshot, "x", last + 1) != RAFT_OK ||
         append_one(fixture->log, ++last, 1, LARGE_BYTES) != RAFT_OK ||
-        raft_store_trim(((struct raft_log_journal *)fixture->log)->store) != RAFT_OK) {
+        raft_store_trim(((struct raft_log_journal *)fixture->log)->store, 0,
+                        raft_log_folder(fixture->log)) != RAFT_OK) {
         return 2;
     }
     snprintf(ballast, sizeof ballast, "%s/ballast", fixture->directory);
     int fd = open(ballast, O_CREAT | O_RDWR | O_CLOEXEC, 0600);
-    if (posix_fallocate(fd, 0, 30 * MEGABYTE) != 0) {
+    if (posix_fallocate(fd, 0, 58 * MEGABYTE) != 0) {
         return 3;
     }
     last = fill(fixture, last, LARGE_BYTES);
@@ -372,11 +394,49 @@ static int lose_space_of_holes(struct fixture *fixture)
 
 static void a_full_disk_is_no_failure_after_space_was_given_back(void **state)
 {
-    int step = run_in_child(lose_space_of_holes, *state);
+    int step = run_in_child(lose_freed_space, *state);
     if (step == CHILD_SKIPS) {
         skip();
     }
     assert_int_equal(step, 0);
+}
+
+/* The log reports a full disk while it still has room for what the app needs to shrink its state,
+ * also if another writer takes all free space. */
+static int use_reserve(struct fixture *fixture)
+{
+    enum { APP_BYTES = 2 * MEGABYTE, REMOVALS = APP_BYTES / 256 };
+    raft_index last = 0;
+    if (!mount_disk(fixture, "size=24m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture)) {
+        return 1;
+    }
+    raft_log_set_reserve(fixture->log, APP_BYTES);
+    while (!raft_log_lacks_reserve(fixture->log) || raft_log_renew_reserve(fixture->log)) {
+        if (append_one(fixture->log, ++last, 1, BYTES) != RAFT_OK) {
+            return 2;
+        }
+    }
+    (void)open_ballast(fixture->directory);
+    for (int i = 0; i < REMOVALS; i++) {
+        if (append_one(fixture->log, ++last, 1, 50) != RAFT_OK) {
+            return 3;
+        }
+    }
+    const struct raft_snapshot snapshot = {.index = last, .term = 1, .bytes = 1};
+    if (raft_log_renew_reserve(fixture->log) || commit(fixture->log, last) != RAFT_OK ||
+        raft_log_compact(fixture->log, &snapshot, "x", last + 1) != RAFT_OK) {
+        return 4;
+    }
+    raft_log_set_reserve(fixture->log, 0);
+    return raft_log_renew_reserve(fixture->log) ? 0 : 5;
+}
+
+static void a_full_log_has_a_reserve_to_empty_itself(void **state)
+{
+    check_child(use_reserve, *state);
 }
 
 int main(void)
@@ -384,6 +444,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_full_disk_is_no_failure_after_space_was_given_back,
                                         setup_journal, teardown),
+        cmocka_unit_test_setup_teardown(a_full_log_has_a_reserve_to_empty_itself, setup_journal,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_start_on_a_full_disk_uses_the_reserve, setup_journal,
+                                        teardown),
         BOTH(a_full_disk_refuses_and_recovers),
         BOTH(a_limit_of_file_sizes_refuses_and_recovers),
         cmocka_unit_test_setup_teardown(a_journal_above_the_limit_is_not_used, setup_journal,

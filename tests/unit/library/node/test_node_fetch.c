@@ -278,6 +278,24 @@ static void a_complete_image_is_installed_before_a_newer_one(void **state)
     raft_image_buffer_finish(&buffer);
 }
 
+static void an_image_without_room_yields_to_a_smaller_one(void **state)
+{
+    struct fixture *f = *state;
+    struct raft_image_buffer buffer;
+    struct raft_snapshot snapshot = make_image(&buffer);
+    build(f, 3, 0);
+    offer(f, 2, snapshot);
+    complete(f);
+    answer_all(f, &buffer);
+    f->stored.index = 0;
+    raft_node_stored(f->node, RAFT_FULL);
+    snapshot.index++;
+    snapshot.bytes--;
+    offer(f, 2, snapshot);
+    assert_non_null(take_sent(f, RAFT_PACKET_FETCH));
+    raft_image_buffer_finish(&buffer);
+}
+
 enum { CLIENTS = 30 }; /* with large results */
 
 /* Runs the node until it has loaded a state. Returns the number of slices. */
@@ -470,6 +488,7 @@ int main(void)
         TEST(a_fetch_ends_when_the_sender_has_no_image),
         TEST(a_damaged_image_is_not_installed),
         TEST(a_complete_image_is_installed_before_a_newer_one),
+        TEST(an_image_without_room_yields_to_a_smaller_one),
         TEST(large_sessions_are_loaded_in_slices),
         TEST(a_large_state_is_loaded_after_the_start),
         TEST(a_snapshot_that_is_no_longer_needed_is_freed),

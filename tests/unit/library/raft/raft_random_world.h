@@ -317,7 +317,7 @@ static inline void disturb(struct world *w, struct member *m)
         fx_plain(&m->fx, RAFT_EVENT_CAMPAIGN);
         break;
     case 3:
-        fx_plain(&m->fx, RAFT_EVENT_SPACE_GONE);
+        fx_plain(&m->fx, m->fx.status.disk_full ? RAFT_EVENT_SPACE_GONE : RAFT_EVENT_SPACE_LOW);
         break;
     case 4:
     case 5:

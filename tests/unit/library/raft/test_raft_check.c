@@ -242,7 +242,7 @@ static void tell_another(struct raft *r)
 
 static void hide_disk(struct raft *r)
 {
-    r->disk_full = true;
+    r->space = RAFT_SPACE_GONE;
 }
 
 static void lose_first_entry(struct raft *r)

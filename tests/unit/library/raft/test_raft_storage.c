@@ -187,10 +187,80 @@ static void a_transfer_prefers_a_peer_with_disk_space(void **state)
     fx_finish(&fx);
 }
 
+static enum raft_refusal propose(struct fx *fx, bool frees_space)
+{
+    const struct raft_entry entry = {.type = RAFT_ENTRY_COMMAND, .bytes = 1};
+    struct raft_event event = {.type = RAFT_EVENT_PROPOSE, .propose = {&entry, 1, frees_space}};
+    fx_step(fx, &event);
+    return fx_find(fx, RAFT_EFFECT_PROPOSED, 0)->proposed.refusal;
+}
+
+static void without_a_majority_with_room_only_what_frees_space_is_accepted(void **state)
+{
+    struct fx fx;
+
+    (void)state;
+    fx_lead_with_peer(&fx);
+    beat_reply(&fx, 2, true);
+    beat_reply(&fx, 3, true);
+    assert_int_equal(propose(&fx, false), RAFT_REFUSAL_DISK_FULL);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+    assert_non_null(fx_batch_for(&fx, 2));
+    beat_reply(&fx, 3, false);
+    assert_int_equal(propose(&fx, false), RAFT_REFUSAL_NONE);
+    fx_plain(&fx, RAFT_EVENT_SPACE_LOW);
+    assert_true(fx.status.disk_full);
+    assert_int_equal(propose(&fx, false), RAFT_REFUSAL_DISK_FULL);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+    fx_plain(&fx, RAFT_EVENT_SPACE_GONE);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_DISK_FULL);
+    fx_finish(&fx);
+}
+
+static void a_full_peer_gets_entries_only_when_a_commit_needs_it(void **state)
+{
+    struct fx fx;
+
+    (void)state;
+    fx_lead_with_peer(&fx);
+    beat_reply(&fx, 2, true);
+    beat_reply(&fx, 3, false);
+    assert_int_equal(propose(&fx, false), RAFT_REFUSAL_NONE);
+    assert_null(fx_batch_for(&fx, 2));
+    beat_reply(&fx, 3, true); /* It has the new entry, and is needed for the next one. */
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+    assert_null(fx_batch_for(&fx, 2));
+    fx_plain(&fx, RAFT_EVENT_SPACE_GONE);
+    fx_pass(&fx, FX_BEAT);
+    assert_int_equal(fx.raft->peers[0].batch_last, fx.log.last);
+    fx_finish(&fx);
+}
+
+static void a_node_with_a_reserve_stores_entries_and_campaigns(void **state)
+{
+    struct fx fx;
+    const raft_term more[] = {3, 0};
+
+    (void)state;
+    fx_init(&fx, 1, 3);
+    fx_start(&fx, 3, NULL);
+    fx_plain(&fx, RAFT_EVENT_SPACE_LOW);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, more);
+    assert_true(fx_sent_to(&fx, 2)->send.message.append_reply.full);
+    fx_persist_all(&fx);
+    assert_int_equal(fx.disk.log.last, 1);
+    fx_time_out(&fx);
+    assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
+    fx_finish(&fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(replies_report_a_full_disk),
+        cmocka_unit_test(without_a_majority_with_room_only_what_frees_space_is_accepted),
+        cmocka_unit_test(a_full_peer_gets_entries_only_when_a_commit_needs_it),
+        cmocka_unit_test(a_node_with_a_reserve_stores_entries_and_campaigns),
         cmocka_unit_test(test_a_leader_without_space_transfers_leadership),
         cmocka_unit_test(test_no_transfer_without_a_majority_with_space),
         cmocka_unit_test(test_a_leader_waits_until_a_majority_has_space),

@@ -152,10 +152,10 @@ static inline void tell_image(void *context, uint64_t token, enum raft_error err
     tell('i', token);
 }
 
-static inline void tell_space(void *context, bool gone)
+static inline void tell_space(void *context, enum raft_space space)
 {
     (void)context;
-    tell(gone ? 'g' : 'b', 0);
+    tell(space == RAFT_SPACE_ENOUGH ? 'b' : 'g', 0);
 }
 
 static inline void tell_failed(void *context, enum raft_error error)
