@@ -44,7 +44,7 @@ void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUN
 {
     raft_id removed = raft_founders_find_removed(spec);
     text[0] = '\0';
-    if (spec->founders_count == 1) { /* See consider_restore() in node/founding/founding.c. */
+    if (spec->founders_count == 1) { /* See node/founding/restore.c. */
         raft_text_append(text, RAFT_FOUNDERS_TEXT,
                          ". With all, a restore needs raftnode --recover");
     }

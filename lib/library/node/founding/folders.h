@@ -24,7 +24,7 @@
  * folders, and empty ones vote. A node with options.defers_folder shows none, and so prevents the
  * founding. But if the cluster has one already, it takes an id and joins (stamps.c).
  *
- * folders.c tracks the folders, stamps.c checks packets against them, founding.c decides when to
+ * folders.c tracks the folders, stamps.c checks packets against them, founding.h says when to
  * found, and copies.c when a copy of a folder may vote. With options.folder 0, or a log or
  * serializer without support, all of this is off, and the node acts as one of an earlier version.
  */
@@ -70,7 +70,8 @@ struct raft_node_recovered {
 struct raft_node_founding {
     struct raft_node_recovered recovered;
     bool awaits_recovery;    /* see raft_node_await_recovery() */
-    raft_time listens_until; /* no founding before; UINT64_MAX: a peer has committed entries */
+    raft_time listens_until; /* no founding before */
+    bool has_seen_commit;    /* a peer has committed entries, so the node listens for ever */
     raft_time due;           /* when to query the other nodes next */
     raft_time awaits_until;  /* it also waits for silent nodes until then */
     raft_id witness;         /* the last node that has shown entries; 0 = none */
@@ -172,7 +173,7 @@ void raft_node_recovered_run(struct raft_native *node);
  * join a cluster, but neither it nor the nodes that hear it found one. */
 void raft_node_await_recovery(struct raft_node *base);
 
-/* founding.c */
+/* The steps of a founding (founding.h) */
 void raft_node_founding_begin(struct raft_native *node);
 /* Whether a node with data may exist that has not had the time to answer. */
 bool raft_node_founding_listens(const struct raft_native *node);

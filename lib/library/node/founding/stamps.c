@@ -294,7 +294,7 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
     bool is_vote = packet->message.type == RAFT_MESSAGE_VOTE;
     if (packet->stamp.founding == 0) { /* The sender has no founding, so it checks no folders. */
         /* If this node has a settled founding, it ignores the sender. If it is empty, it votes only
-         * if it may found the cluster itself, or waits for the sender to do so (founding.c). */
+         * if it may found the cluster itself, or waits for the sender to do so (restore.c). */
         return folders->label.founding == 0 &&
                (!is_vote || folders->has_entries || node->options.founds_late ||
                 raft_node_founding_is_allowed(node) ||
