@@ -28,7 +28,7 @@ replaces_killed_leader() {
   replaces_killed_leader tcp
 }
 
-@test "fast failover: it needs pre-vote, raftctl's own nodes and a new cluster" {
+@test "fast failover: it needs pre-vote, raftctl's own nodes and a cluster that does not run" {
   cluster_up 1
   run -2 raftctl -c other up 1 -d --fast-failover --paper
   assert_output --partial "needs pre_vote"
@@ -36,6 +36,15 @@ replaces_killed_leader() {
   assert_output --partial "only raftctl's own nodes"
   run -2 raftctl up -d --fast-failover
   assert_output --partial "has no --fast-failover"
+  raftctl put key value
+  raftctl down
+  raftctl up -d --fast-failover
+  assert_equal "$(raftctl get key)" value
+  raftctl up -d --fast-failover
+  raftctl down
+  echo 'fast_failover: false' > "$BATS_TEST_TMPDIR/off.yaml"
+  raftctl up -d -c default -f "$BATS_TEST_TMPDIR/off.yaml"
+  run -2 raftctl up -d --fast-failover
 }
 
 @test "fast failover: seeds hold, and a choice log keeps the option" {

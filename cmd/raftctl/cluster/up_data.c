@@ -166,13 +166,16 @@ static bool is_like_stored(const struct up *up, const struct raft_spec *spec)
            raft_spec_program_is_same(program, spec->program);
 }
 
-/* update_names() takes care of program_fields and proto. */
+/* update_names() takes care of program_fields and proto, update_fast_failover() of that field. */
 static bool file_differs(const struct up *up, const struct raft_spec *spec, char *text,
                          size_t bytes)
 {
     struct raft_spec named = *spec;
     memcpy(named.program_fields, up->file->spec.program_fields, sizeof named.program_fields);
     memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
+    if (!up->runs) {
+        named.fast_failover = up->file->spec.fast_failover;
+    }
     return raft_spec_file_differs(up->file, &named, text, bytes);
 }
 
@@ -213,8 +216,8 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
                  (unsigned long long)every);
     } else if (options_given(options, "lease-reads") && !spec->lease_reads) {
         snprintf(text, bytes, "no --lease-reads");
-    } else if (options_given(options, "fast-failover") && !spec->fast_failover) {
-        snprintf(text, bytes, "no --fast-failover");
+    } else if (options_given(options, "fast-failover") && !spec->fast_failover && up->runs) {
+        snprintf(text, bytes, "no --fast-failover, which it can get after a down");
     } else if (options_given(options, "paper") && (spec->pre_vote || spec->check_quorum)) {
         snprintf(text, bytes, "no --paper");
     } else if (up_program_differs(up, spec, text, bytes) ||
@@ -321,6 +324,26 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
         write_spec(call, spec);
     }
     disk_faults_drop_records(call, spec);
+}
+
+/* The same for fast_failover, whose change find_difference() refuses while the cluster runs. */
+static void update_fast_failover(const struct up *up, struct raft_spec *spec)
+{
+    const struct call *call = up->call;
+    char message[MESSAGE_BYTES] = "";
+    bool is_in_new_file = up->file != NULL && up->file->digest != spec->file &&
+                          (up->file->given & RAFT_SPEC_GIVEN_FAST_FAILOVER) != 0;
+    bool is_on = options_given(&call->options, "fast-failover") ||
+                 (is_in_new_file ? up->file->spec.fast_failover : spec->fast_failover);
+    if (is_on == spec->fast_failover) {
+        return;
+    }
+    spec->fast_failover = is_on;
+    if (is_in_new_file) {
+        spec->file = up->file->digest;
+    }
+    must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
+    write_spec(call, spec);
 }
 
 static const char *base_name(const char *folder)
@@ -432,6 +455,7 @@ void up_prepare_data(struct up *up)
                   name);
     }
     update_http_open(up, &spec);
+    update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */
         must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
