@@ -107,6 +107,12 @@ put() {
   on 0 ip link set "v$old" master br0
   await_healthy 1 2 3
   old=$(find_leader)
+  on "$old" sh -c 'cd /proc/sys/net/ipv4 && echo 1000000 > icmp_ratelimit' # It sends next to no ICMP errors.
+  for host in 1 2 3; do
+    ((host != old)) || continue
+    on "$host" bash -c "for _ in {1..20}; do echo > /dev/udp/10.9.0.$old/9; done"
+    until on "$host" ss -Htn state established dst "10.9.0.$old:9100" | grep -q .; do poll_pause; done
+  done
   kill -9 "${PIDS[old - 1]}"
   await_exit "${PIDS[old - 1]}"
   await_healthy $((old % 3 + 1))

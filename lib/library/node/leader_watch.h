@@ -11,6 +11,7 @@
  *
  * A probe is a state packet, which older versions accept or drop. It passes the faults of its link
  * like any packet. A cut link, a paused process and a host that is off refuse nothing.
+ * Over UDP the server also finds a closed port by itself (server/leader_link.h).
  */
 #ifndef RAFT_NODE_LEADER_WATCH_H
 #define RAFT_NODE_LEADER_WATCH_H

@@ -29,6 +29,7 @@
 struct event_base;
 struct raft_discovery;
 struct raft_http;
+struct raft_leader_link;
 struct raft_server_mailbox;
 
 /* -- loop.c: libevent ---------------------------------------------------------------------------*/
@@ -266,6 +267,7 @@ struct raft_server {
     struct raft_discovery *discovery;           /* discovery.h */
     struct raft_server_control *control;
     struct raft_http *http;
+    struct raft_leader_link *leader_link; /* leader_link.h; NULL = none */
     struct raft_admission
         admission; /* not in http: the node ends its commands after http is freed */
     struct raft_server_mailbox *mailbox; /* mailbox.h */

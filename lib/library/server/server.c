@@ -22,6 +22,7 @@
 #include "log/log_journal.h"
 #include "server/http/http.h"
 #include "server/internal.h"
+#include "server/leader_link.h"
 #include "server/mailbox.h"
 #include "server/open.h"
 #include "shm/clients.h"
@@ -357,6 +358,7 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     server->discovery = raft_discovery_create(server);
     server->control = raft_server_control_create(server);
     server->http = raft_http_create(server);
+    server->leader_link = raft_leader_link_create(server);
     return server;
 }
 
@@ -545,6 +547,7 @@ void raft_server_free(struct raft_server **server)
     raft_discovery_free(&ended->discovery);
     raft_server_log_free(&ended->log_thread); /* It borrows entry bytes from the node. */
     raft_node_destroy(&ended->node);
+    raft_leader_link_free(&ended->leader_link);
     raft_gate_destroy(&ended->gate);
     raft_mailbox_free(&ended->mailbox);
     raft_comms_destroy(&ended->comms);
