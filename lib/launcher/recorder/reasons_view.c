@@ -151,6 +151,7 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
     case RAFT_SHM_CAUSE_SILENT:  /* The other nodes may reach it. */
     case RAFT_SHM_CAUSE_APART:
     case RAFT_SHM_CAUSE_JOINS:
+    case RAFT_SHM_CAUSE_OVERLOAD:
     case RAFT_SHM_CAUSE_WAITS:
     case RAFT_SHM_CAUSE_NONE:
     case RAFT_SHM_CAUSE_COUNT:

@@ -525,8 +525,7 @@ static enum raft_health judge_health(const struct raft_view *view)
         }
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |= raft_view_expects_vote(view, node);
-        trouble |=
-            node->cause.kind != RAFT_SHM_CAUSE_NONE && node->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW;
+        trouble |= node->cause.kind != RAFT_SHM_CAUSE_NONE && !raft_shm_cause_is_mild(&node->cause);
     }
     /* An older copy of cluster.json lacks members, which then do not run. */
     trouble |= members < view->config.count && raft_view_can(view, RAFT_CAN_MANAGE) &&

@@ -357,6 +357,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
         [RAFT_SHM_CAUSE_NETWORK] = "messages leave again",
         [RAFT_SHM_CAUSE_SILENT] = "it answers its probe again",
         [RAFT_SHM_CAUSE_WAITS] = "it commits again, or leads no more",
+        [RAFT_SHM_CAUSE_OVERLOAD] = "it is not overloaded any more",
         [RAFT_SHM_CAUSE_DISK_SLOW] = "the disk is quick again, or was not used lately"};
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CAUSE};
     struct raft_shm_cause cause;

@@ -20,6 +20,7 @@ enum {
     PPM = 1000000, /* the unit of the clock's rate */
     US_PER_S = 1000000,
     WRITE_RECENT_US = 10000000, /* older writes are ignored */
+    OVERLOAD_US = 10000000,     /* a refused write counts as a cause for this long */
     COMMIT_WAIT_US = 2000000,   /* a commit may take this long on a busy machine */
     SEND_RECENT_US = 1000000    /* a refused datagram counts as a cause for this long */
 };
@@ -43,6 +44,12 @@ void raft_shm_disk_clear(struct raft_shm *shm, uint32_t slot)
     store(&cell->began, 0);
     store(&cell->ended, 0);
     store(&cell->count, 0);
+    store(&cell->refused, 0);
+}
+
+void raft_shm_note_overload(struct raft_shm *shm, uint32_t slot)
+{
+    store(&shm->table->disks[slot].refused, raft_shm_boottime());
 }
 
 void raft_shm_disk_begin(struct raft_shm *shm, uint32_t slot)
@@ -142,6 +149,18 @@ static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
     }
 }
 
+static void diagnose_overload(const struct raft_shm *shm, uint32_t slot,
+                              struct raft_shm_cause *cause)
+{
+    uint64_t refused = load(&shm->table->disks[slot].refused);
+    if (cause->kind == RAFT_SHM_CAUSE_NONE && refused != 0 &&
+        elapsed_us(refused, raft_shm_boottime()) < OVERLOAD_US) {
+        cause->kind = RAFT_SHM_CAUSE_OVERLOAD;
+        write_text(cause->text, "it is overloaded, and refuses some writes");
+        write_text(cause->more, "More arrive than it can commit in time. Clients may repeat them.");
+    }
+}
+
 bool raft_shm_cause_has_advice(const struct raft_shm_cause *cause,
                                const struct raft_shm_node *record)
 {
@@ -210,6 +229,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         read_advice(shm, slot, cause);
     }
     diagnose_disk(shm, slot, record, cause);
+    diagnose_overload(shm, slot, cause);
 }
 
 bool raft_shm_is_edited(const struct raft_shm *shm)

@@ -26,6 +26,7 @@ enum raft_shm_cause_kind {
     RAFT_SHM_CAUSE_TOLD,      /* the answer to its probe names a cause; set by lib/launcher/view */
     RAFT_SHM_CAUSE_APART, /* a server or program is not seen to follow; set by lib/launcher/view */
     RAFT_SHM_CAUSE_JOINS, /* it is empty, is no founder, and knows no leader */
+    RAFT_SHM_CAUSE_OVERLOAD, /* it has lately refused writes, because more come than it commits */
     RAFT_SHM_CAUSE_COUNT
 };
 
@@ -79,6 +80,12 @@ struct raft_shm_cause {
     char more[RAFT_SHM_CAUSE_MORE]; /* what it means or what helps; "" = none */
 };
 
+/* Whether the node is healthy despite this cause. */
+static inline bool raft_shm_cause_is_mild(const struct raft_shm_cause *cause)
+{
+    return cause->kind == RAFT_SHM_CAUSE_DISK_SLOW || cause->kind == RAFT_SHM_CAUSE_OVERLOAD;
+}
+
 /* Finds what keeps the node in this slot from its work; `record` is its last one. */
 void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft_shm_node *record,
                     struct raft_shm_cause *cause);
@@ -104,6 +111,9 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
 /* Call them before and after each write of the node; one write at a time, from any thread. */
 void raft_shm_disk_begin(struct raft_shm *shm, uint32_t slot);
 void raft_shm_disk_end(struct raft_shm *shm, uint32_t slot);
+
+/* Call it when the node refuses a write as busy. */
+void raft_shm_note_overload(struct raft_shm *shm, uint32_t slot);
 
 /* When a process starts: forgets the writes of its predecessor, which may have been killed. */
 void raft_shm_disk_clear(struct raft_shm *shm, uint32_t slot);

@@ -71,6 +71,8 @@ struct raft_shm_disk_cell {
     raft_shm_word ended;                        /* the last one */
     raft_shm_word count;                        /* of finished ones */
     raft_shm_word took[RAFT_SHM_WRITES];        /* ns */
+    raft_shm_word
+        refused; /* by the loop's thread: the last write that was refused as busy; 0 = none */
 };
 
 struct raft_shm_mark_cell {

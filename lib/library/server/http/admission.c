@@ -8,6 +8,8 @@
 enum {
     WINDOW_BYTES_MIN = 256 * 1024, /* as much as a leader has in flight to one peer */
     OPEN_MIN = 2,                  /* one update is sent while the other one is written */
+    SMALL_BYTES = 4096,            /* of a small update */
+    SMALL_OPEN_BYTES = 64 * 1024,  /* of all small ones, which pass a full window */
     GROWTH_MAX = 4 /* A short burst can be far faster than the link is in the long run. */
 };
 
@@ -20,9 +22,10 @@ static uint64_t most_of_target(const struct raft_admission *admission)
 }
 
 enum raft_admission_verdict raft_admission_judge(const struct raft_admission *admission,
-                                                 uint64_t waited_ms)
+                                                 uint64_t bytes, uint64_t waited_ms)
 {
-    if (admission->open_count < OPEN_MIN ||
+    bool has_small_room = bytes <= SMALL_BYTES && admission->small_bytes < SMALL_OPEN_BYTES;
+    if (has_small_room || admission->open_count < OPEN_MIN ||
         admission->open_bytes < MAX(admission->window_bytes, WINDOW_BYTES_MIN)) {
         return RAFT_ADMISSION_TAKE;
     }
@@ -43,6 +46,9 @@ struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint
     }
     admission->open_count++;
     admission->open_bytes += bytes;
+    if (bytes <= SMALL_BYTES) {
+        admission->small_bytes += bytes;
+    }
     return (struct raft_admitted){.admission = admission,
                                   .bytes = bytes,
                                   .open_bytes = admission->open_bytes,
@@ -55,6 +61,9 @@ void raft_admission_end(struct raft_admitted *update, bool was_committed, uint64
     update->admission = NULL;
     admission->open_count--;
     admission->open_bytes -= update->bytes;
+    if (update->bytes <= SMALL_BYTES) {
+        admission->small_bytes -= update->bytes;
+    }
     admission->ended_ms = now_ms;
     if (was_committed) {
         measure(admission, update->open_bytes, now_ms - update->began_ms);

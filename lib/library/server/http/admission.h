@@ -9,6 +9,8 @@
  * The window begins small, also after a pause, because the speed is not known. An update that does
  * not fit then waits while the window grows. Once commits are slow, it is refused at once.
  *
+ * Small updates have a little room of their own, so that large ones do not keep them out.
+ *
  * Nothing here reads a clock. All zeros, with a target, is the initial state.
  */
 #ifndef RAFT_SERVER_HTTP_ADMISSION_H
@@ -21,6 +23,7 @@ struct raft_admission {
     uint32_t target_ms;
     uint32_t open_count; /* updates without an outcome */
     uint64_t open_bytes;
+    uint64_t small_bytes;  /* the part of open_bytes in small updates */
     uint64_t window_bytes; /* as measured; 0 = not yet */
     bool is_saturated;     /* the last measured update took most of the target */
     uint64_t ended_ms;     /* when the last update got its outcome */
@@ -36,10 +39,10 @@ struct raft_admitted {
 
 enum raft_admission_verdict { RAFT_ADMISSION_TAKE, RAFT_ADMISSION_WAIT, RAFT_ADMISSION_REFUSE };
 
-/* Decides about an update that has waited so long. Its size does not count, so that small updates
- * cannot starve a large one. */
+/* Decides about an update of at most so many bytes that has waited so long. A large one need not
+ * fit into the window, so that small updates cannot starve it. */
 enum raft_admission_verdict raft_admission_judge(const struct raft_admission *admission,
-                                                 uint64_t waited_ms);
+                                                 uint64_t bytes, uint64_t waited_ms);
 
 struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint64_t bytes,
                                           uint64_t now_ms);

@@ -279,10 +279,13 @@ struct raft_http {
     const struct raft_http_call *delivered; /* the node is getting its command; NULL = none */
     uint64_t requests;                      /* since start */
     uint64_t answers[6];                    /* by the first digit of the code */
+    uint64_t overload_refusals;             /* since start */
     char input[RAFT_HTTP_INPUT_BYTES];
 };
 
 struct raft_http *raft_http_create(struct raft_server *server);
+/* Counts an update that is refused as busy, for the metrics and the node's cause (shm/cause.h). */
+void raft_http_note_overload(struct raft_http *http);
 /* Starts to listen, if the options have a port. */
 enum raft_error raft_http_open(struct raft_http *http, char *message,
                                size_t message_bytes) RAFT_MUST_USE;

@@ -14,6 +14,7 @@
 #include "server/http/http.h"
 
 enum { ADMISSION_RETRY_MS = 5 };
+enum { COMMAND_HEAD_BYTES = 32 }; /* that a command has besides the path and body of its request */
 enum { CLIENT_DIGITS = 32 };
 
 /* Returns false if the header is repeated, because then its value is ambiguous. */
@@ -97,6 +98,13 @@ static void find_command_that_ran(struct raft_http_call *call, raft_index index)
     }
 }
 
+void raft_http_note_overload(struct raft_http *http)
+{
+    struct raft_server *server = http->server;
+    http->overload_refusals++;
+    raft_shm_note_overload(server->options.shm, server->options.slot);
+}
+
 static void retry_update(struct raft_http_call *call, bool can_read);
 
 /* Returns whether the node takes this update now; if not, pauses or refuses the call. A frozen node
@@ -107,13 +115,16 @@ static bool admit(struct raft_http_call *call)
     if (raft_gate_is_closed(server->gate)) {
         return true;
     }
-    switch (raft_admission_judge(&server->admission, raft_clock_ms() - call->connection->since)) {
+    uint64_t bytes = COMMAND_HEAD_BYTES + strlen(call->target) + call->body.bytes;
+    uint64_t waited_ms = raft_clock_ms() - call->connection->since;
+    switch (raft_admission_judge(&server->admission, bytes, waited_ms)) {
     case RAFT_ADMISSION_TAKE:
         return true;
     case RAFT_ADMISSION_WAIT:
         raft_http_pause(call, ADMISSION_RETRY_MS, retry_update);
         break;
     case RAFT_ADMISSION_REFUSE:
+        raft_http_note_overload(call->http);
         raft_http_header(call, "Retry-After", RAFT_HTTP_RETRY_AFTER);
         raft_http_refuse(call, 503, "busy: not done, because earlier writes are not committed yet");
         break;
@@ -201,6 +212,9 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     if (call->probed != NULL && status != RAFT_REPLY_BUSY) {
         call->probed(call, status == RAFT_REPLY_OK);
         return;
+    }
+    if (status == RAFT_REPLY_BUSY && !call->is_read) {
+        raft_http_note_overload(call->http);
     }
     if (status != RAFT_REPLY_OK) {
         raft_http_refuse_status(call, status);

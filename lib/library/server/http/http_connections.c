@@ -149,6 +149,7 @@ static void limit_large_requests(struct raft_http_connection *connection)
         return;
     }
     if (connection->http->large_count == LARGE_MAX) {
+        raft_http_note_overload(connection->http);
         raft_http_reader_refuse(reader, 503, "busy: too many large requests, repeat it later");
         return;
     }

@@ -144,6 +144,9 @@ static void print_http(struct raft_http_call *call)
                  http->connections_count);
     print_metric(call, "raft_http_requests_total", "counter", "HTTP requests taken.",
                  http->requests);
+    print_metric(call, "raft_http_writes_refused_total", "counter",
+                 "HTTP writes that were refused because the node was overloaded.",
+                 http->overload_refusals);
     print_help_and_type(call, "raft_http_answers_total", "counter",
                         "HTTP answers, by class of their code.");
     /* The index is the first digit of the code; 1xx is not counted. */

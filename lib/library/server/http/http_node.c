@@ -152,7 +152,7 @@ struct health {
     char wait_text[RAFT_ADVICE_TEXT];
 };
 
-/* The reason is the first of: no leader, a full disk, a cause other than a slow disk, a warning. */
+/* The reason is the first of: no leader, a full disk, a cause that is not mild, a warning. */
 static void find_health(const struct raft_server *server, struct health *health)
 {
     struct raft_node_status status;
@@ -168,7 +168,7 @@ static void find_health(const struct raft_server *server, struct health *health)
         }
     } else if (status.core.disk_full) {
         reason = "no room on the disk";
-    } else if (health->cause.kind != RAFT_SHM_CAUSE_DISK_SLOW) {
+    } else if (!raft_shm_cause_is_mild(&health->cause)) {
         reason = text;
     }
     /* Two kinds of wait are about another node. While there is a leader, this one still serves. */

@@ -29,7 +29,7 @@ static uint64_t overload(struct link *link, uint64_t cost_ms)
 {
     uint64_t longest_ms = 0;
     for (uint64_t end = link->now_ms + RUN_MS; link->now_ms < end; link->now_ms++) {
-        if (raft_admission_judge(&link->admission, 0) == RAFT_ADMISSION_TAKE) {
+        if (raft_admission_judge(&link->admission, BYTES, 0) == RAFT_ADMISSION_TAKE) {
             link->open[link->taken++ % OPEN_MAX] =
                 raft_admission_begin(&link->admission, BYTES, link->now_ms);
         }
@@ -68,10 +68,10 @@ static void a_burst_waits_until_the_speed_is_known(void **state)
         for (size_t i = 0; i < 4; i++) {
             open[i] = raft_admission_begin(&admission, BYTES, began_ms);
         }
-        assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
-        assert_int_equal(raft_admission_judge(&admission, TARGET_MS), RAFT_ADMISSION_REFUSE);
+        assert_int_equal(raft_admission_judge(&admission, BYTES, 0), RAFT_ADMISSION_WAIT);
+        assert_int_equal(raft_admission_judge(&admission, BYTES, TARGET_MS), RAFT_ADMISSION_REFUSE);
         raft_admission_end(&open[0], true, ended_ms);
-        assert_int_equal(raft_admission_judge(&admission, 0),
+        assert_int_equal(raft_admission_judge(&admission, BYTES, 0),
                          is_slow ? RAFT_ADMISSION_REFUSE : RAFT_ADMISSION_TAKE);
         for (size_t i = 1; i < 4; i++) {
             raft_admission_end(&open[i], true, ended_ms);
@@ -88,7 +88,7 @@ static void commits_that_are_well_in_time_cause_no_refusal(void **state)
         open[i] = raft_admission_begin(&admission, BYTES, 0);
     }
     raft_admission_end(&open[0], true, 2 * TARGET_MS / 3);
-    assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
+    assert_int_equal(raft_admission_judge(&admission, BYTES, 0), RAFT_ADMISSION_WAIT);
 }
 
 static void a_slow_burst_that_is_over_causes_no_refusal(void **state)
@@ -100,13 +100,32 @@ static void a_slow_burst_that_is_over_causes_no_refusal(void **state)
     for (size_t i = 0; i < 4; i++) {
         (void)raft_admission_begin(&admission, BYTES, TARGET_MS + 1);
     }
-    assert_int_equal(raft_admission_judge(&admission, 0), RAFT_ADMISSION_WAIT);
+    assert_int_equal(raft_admission_judge(&admission, BYTES, 0), RAFT_ADMISSION_WAIT);
+}
+
+static void small_updates_pass_a_full_window_up_to_a_limit(void **state)
+{
+    struct raft_admission admission = {.target_ms = TARGET_MS};
+    struct raft_admitted small = {.admission = NULL};
+    unsigned count = 0;
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        (void)raft_admission_begin(&admission, BYTES, 0);
+    }
+    for (; raft_admission_judge(&admission, 1024, 0) == RAFT_ADMISSION_TAKE; count++) {
+        small = raft_admission_begin(&admission, 1024, 0);
+    }
+    assert_int_equal(count, 64);
+    raft_admission_end(&small, false, 1);
+    assert_int_equal(raft_admission_judge(&admission, 1024, 0), RAFT_ADMISSION_TAKE);
+    assert_int_equal(raft_admission_judge(&admission, BYTES, 0), RAFT_ADMISSION_WAIT);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_window_follows_the_speed_of_the_link),
+        cmocka_unit_test(small_updates_pass_a_full_window_up_to_a_limit),
         cmocka_unit_test(a_burst_waits_until_the_speed_is_known),
         cmocka_unit_test(commits_that_are_well_in_time_cause_no_refusal),
         cmocka_unit_test(a_slow_burst_that_is_over_causes_no_refusal),

@@ -308,6 +308,21 @@ static void a_large_request_counts_only_until_its_answer(void **state)
     assert_int_equal(close(fd), 0);
 }
 
+static void an_overloaded_node_says_so_and_stays_healthy(void **state)
+{
+    struct raft_server *server = world.server;
+    struct raft_shm_cause cause;
+    (void)state;
+    server->http->options.app = "kv";
+    stub.reply = RAFT_REPLY_BUSY;
+    check("DELETE /kv/a", "", "503");
+    stub.reply = RAFT_REPLY_OK;
+    assert_int_equal(server->http->overload_refusals, 1);
+    raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, &cause);
+    assert_int_equal(cause.kind, RAFT_SHM_CAUSE_OVERLOAD);
+    check("GET /health", "", "200");
+}
+
 static void health_names_the_first_problem(void **state)
 {
     static const struct {
@@ -479,6 +494,9 @@ static void an_update_beyond_the_window_is_refused_or_waits(void **state)
         open[i] = raft_admission_begin(admission, 1 << 20, raft_clock_ms());
     }
     admission->is_saturated = true;
+    check("POST /bank/credit", "{'amount':1}", "503 there is no leader"); /* It is small. */
+    check_calls("submit; ");
+    admission->small_bytes = admission->open_bytes;
     check("POST /bank/credit", "{'amount':1}", "503 busy: not done");
     assert_string_equal(header("Retry-After"), "1");
     check("GET /bank", "", "503 there is no leader");
@@ -564,6 +582,7 @@ int main(void)
         STARTED(a_connection_with_a_call_is_not_closed_for_a_new_one),
         STARTED(a_large_request_counts_only_until_its_answer),
         STARTED(health_names_the_first_problem),
+        STARTED(an_overloaded_node_says_so_and_stays_healthy),
         STARTED(each_refusal_of_a_change_or_a_transfer_has_its_code),
         STARTED(a_request_for_another_cluster_is_refused),
         STARTED(each_counter_has_its_own_metric),
