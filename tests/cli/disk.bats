@@ -137,17 +137,14 @@ leader_health() { curl -fsS "http://$(raftctl status "$(leader)" -o http)/health
   run -5 raftctl chaos --faults pause
 }
 
-@test "a queue whose disks are full refuses new messages, and can be emptied" {
+@test "a store whose disk is full refuses new keys, and can be emptied" {
   [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
-  cluster_up 1 --disk-faults --app queue --timing wan
-  raftctl queue create jobs
+  cluster_up 1 --disk-faults --timing wan
+  value=$(head -c 100000 /dev/zero | tr '\0' x)
+  for ((count = 0; count < 20; count++)); do raftctl put "k$count" "$value"; done
   raftctl disk n1 full
-  message=$(head -c 50000 /dev/zero | tr '\0' x)
-  for ((count = 0; count < 100; count++)); do
-    raftctl queue put jobs "$message" --at n1 || break
-  done
-  raftctl wait "substate n1=disk_full"
-  for ((i = 0; i < count; i++)); do raftctl queue get jobs > /dev/null; done
-  raftctl queue put jobs more
-  assert_equal "$(raftctl queue get jobs)" more
+  while raftctl put "k$count" "$value" --at n1; do count=$((count + 1)); done
+  raftctl wait event "no space left" --after 0
+  for ((i = 0; i < count; i++)); do raftctl del "k$i"; done
+  raftctl put more "$value"
 }

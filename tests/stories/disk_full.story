@@ -129,33 +129,39 @@ disk n1 space
 run until converged
 [  158.000] n1 space is back
 [  161.000] n2 stale message dropped: vote_reply of term 2 from n1
-[  162.000] n1 commit index moved to 5
-[  162.000] n1 appends 4 of term 2 (noop)
-[  162.000] n1 appends 5 of term 2 (command)
-[  162.000] n1 commit 3 -> 5, applied 5
+[  163.000] n2 peer is replicated to: n1 has up to entry 3
+[  164.000] n1 commit index moved to 5
+[  164.000] n1 appends 4 of term 2 (noop)
+[  164.000] n1 appends 5 of term 2 (command)
+[  164.000] n1 commit 3 -> 5, applied 5
 trace -world
 disk n1 full
 disk n2 full
 disk n3 full
 propose n2 d
-[  162.000] n2 appends 6 of term 2 (command)
+[  164.000] n2 appends 6 of term 2 (command)
 run until n1,n2,n3 substate=disk_full
-[  163.000] n1 no space left
-[  163.000] n2 no space left
-[  163.000] n3 appends 6 of term 2 (command)
-[  164.000] n3 no space left
+[  165.000] n1 no space left
+[  165.000] n2 no space left
+[  165.000] n2 leadership transfer started to n3
+[  165.000] n3 appends 6 of term 2 (command)
+[  166.000] n3 no space left
 trace +world
 run for 300ms
+[  172.000] n1 append refused: entry 6 of n2 does not fit -> try 5
+[  173.000] n2 append denied by follower n1 at entry 6 -> it may have 5
+[  173.000] n2 peer is probed: n1 from entry 6
+[  265.000] n2 leadership transfer aborted to n3
 expect n2 leader substate=disk_full
 propose n2 e
-[  464.000] n2 answers: disk_full
+[  466.000] n2 answers: disk_full
 disk n3 space
 run for 300ms
-[  474.000] n3 space is back
+[  476.000] n3 space is back
 expect n2 leader substate=disk_full
 disk n1 space
 run until n2 follower
-[  773.000] n1 space is back
+[  775.000] n1 space is back
 [  782.000] n1 appends 6 of term 2 (command)
 [  784.000] n2 peer is replicated to: n1 has up to entry 6
 [  784.000] n2 commit index moved to 6
@@ -179,20 +185,20 @@ run until converged
 [  794.000] n3 higher term seen from n1 -> term 3
 [  794.000] n3 vote granted to n1 in term 3
 [  795.000] n2 space is back
-[  796.000] n1 vote received from n3 -> 2 so far
+[  796.000] n1 vote received from n2 -> 2 so far
 [  796.000] n1 election won with 2 of 3 votes
 [  796.000] n1 candidate -> leader (term 3)
 [  796.000] n1 appends 7 of term 3 (noop)
+[  796.000] n1 stale message dropped: vote_reply of term 3 from n3
 [  797.000] n2 appends 7 of term 3 (noop)
 [  797.000] n2 follows n1 (term 3)
 [  797.000] n3 appends 7 of term 3 (noop)
 [  797.000] n3 follows n1 (term 3)
-[  799.000] n1 stale message dropped: vote_reply of term 3 from n2
-[  799.000] n1 peer is replicated to: n3 has up to entry 7
+[  799.000] n1 peer is replicated to: n2 has up to entry 7
 [  799.000] n1 commit index moved to 7
 [  799.000] n1 commit 6 -> 7, applied 7
+[  799.000] n1 peer is replicated to: n3 has up to entry 7
+[  800.000] n2 commit index moved to 7
+[  800.000] n2 commit 6 -> 7, applied 7
 [  800.000] n3 commit index moved to 7
 [  800.000] n3 commit 6 -> 7, applied 7
-[  804.000] n1 peer is replicated to: n2 has up to entry 7
-[  805.000] n2 commit index moved to 7
-[  805.000] n2 commit 6 -> 7, applied 7

@@ -26,7 +26,7 @@ enum {
     BYTES_EVERY = 16 * 1024 * 1024,     /* bytes of applied entries after which a snapshot is due */
     SMALL_IMAGE_BYTES = 1024 * 1024,    /* see find_bytes_min() */
     LOG_BYTES_MAX = 64 * 1024 * 1024,   /* see find_bytes_max() */
-    FULL_DISK_BYTES = 128 * 1024,       /* see may_free_space() */
+    FULL_DISK_BYTES = 64 * 1024,        /* see may_free_space() */
     ENTRY_BYTES = 64,                   /* overhead of an entry */
     TRAILING_BYTES = 4 * 1024 * 1024,   /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,                 /* unless 1/8 of the new entries is more */
@@ -278,7 +278,8 @@ static bool may_free_space(const struct raft_native *node)
     const struct raft_node_taking *taking = &node->taking;
     uint64_t log_bytes = taking->bytes + (node->applied - taking->snapshot.index) * ENTRY_BYTES;
     uint64_t state_bytes = MAX(node->stored.bytes, taking->snapshot.bytes);
-    return taking->is_due_for_space || measure_state(node) < taking->state_bytes / 2 ||
+    return taking->is_due_for_space ||
+           raft_app_state_bytes(node->ports.app) < taking->app_bytes / 2 ||
            log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
 }
 
@@ -349,6 +350,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .sessions = raft_sessions_freeze(node->sessions),
         .first = choose_first(node, keep),
         .state_bytes = measure_state(node),
+        .app_bytes = raft_app_state_bytes(node->ports.app),
     };
     raft_image_buffer_init(&taking->buffer);
     raft_image_put_head(&taking->buffer, &head);

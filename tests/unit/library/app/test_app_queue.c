@@ -476,12 +476,36 @@ static void a_command_is_described_in_words(void **state)
     assert_int_equal(words.count, 0);
 }
 
+static bool shrinks(const struct raft_app *app, enum raft_queue_op op, const char *topic)
+{
+    uint8_t bytes[64];
+    const struct raft_queue_command command = {.op = op, .topic = text(topic)};
+    return raft_app_shrinks(
+        app, (struct raft_span){bytes, raft_queue_encode(&command, bytes, sizeof bytes)});
+}
+
+/* A consumer that polls an empty topic must not use up the reserve of a full disk. */
+static void only_taking_a_message_that_exists_shrinks_the_state(void **state)
+{
+    struct raft_app *app = raft_app_queue_create();
+    (void)state;
+    assert_int_equal(create(app, text("a")), RAFT_QUEUE_OK);
+    assert_false(shrinks(app, RAFT_QUEUE_GET, "a"));
+    assert_int_equal(put(app, text("a"), text("one")), RAFT_QUEUE_OK);
+    assert_int_equal(raft_app_items(app), 1);
+    assert_true(shrinks(app, RAFT_QUEUE_GET, "a"));
+    assert_false(shrinks(app, RAFT_QUEUE_GET, "b"));
+    assert_false(shrinks(app, RAFT_QUEUE_PUT, "a"));
+    raft_app_destroy(&app);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_keep_their_order),
         cmocka_unit_test(each_message_is_delivered_once),
         cmocka_unit_test(a_message_may_be_empty),
+        cmocka_unit_test(only_taking_a_message_that_exists_shrinks_the_state),
         cmocka_unit_test(a_topic_is_created_once),
         cmocka_unit_test(topics_are_listed_in_order_of_creation),
         cmocka_unit_test(commands_that_are_too_long_are_refused),
