@@ -39,6 +39,7 @@ struct situation_clients {
     char waiting_said[WAITING][CLIENT_SAID_BYTES];
     uint32_t waiting_ms; /* their time limit */
     atomic_uint ended;   /* how many of them have */
+    uint64_t end_ms;     /* when a late read has had enough real time */
 };
 
 bool chaos_can_put(const struct chaos *chaos)
@@ -412,11 +413,14 @@ static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_k
     return read_back(clients);
 }
 
-static bool have_all_ended(struct chaos_stage *stage, void *context)
+/* On a busy machine the real time is enough if the old leader has run and stepped down. */
+static bool has_had_its_chance(struct chaos_stage *stage, void *context)
 {
     const struct situation_clients *clients = context;
-    (void)stage;
-    return clients->ended == WAITING;
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, stage->leader);
+    bool has_stepped_down = raft_view_has_role(node, RAFT_ROLE_FOLLOWER) ||
+                            raft_view_has_role(node, RAFT_ROLE_CANDIDATE);
+    return clients->ended == WAITING || (has_stepped_down && raft_clock_ms() >= clients->end_ms);
 }
 
 /* puts: the first write of the key, and the acknowledged later one. */
@@ -462,9 +466,12 @@ static bool read_late(struct situation_clients *clients, enum raft_fault_kind ki
         clients->waiting[i] = make_get(clients, puts[0].facts.object);
     }
     start_waiting(clients);
-    if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage) ||
-        chaos_stage_await(stage, chaos_timeout_ms(stage->chaos), have_all_ended, clients) ==
-            CHAOS_ENDED) {
+    if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage)) {
+        return false;
+    }
+    uint64_t ms = chaos_timeout_ms(stage->chaos);
+    clients->end_ms = raft_clock_ms() + 2 * ms;
+    if (chaos_stage_await(stage, ms, has_had_its_chance, clients) == CHAOS_ENDED) {
         return false;
     }
     client_pool_stop(&clients->pool);

@@ -204,7 +204,7 @@ int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
         } else if (obstacle != NULL) {
             (void)chaos_stage_skip(&stage, "%s", obstacle);
         } else if (can_begin(&stage, situation, limit_ms)) {
-            if (situation->play(&stage, situation->fault)) {
+            if (situation->play(&stage, situation->fault) && stage.row->result == CHAOS_OPEN) {
                 stage.row->result = CHAOS_OK;
             } else { /* This counts only if the play has set no result. */
                 (void)chaos_stage_skip(&stage, "%s", chaos_explain_end(stage.code));

@@ -450,15 +450,16 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
     pid_t pid = (pid_t)raft_view_find(chaos->call->view, stage->leader)->service.pid;
     int pidfd = chaos->recipe != NULL ? raft_process_open(pid) : -1;
     uint64_t halted = stage->halted;
+    enum chaos_wait wait = CHAOS_MISSED;
     if (pidfd >= 0) {
         stage->halted = 0;
         (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */
-        (void)chaos_stage_await(stage, 1, never_holds, NULL);
+        wait = chaos_stage_await(stage, 1, never_holds, NULL);
         raft_process_signal_below(pid, SIGCONT);
         stage->halted = halted;
     }
     raft_file_close(&pidfd);
-    return goes_on(stage) && chaos_stage_revive(stage);
+    return goes_on(stage) && chaos_stage_revive(stage) && wait != CHAOS_ENDED;
 }
 
 /* If all followers were seen, the former leader must be seen as one too. */
