@@ -100,7 +100,7 @@ expect_shown() {
     [[ ! $line =~ ^\ *(\.\.)?$ && ! $line =~ ${LUCKY:-^$} ]] || continue
     is_whole || [[ ! $line =~ ${LONG:-^$} ]] || continue
     grep -qxF -- "$(reduce_to_form <<< "$line")" ~/forms ||
-      { cat ~/printed; fail "$1 shows a line of a form that its examples have not printed: $line"; }
+      { cat ~/printed; fail "$1 shows a line of a form that its examples have not printed: $line"; return 1; }
   done < <(sed -n '/^```output$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md" 2> /dev/null)
 }
 

@@ -27,7 +27,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: raftctl-guide(7)" {
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
-  local LUCKY='number: term|failovers: median' LONG='nodes=|interval'
+  local LUCKY='number: term|failovers: median|with nodes=' LONG='rounds  median| to |with the first'
   run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/; s/1\.\.20/1..2/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'
@@ -51,6 +51,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-faults(7)" {
+  local LUCKY='^ +[0-9.]+ s  |^ok |^PASSED'
   run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for [13]0/--for 3/'
   if is_whole; then assert_line 2; fi
 }
@@ -72,6 +73,20 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
     raftctl events --json
   } > all.json
   "$BATS_TEST_DIRNAME/json_reference" all.json
+}
+
+@test "shown output may have other values than the printed one, but no other words or columns" {
+  mkdir man
+  ROOT=.
+  printf '%s\n' '```output' 'ID  STATE  TERM' 'n1  LEADER  2  16 ms' .. '2 kills; none was lost' '```' > man/page.md
+  printf '%s\n' 'ID STATE TERM' 'n12 follower 30 -' '1 kill; none was lost' > ~/printed
+  expect_shown page
+  for change in 's/STATE TERM/TERM STATE/' 's/lost/missing/' 's/ 30 / term 30 /'; do
+    cp ~/printed ~/former
+    sed -i "$change" ~/printed
+    run -1 expect_shown page
+    mv ~/former ~/printed
+  done
 }
 
 @test "page: raftctl-lab(7)" { run_page raftctl-lab.7; }
@@ -103,15 +118,18 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   if is_whole; then # The reader has found and mended a mistake, and has solved the lab.
     cp clusters/own/find_the_mistake.py my_raft.py
     run -10 raftctl sim -- python3 my_raft.py
+    echo "$output" >> ~/printed
     cp clusters/own/raft.py my_raft.py
     cp -r "$ROOT/tests/own/lab" 6.5840
     mv 6.5840/solution/raft.go 6.5840/raft
   fi
+  local LUCKY='^UNSAFE|^  (rule|causes):' LONG=my_raft
   run_page raftctl-own-nodes.7 "$PATIENT; /my_raft/d; /-lab/d"
 }
 
 @test "page: raftctl-servers(7)" {
   # etcdctl does not repeat a write that an election has lost.
+  local LUCKY=' vote +term' LONG='vote_reply|^roles'
   run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/'
   assert_line --regexp '^election_safety +ok'
   assert_line --regexp '^one_vote +not checked'
@@ -141,6 +159,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 @test "page: raftnode(8)" {
   run_page raftnode.8
   assert_output --partial "has the data of n1 up to entry"
+  expect_shown raftctl-hosts.7
 }
 
 @test "page: raftctl-node(3), and the recovery of its data" {
