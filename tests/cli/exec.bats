@@ -78,7 +78,8 @@ start_family() {
   assert_equal "$(raftctl faults --json | json '["clients"][0]')" "{'name': 'app', 'faults': ['f1']}"
   raftctl -q report run.html
   assert grep -q 'cut app-n2' run.html
-  raftctl partition isolate n1
+  run -0 raftctl partition isolate n1
+  assert_line --partial 'this replaces the partition of app; --add keeps it'
   raftctl link all delay=1ms
   raftctl exec app -- curl -s --noproxy '*' "http://$(raftctl port n1)/health"
   assert_equal "$(raftctl exec app -- "$RAFTCTL_BIN" get k)" 1
@@ -100,6 +101,13 @@ start_family() {
       assert_regex "$code" '^(0|22)$' # A slow node answers 503.
     fi
   done
+}
+
+@test "a script runs clients, and does not explain their exit codes" {
+  cluster_up 1
+  run -1 raftctl run - <<< $'exec app -- printf text\npartition isolate app\nexec app -- sh -c "exit 6"'
+  assert_line '> partition isolate app'
+  assert_line '  seen: exit code 6, no output'
 }
 
 @test "link delays both directions of a client" {

@@ -88,7 +88,7 @@ run_example() {
 
 @test "a retry applies a write twice" {
   etcd_up 1
-  raftctl partition one-way leader:app
+  raftctl exec app -- "$RAFTCTL_BIN" partition one-way leader:app # as a test under exec does
   start_client curl -sf --retry 30 --retry-delay 1 --retry-all-errors -d '{"key": "aw=="}' "$servers/v3/kv/put"
   until post kv/range '{"key": "aw=="}' | grep -q version; do poll_pause; done
   raftctl heal --reset

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/disk_faults.h"
@@ -151,8 +152,12 @@ bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
                  "%s That was so when it started; raftctl down, then up, tries again.", cause);
     }
     raft_json_free(&missed);
-    return !is_unwatched &&
-           (raft_view_can(call->view, RAFT_CAN_CUT) || raft_sockets_test(why, why_bytes));
+    if (is_unwatched) {
+        return false;
+    }
+    bool has_filter = getenv(CLIENT_VARIABLE) != NULL; /* of `exec`; a second one is refused */
+    return raft_view_can(call->view, RAFT_CAN_CUT) || has_filter ||
+           raft_sockets_test(why, why_bytes);
 }
 
 /* Ends the program if links cannot get faults, and names the traffic that faults miss. */
@@ -167,6 +172,22 @@ static void check_links(const struct call *call)
         say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
     }
     raft_json_free(&missed);
+}
+
+/* A cut of a client is easily lost by a partition that is about nodes. */
+static void name_reconnected(const struct call *call, const struct raft_fault *partition)
+{
+    const struct raft_view *view = call->view;
+    uint64_t cut = 0;
+    char names[256] = "";
+    for (uint64_t left = view->faults.used & ~view->faults.shaping; left != 0; left &= left - 1) {
+        cut |= raft_fault_slots(&view->faults.list[__builtin_ctzll(left)]);
+    }
+    raft_fault_clients_append(&view->clients, cut & ~raft_fault_slots(partition), ", ", names,
+                              sizeof names);
+    if (names[0] != '\0') {
+        say(call, "this replaces the partition of %s; --add keeps it", names);
+    }
 }
 
 int fault_make(struct call *call, const struct raft_fault_line *line)
@@ -199,6 +220,9 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     raft_json_add_count(request, "for_ms", line->duration / 1000);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);
+    if (!keeps_cuts) {
+        name_reconnected(call, &fault);
+    }
     if (call->verbose && has_links) {
         print_matrix(call->view, &fault, keeps_cuts);
     }

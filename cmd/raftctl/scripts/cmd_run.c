@@ -121,8 +121,11 @@ static _Noreturn void fail(const struct script_run *run, const struct script_lin
             raft_text_print(stderr, run->last->text);
             fputc('"', stderr);
         }
-        fprintf(stderr, ": exit code %d (%s), %s\n", run->exit, exit_text(run->exit),
-                run->child.bytes > 0 ? "output:" : "no output");
+        fprintf(stderr, ": exit code %d", run->exit);
+        if (!run->last->runs_program) {
+            fprintf(stderr, " (%s)", exit_text(run->exit));
+        }
+        fprintf(stderr, ", %s\n", run->child.bytes > 0 ? "output:" : "no output");
         print_output(run);
     }
     end_program(EXIT_FALSE);
@@ -196,6 +199,10 @@ static void play_command(struct script_run *run, const struct script_line *line)
         fflush(run->child.shown);
     }
     run->exit = run_child(run, line, why, sizeof why);
+    bool lacks_newline = run->child.bytes > 0 && run->child.output[run->child.bytes - 1] != '\n';
+    if (line->runs_program && lacks_newline && run->child.shown != NULL) {
+        fputc('\n', run->child.shown);
+    }
     print_warnings(run, line);
     struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;

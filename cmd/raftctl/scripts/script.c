@@ -99,6 +99,7 @@ static bool check_command(struct parsing *parsing)
         return fail(parsing, "%s cannot be used in a script", name);
     }
     parsing->line.prints_value = strcmp(name, "get") == 0 || strcmp(name, "queue") == 0;
+    parsing->line.runs_program = strcmp(name, "exec") == 0;
     parsing->has_command = true;
     return true;
 }

@@ -64,10 +64,11 @@ enum script_kind { SCRIPT_COMMAND, SCRIPT_EXPECT, SCRIPT_REPEAT, SCRIPT_END };
 struct script_line {
     unsigned number; /* in the file */
     enum script_kind kind;
-    bool shall_fail;              /* command after ! */
-    bool prints_value;            /* the command may print a stored value as it is */
-    size_t first;                 /* which word begins the command */
-    char *text;                   /* without blanks around it */
+    bool shall_fail;   /* command after ! */
+    bool prints_value; /* the command may print a stored value as it is */
+    bool runs_program; /* exec: the exit code and the output are those of the user's program */
+    size_t first;      /* which word begins the command */
+    char *text;        /* without blanks around it */
     char name[SCRIPT_NAME_BYTES]; /* let: the variable; else empty */
     size_t matching_line;         /* end: its repeat; repeat: its end */
     uint64_t rounds;              /* repeat; with a variable it is read when the line runs */
