@@ -32,7 +32,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'
   assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(sed -n '/^load/,$p' first.bats)"
-  if is_whole; then assert_line --partial "next write with etcd: "; fi
+  if is_whole; then assert_line --partial "next write with like=etcd: "; fi
 }
 
 @test "page: raftctl(1)" {

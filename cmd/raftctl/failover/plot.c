@@ -86,7 +86,7 @@ static double next_tick(const struct time_axis *axis, double ms)
     return has_room ? round_up(ms * 1.5) : ms * 10;
 }
 
-static void write_grid(FILE *file, const struct time_axis *axis)
+static void write_grid(FILE *file, const struct time_axis *axis, enum failover_phase phase)
 {
     for (int percent = 0; percent <= 100; percent += 25) {
         int y = BOTTOM - percent * (BOTTOM - TOP) / 100;
@@ -102,8 +102,10 @@ static void write_grid(FILE *file, const struct time_axis *axis)
                 BOTTOM + 18, ms);
         ms = next_tick(axis, ms);
     }
-    fprintf(file, "<text x='%d' y='%d' text-anchor='middle'>ms after the fault%s</text>\n",
-            (LEFT + axis->right) / 2, BOTTOM + 38, axis->step > 0 ? "" : " (logarithmic)");
+    fprintf(file, "<text x='%d' y='%d' text-anchor='middle'>ms%s%s</text>\n",
+            (LEFT + axis->right) / 2, BOTTOM + 38,
+            phase != FAILOVER_OUTAGE ? " after the fault" : "",
+            axis->step > 0 ? "" : " (logarithmic)");
 }
 
 /* Writes the line of one result, with its entry in the legend. */
@@ -150,7 +152,7 @@ void failover_write_plot(FILE *file, const struct failover_comparison *all,
             width, has_times ? LEGEND + ROW * all->count : TOP, failover_phase_titles[phase],
             failover_phase_titles[phase], has_times ? "share of the rounds" : "no round has one");
     if (has_times) {
-        write_grid(file, &axis);
+        write_grid(file, &axis, phase);
     }
     for (uint32_t i = 0; has_times && i < all->count; i++) {
         write_line(file, &axis, &all->results[i], phase, i);
