@@ -155,6 +155,8 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line --regexp '^command outage +over '
   assert_line "client: raftctl; for the next write raftctl's own, which is told who leads"
   assert_line --partial 'in 1 the command did NOT recover within 2 s'
+  run -0 raftctl bench failover --times 1 -- sh -c '[ -e ran ] || { touch ran; false; }'
+  assert_line --regexp '^a run takes [0-9.]+ ms without a fault; failed runs: 0 after the faults, and 1 before them'
   run -5 raftctl bench failover -- sh -c 'echo first; echo wrong address >&2; exit 7'
   assert_output --partial 'the command fails before the fault: exit code 7: wrong address'
   run -2 raftctl bench failover -- no-such-client

@@ -28,6 +28,7 @@ enum {
     FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
     WRITES_BEFORE = 3,     /* in each round, before the fault */
     SUCCESSES_BEFORE = 2,  /* the same for the user's command */
+    FIRST_RUN_MS = 10000,  /* the least time that it gets for its first run */
     SPOILED_MAX = 10,      /* rounds in a row */
     READS_MAX = 3,         /* of one key without an answer */
     STALE_MS = 2000,       /* a stale read may miss a write for so long */
@@ -311,7 +312,7 @@ static bool start_command(struct experiment *run, const char *cluster)
 /* A command with fixed addresses would show no outage of a scratch cluster. */
 static void check_command(struct experiment *run)
 {
-    uint64_t end_ms = raft_clock_ms() + patience_ms(run);
+    uint64_t end_ms = raft_clock_ms() + MAX(run->plan.timeout_ms, FIRST_RUN_MS);
     if (start_command(run, "scratch-none")) {
         while (run->repeater.count == 0 && raft_clock_ms() < end_ms && look(run)) {
         }
@@ -330,6 +331,7 @@ static bool begin_command(struct experiment *run)
     const struct failover_repeater *repeater = &run->repeater;
     uint64_t end_ms = raft_clock_ms() + patience_ms(run);
     uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
+    uint64_t first_run_ms = raft_clock_ms() + MAX(run->plan.timeout_ms, FIRST_RUN_MS);
     bool is_first = run->result->count == 0;
     char why[FAILOVER_TEXT];
     if (!start_command(run, run->call->paths.name)) {
@@ -339,7 +341,9 @@ static bool begin_command(struct experiment *run)
         if (repeater->successes >= SUCCESSES_BEFORE) {
             return true;
         }
-        if (is_first && raft_clock_ms() > first_ms && repeater->count - repeater->successes > 2) {
+        bool fails = raft_clock_ms() > first_ms && repeater->count - repeater->successes > 2;
+        bool hangs = raft_clock_ms() > first_run_ms && repeater->count == 0;
+        if (is_first && (fails || hangs)) {
             break;
         }
     }
@@ -351,6 +355,26 @@ static bool begin_command(struct experiment *run)
     }
     raft_text_format(why, sizeof why, "the command fails before the fault: %s", reason);
     return run->code == EXIT_DONE && fail(run, is_first ? EXIT_REFUSED : EXIT_NOT_LIVE, why);
+}
+
+/* Adds the runs of the newest round to the result. */
+static void count_runs(struct experiment *run, uint64_t fault_at)
+{
+    struct failover_command_runs *runs = &run->result->runs;
+    uint32_t rounds = run->result->count;
+    double normal_ms = 0;
+    for (size_t i = 0; i < run->repeater.count; i++) {
+        const struct failover_attempt *one = &run->repeater.runs[i];
+        if (one->ended > fault_at && !one->has_succeeded) {
+            runs->failed_after++;
+        } else if (!one->has_succeeded) {
+            runs->failed_before++;
+        } else if (one->ended <= fault_at) {
+            normal_ms = (double)(one->ended - one->begun) / MS_NS;
+        }
+    }
+    double earlier_ms = rounds > 1 ? runs->normal_ms * (rounds - 1) : 0;
+    runs->normal_ms = (earlier_ms + normal_ms) / rounds;
 }
 
 /* Call it when the cluster has recovered or the round is over. The outage has ended when a run that
@@ -536,6 +560,7 @@ static void play_round(struct experiment *run)
         struct failover_round *round = &run->result->rounds[count];
         if (run->plan.command != NULL) {
             round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
+            count_runs(run, election.hit_at);
         }
         show_round(run, round);
     }

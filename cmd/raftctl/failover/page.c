@@ -142,6 +142,9 @@ static void write_run(FILE *file, const struct failover_result *result)
     write_between(file, result->lost > 0 ? "<p class=bad><b>" : "<p><b>", result->name, "</b>: ");
     write_between(file, "", failover_verdict(result, text), "</p>\n");
     write_between(file, "<p class=dim>", failover_clients(result, text), "</p>\n");
+    if (result->command[0] != 0) {
+        write_between(file, "<p class=dim>", failover_runs_text(result, text), "</p>\n");
+    }
     write_origin(file, result);
     if (result->settings == NULL) {
         return;

@@ -107,6 +107,19 @@ const char *failover_clients(const struct failover_result *result, char text[FAI
     return text;
 }
 
+const char *failover_runs_text(const struct failover_result *result, char text[FAILOVER_TEXT])
+{
+    char time[FAILOVER_TEXT];
+    raft_text_format(text, FAILOVER_TEXT,
+                     "a run takes %s without a fault; failed runs: %" PRIu64 " after the faults",
+                     failover_time_text(result->runs.normal_ms, time), result->runs.failed_after);
+    if (result->runs.failed_before > 0) {
+        append(text, FAILOVER_TEXT, ", and %" PRIu64 " before them, which are in no outage",
+               result->runs.failed_before);
+    }
+    return text;
+}
+
 static void describe_writes(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     if (result->lost > 0) {

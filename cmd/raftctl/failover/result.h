@@ -53,6 +53,11 @@ struct failover_result {
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
     char by[32];
     char command[FAILOVER_NAME]; /* the program of the user's client; "" = none */
+    struct failover_command_runs {
+        double normal_ms;       /* the mean of the last run before each fault */
+        uint64_t failed_before; /* before a fault: they are in no outage */
+        uint64_t failed_after;
+    } runs;
     enum failover_method method;
     uint64_t timeout_ms;
     uint64_t acknowledged; /* writes */
@@ -90,6 +95,9 @@ const char *failover_label(const struct failover_result *result, char text[FAILO
 
 /* Says which clients were measured. Returns text. */
 const char *failover_clients(const struct failover_result *result, char text[FAILOVER_TEXT]);
+
+/* Describes the runs of the user's command, beside its outages. Returns text. */
+const char *failover_runs_text(const struct failover_result *result, char text[FAILOVER_TEXT]);
 
 /* Writes "20 kills, 1 split vote; no acknowledged write was lost". Returns text. */
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT]);

@@ -96,6 +96,11 @@ static struct raft_json *render_result(const struct failover_result *result)
     struct raft_json *clients = raft_json_add_object(json, "clients");
     add_text(clients, keys[FAILOVER_WRITE].name, result->acknowledged > 0 ? "raftctl" : "");
     add_text(clients, keys[FAILOVER_OUTAGE].name, result->command);
+    struct raft_json *runs = raft_json_add_object(json, "command_runs");
+    bool has_command = result->command[0] != 0;
+    raft_json_add_number(runs, "normal_ms", has_command ? result->runs.normal_ms : NAN);
+    raft_json_add_known(runs, "failed_before", has_command, (int64_t)result->runs.failed_before);
+    raft_json_add_known(runs, "failed_after", has_command, (int64_t)result->runs.failed_after);
     raft_json_add_count(json, "timeout_ms", result->timeout_ms);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         add_figures(raft_json_add_object(json, keys[phase].time), failover_figures(result, phase));
@@ -164,25 +169,34 @@ struct raft_json *failover_json_of_all(const struct failover_comparison *all)
     return json;
 }
 
+/* Returns NAN if it is no number. */
+static double read_number(const struct raft_json *value)
+{
+    enum raft_json_kind kind = raft_json_kind(value);
+    if (kind != RAFT_JSON_INTEGER && kind != RAFT_JSON_NUMBER) {
+        return NAN;
+    }
+    char *text = raft_json_text(value);
+    double number = strtod(text, NULL);
+    free(text);
+    return number;
+}
+
 static bool read_time(const struct raft_json *round, enum failover_phase phase, double *ms)
 {
     const struct raft_json *value = raft_json_get(round, keys[phase].time);
     const struct raft_json *unreached = raft_json_get(round, "not_reached");
-    enum raft_json_kind kind = raft_json_kind(value);
-    if (kind == RAFT_JSON_INTEGER || kind == RAFT_JSON_NUMBER) {
-        char *text = raft_json_text(value);
-        *ms = strtod(text, NULL);
-        free(text);
+    *ms = read_number(value);
+    if (!isnan(*ms)) {
         return *ms >= 0 && *ms <= TIME_MS_MAX;
     }
-    *ms = NAN;
     for (size_t i = 0; i < raft_json_count(unreached); i++) {
         const char *name = raft_json_string_at(unreached, i);
         if (name != NULL && strcmp(name, keys[phase].name) == 0) {
             *ms = INFINITY;
         }
     }
-    return kind == RAFT_JSON_NULL || (value == NULL && phase == FAILOVER_OUTAGE);
+    return raft_json_kind(value) == RAFT_JSON_NULL || (value == NULL && phase == FAILOVER_OUTAGE);
 }
 
 static void read_text(const struct raft_json *json, const char *key, char *text, size_t bytes)
@@ -206,6 +220,10 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     read_text(json, "by", result->by, sizeof result->by);
     read_text(raft_json_get(json, "clients"), keys[FAILOVER_OUTAGE].name, result->command,
               sizeof result->command);
+    const struct raft_json *runs = raft_json_get(json, "command_runs");
+    result->runs.normal_ms = read_number(raft_json_get(runs, "normal_ms"));
+    result->runs.failed_before = (uint64_t)raft_json_integer(runs, "failed_before", 0);
+    result->runs.failed_after = (uint64_t)raft_json_integer(runs, "failed_after", 0);
     for (enum failover_method method = FAILOVER_FROM_ROLE; method < FAILOVER_METHODS; method++) {
         if (strcmp(raft_json_string(json, "leader_counts_from", ""), methods[method]) == 0) {
             result->method = method;

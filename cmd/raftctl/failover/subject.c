@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds out whether a cluster is fit for `bench failover`, what it shows, and its settings. */
+#include <math.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -126,6 +127,7 @@ static void note_command(const char *const *words, struct failover_result *resul
                      sizeof result->command);
     raft_text_format(text, sizeof text, "%s, digest %08x", result->command, (uint32_t)digest);
     raft_json_add_string(result->settings, "command", text);
+    result->runs.normal_ms = NAN;
 }
 
 static const struct raft_recipe_step *find_probe(const struct raft_recipe *recipe,

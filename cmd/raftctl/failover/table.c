@@ -22,6 +22,9 @@ static void print_one(const struct call *call, const struct failover_result *res
     }
     table_print(&table, stdout, call->colour);
     puts(failover_clients(result, text));
+    if (result->command[0] != 0) {
+        puts(failover_runs_text(result, text));
+    }
     puts(failover_verdict(result, text));
 }
 
@@ -112,6 +115,9 @@ void failover_print(const struct call *call, const struct failover_comparison *a
         const struct failover_result *result = &all->results[i];
         printf("%s: %s\n  %s\n", result->name, failover_verdict(result, text), result->setting);
         printf("  %s\n", failover_clients(result, text));
+        if (result->command[0] != 0) {
+            printf("  %s\n", failover_runs_text(result, text));
+        }
     }
     putchar('\n');
     print_settings(call, all);
