@@ -108,6 +108,7 @@ static const char overview[] =
     "  status               show one line per node\n"
     "  put KEY VALUE        write a value; get KEY reads it\n"
     "  partition n1         cut n1 off; heal removes all faults\n"
+    "  exec app -- COMMAND  run your client, so that partition app can cut it off\n"
     "  wait new-leader      wait for a condition, in a test or script\n"
     "  bench failover       measure many failovers, or compare settings\n"
     "  chaos                inject faults and check Raft, also yours (help up)\n"
@@ -223,7 +224,8 @@ static void find_own_folder(const struct call *call, const char *relative, char 
 static void print_bats(const struct call *call)
 {
     const char *chosen = getenv("RAFTCTL_BIN");
-    printf("# Needs raftctl in PATH, or its path in RAFTCTL_BIN. See man 7 raftctl-guide.\n");
+    printf("# Needs raftctl in PATH, or its path in RAFTCTL_BIN. See raftctl help guide.\n"
+           "# To cut off your own client in a test, see raftctl help exec.\n");
     if ((chosen == NULL || chosen[0] == 0) && !raft_spec_program_is_installed("raftctl")) {
         char folder[PATH_MAX];
         find_own_folder(call, ".", folder);

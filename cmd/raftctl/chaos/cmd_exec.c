@@ -32,7 +32,7 @@ const struct command command_exec = {
                "  raftctl partition isolate app         it reaches no node\n"
                "  raftctl partition one-way leader:app  its requests arrive, the replies wait\n"
                "  raftctl heal --reset                  these replies are lost\n"
-               "man 7 raftctl-servers has two tests.",
+               "help servers has two tests, and help rest the HTTP of raftctl's own nodes.",
     .completes = "clients",
     .completes_rest = "program",
     .flags = COMMAND_NO_JSON,
