@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "adapter/internal.h"
 #include "base/assert.h"
@@ -173,6 +172,8 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
     (void)snprintf(name, sizeof name, "n%u", from);
     for (size_t i = 0; (key = raft_json_key(body, i)) != NULL; i++) {
         int64_t number = raft_json_integer(body, key, -1);
+        char simple[RAFT_PROGRAM_TYPE_BYTES];
+        raft_program_simplify(key, strlen(key), simple);
         bool is_false = !raft_json_bool(body, key, true);
         bool is_known = strcmp(key, "msg_id") == 0 || strcmp(key, "type") == 0 || is_false ||
                         is_ignored(adapter, body, key, from);
@@ -182,7 +183,7 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
         }
         if (strcmp(raft_json_string(body, key, ""), name) == 0) {
             raft_json_add_id(body, key, 'n', to);
-        } else if (strcasecmp(key, "candidateid") == 0 && (number == from || number == from - 1)) {
+        } else if (strcmp(simple, "candidateid") == 0 && (number == from || number == from - 1)) {
             raft_json_add_integer(body, key, number - from + to);
         } else if (!is_known) {
             note_unprobed(adapter, key);

@@ -73,6 +73,7 @@ static void a_probe_is_sent_only_if_it_names_another_candidate(void **state)
         {"'who':'n2'", "", "'who':'n3'"},
         {"'CandidateId':2", "", "'CandidateId':3"},
         {"'CandidateId':1", "", "'CandidateId':2"},
+        {"'candidate_id':2", "", "'candidate_id':3"},
         {"'CandidateId':7", "", NULL},
         {"'clock':7", "", NULL},
         {"'force':false", "", "'force':false"},
