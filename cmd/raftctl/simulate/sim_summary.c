@@ -150,11 +150,11 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     if (search->plan.has_files && !search->plan.tears_writes) {
         add_item(&list, "torn writes", "--faults all,torn tries them");
     }
-    if (search->guest != NULL && !search->has_cas) {
-        bool is_unknown = search->is_search && !search->plan.has_cas;
-        add_item(&list, "cas",
-                 is_unknown ? "the program does not answer it with cas_ok or error 22"
-                            : "none got a result");
+    if (search->guest != NULL && search->is_search && !search->plan.has_cas) {
+        add_item(&list, has_reasons ? "cas" : "cas (the program lacks it)",
+                 "the program does not answer it with cas_ok or error 22");
+    } else if (search->guest != NULL && !search->has_cas) {
+        add_item(&list, "cas", "none got a result");
     }
     if (search->guest != NULL) {
         add_item(&list,

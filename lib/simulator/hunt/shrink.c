@@ -91,6 +91,19 @@ static bool leave_out(struct shrinker *shrinker)
     return shrinker->lines < before;
 }
 
+/* After `verify all` the nodes are equal, so the steps after it often fail alone. Trying that first
+ * saves many runs of a long story. */
+static void keep_last_round(struct shrinker *shrinker)
+{
+    static const char check[] = "verify all\n";
+    for (uint32_t end = shrinker->lines - 1; end > HEAD_LINES + 1; end--) {
+        if (strncmp(find_line(shrinker->story, end - 1), check, strlen(check)) == 0) {
+            (void)try_edit(shrinker, HEAD_LINES, end - 1 - HEAD_LINES, NULL);
+            return;
+        }
+    }
+}
+
 /* Reads "run for 5ms". */
 static bool read_wait(const char *line, uint64_t *ms)
 {
@@ -152,6 +165,7 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     if (shrinker.lines > HEAD_LINES + 1) { /* A plain mistake often needs only the last step. */
         (void)try_edit(&shrinker, HEAD_LINES, shrinker.lines - HEAD_LINES - 1, NULL);
     }
+    keep_last_round(&shrinker);
     /* On bad links, removing a needless step changes which packets are lost, so the step seems
      * needed. If many steps remain, further rounds try other seeds. */
     bool has_changed = true;

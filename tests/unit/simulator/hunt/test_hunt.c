@@ -225,6 +225,18 @@ static void test_shrinking_keeps_only_the_steps_and_options_that_matter(void **s
     free(small);
 }
 
+static void test_shrinking_first_tries_the_last_round_alone(void **state)
+{
+    struct raft_hunt_shrink shrink = {.fails = has_the_steps, .runs_max = 2};
+    (void)state;
+    char *small =
+        raft_hunt_shrink(&shrink, "nodes 3\nstart all\nheal\nverify all\nheal\nverify all\n"
+                                  "elect n2 count=130\nrun for 7ms\nverify all\n");
+    assert_string_equal(small, "nodes 3\nstart all\nverify all\nelect n2 count=130\nrun for 7ms\n"
+                               "verify all\n");
+    free(small);
+}
+
 /* Users keep seeds in scripts. If the stories change on purpose, write the new hash here. */
 static void test_a_seed_gives_the_same_story_as_ever(void **state)
 {
@@ -293,6 +305,7 @@ int main(void)
         cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
         cmocka_unit_test(test_each_place_has_a_turn_in_the_first_30_seeds),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
+        cmocka_unit_test(test_shrinking_first_tries_the_last_round_alone),
         cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
         cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),
         cmocka_unit_test(test_a_story_that_stays_long_is_tried_with_other_seeds),
