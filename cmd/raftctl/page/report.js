@@ -107,7 +107,7 @@ function describeLeaders(spans) {
   const twice = sumTime(leaders) + none + unseen - data.length_ms;
   return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : data.other_voters ? "No node led" : "No leader"} for ${duration(none)}.`,
     unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}: a former leader counts until its end is seen.`,
-    data.failovers.some((one) => one.cause === "cut_off") && "A leader that is cut off counts as leader until it steps down or is replaced.",
+    (data.longest_outage_ms > none + 1 || data.failovers.some((one) => one.cause === "cut_off")) && "Here a leader without a majority counts as leader until it steps down or is replaced.",
     list(stale) && `Not counted are stale leaders: ${list(stale)}.`].filter(Boolean).join(" ");
 }
 

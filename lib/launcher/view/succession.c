@@ -71,7 +71,8 @@ static bool supports(const struct raft_succession *succession, const struct step
     bool wants_to_lead = raft_reading_is_candidate(state) || state->role == RAFT_READING_LEADER;
     bool has_left =
         (wants_to_lead && !has_lost) || (leader->term != 0 && state->term > leader->term);
-    return can_answer(state) && !has_left &&
+    bool is_starting = state->process == RAFT_SHM_PROCESS_STARTING || state->is_silent;
+    return can_answer(state) && !is_starting && !has_left &&
            !raft_cuts_separate(&step->reading->cuts, leader->id, node->id);
 }
 

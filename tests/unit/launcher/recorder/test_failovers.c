@@ -383,6 +383,19 @@ static void the_longest_outage_may_end_without_an_election_or_still_last(void **
     assert_int_equal(raft_timeline_outage_us(&timeline, &view), 5000000);
 }
 
+static void an_outage_lasts_until_a_restarted_program_shows_its_role(void **state)
+{
+    (void)state;
+    timeline.reading.is_complete = timeline.reading.is_inferred = true;
+    process(100, 2, RAFT_SHM_PROCESS_DOWN);
+    process(100, 3, RAFT_SHM_PROCESS_DOWN);
+    process(1000, 2, RAFT_SHM_PROCESS_STARTING);
+    process(4000, 2, RAFT_SHM_PROCESS_UP);
+    add(4100, (struct raft_shm_event){
+                  .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader = {.id = 1, .term = 1}});
+    assert_int_equal(timeline.failovers.succession.longest_us, 4000000);
+}
+
 static void only_missing_events_leave_a_change_without_a_time(void **state)
 {
     static struct raft_archive_state stored = {.view.nodes_count = 3};
@@ -431,6 +444,7 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(the_longest_outage_may_end_without_an_election_or_still_last,
                                set_up),
+        cmocka_unit_test_setup(an_outage_lasts_until_a_restarted_program_shows_its_role, set_up),
         cmocka_unit_test_setup(only_missing_events_leave_a_change_without_a_time, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
