@@ -19,7 +19,7 @@ static void read_run(const char *folder)
 {
     const struct raft_archive_source source = {.data = folder, .run = 1};
     struct raft_archive *archive = raft_archive_open(&source);
-    struct raft_timeline timeline = {.is_complete = true};
+    struct raft_timeline timeline = {.reading.is_complete = true};
     struct raft_archive_item item;
     char text[RAFT_SHM_SENTENCE];
     uint64_t seq = 0;
