@@ -69,6 +69,15 @@ play_until_failed() {
   assert_line --regexp '^FAILED +writes survive a leader that is cut off +[0-9] of [0-9] acknowledged writes (is|are) lost'
 }
 
+@test "situations: a vote for a candidate that lacks entries" {
+  write_recipe "$STATUS" any-log
+  cluster_up 3 -f recipe.yaml
+  need_relay
+  play_until_failed --faults partition
+  assert_equal "$status" 10
+  assert_line --regexp '^FAILED +writes survive'
+}
+
 @test "situations: a deposed leader that reads from its own store" {
   write_recipe "$STATUS" leader-read
   cluster_up 3 -f recipe.yaml

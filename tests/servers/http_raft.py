@@ -8,6 +8,7 @@ GET /status; GET, PUT /kv/KEY; PUT /kv/KEY?old=VALUE. It prints each change of i
   local-read   each node answers a read from its own store
   leader-read  a leader answers a read from its own store
   early-ack    a leader acknowledges a put before a majority has it
+  any-log      a candidate gets a vote whatever its log is
   two-leaders  each candidate counts its own vote as a majority
 """
 import http.client
@@ -108,7 +109,8 @@ class Node:
         index, term = message["last"]
         is_ok = message["term"] == self.term
         if "entries" not in message:
-            is_ok &= self.vote in (None, message["from"]) and (term, index) >= (self.log[-1][0], len(self.log) - 1)
+            is_ok &= self.vote in (None, message["from"])
+            is_ok &= (term, index) >= (self.log[-1][0], len(self.log) - 1) or MISTAKE == "any-log"
             if is_ok:
                 self.vote = message["from"]
                 self.save()

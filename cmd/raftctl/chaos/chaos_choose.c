@@ -34,7 +34,9 @@ void chaos_choose(struct chaos *chaos)
         excluded |= CHAOS_LINKS & ~RAFT_FAULT_BIT(REORDER);
     }
     if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
-        fatal(call, EXIT_USAGE, "--faults: TCP has no loss, duplicate and corrupt");
+        fatal(call, EXIT_USAGE,
+              "--faults: TCP has no loss, duplicate and corrupt (if the server uses UDP, write "
+              "udp: true in its recipe)");
     }
     chaos->faults &= ~excluded;
     const uint64_t network_faults = RAFT_FAULT_BIT(PARTITION) | CHAOS_LINKS;

@@ -140,8 +140,7 @@ static bool find_disk(const struct chaos *chaos, char *text)
     return text[0] != 0;
 }
 
-/* Describes a fault of the view that can explain a standstill. text has CHAOS_FOREIGN_BYTES. */
-static bool find_present(const struct chaos *chaos, char *text)
+bool chaos_foreign_find_present(const struct chaos *chaos, char *text)
 {
     text[0] = 0;
     return find_node(chaos, text) || find_link(chaos, false, text) || find_disk(chaos, text) ||
@@ -195,14 +194,14 @@ void chaos_foreign_begin(struct chaos *chaos)
 {
     call_refresh(chaos->call);
     chaos->test_seq = chaos->call->view->seq;
-    chaos->is_excused = find_present(chaos, chaos->foreign);
+    chaos->is_excused = chaos_foreign_find_present(chaos, chaos->foreign);
     (void)find_link(chaos, true, chaos->foreign); /* It writes only to an empty text. */
 }
 
 int chaos_foreign_judge(const struct chaos *chaos)
 {
     char text[CHAOS_FOREIGN_BYTES];
-    if (find_present(chaos, text)) {
+    if (chaos_foreign_find_present(chaos, text)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: %s", text);
     }
     bool is_event = chaos_foreign_find_event(chaos, text);

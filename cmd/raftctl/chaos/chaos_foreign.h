@@ -14,6 +14,9 @@
 /* Call it when a test begins. Reads the view, and sets foreign, is_excused and test_seq. */
 void chaos_foreign_begin(struct chaos *chaos);
 
+/* Describes a fault of the view that can explain a standstill. text has CHAOS_FOREIGN_BYTES. */
+bool chaos_foreign_find_present(const struct chaos *chaos, char *text);
+
 /* Describes the first fault after chaos->test_seq that may explain a standstill. This function may
  * be called during a fault of the run. text has CHAOS_FOREIGN_BYTES. */
 bool chaos_foreign_find_event(const struct chaos *chaos, char *text);

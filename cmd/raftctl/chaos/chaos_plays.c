@@ -10,7 +10,6 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "chaos/chaos_causes.h"
 #include "chaos/chaos_choose.h"
 #include "chaos/chaos_watch.h"
@@ -226,15 +225,14 @@ static bool write_key(struct situation_clients *clients, uint64_t key, struct cl
 {
     struct chaos_stage *stage = clients->stage;
     uint64_t end_ms = raft_clock_ms() + chaos_stage_patience_ms(stage);
-    char said[sizeof clients->said];
     do {
         *put = make_put(clients, key);
         if (ask_cluster(clients, put)) {
             return true;
         }
     } while (chaos_stage_look(stage) && raft_clock_ms() < end_ms);
-    raft_text_escape((struct raft_span){clients->said, strlen(clients->said)}, said, sizeof said);
-    return chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)", said);
+    return chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)",
+                            clients->said);
 }
 
 static bool write_new_keys(struct situation_clients *clients, uint32_t count)
@@ -376,6 +374,26 @@ static bool crash_all(struct situation_clients *clients, enum raft_fault_kind ki
     return true;
 }
 
+/* Call it after the repair. One more write lets the leader replace what it lacks. */
+static bool judge_writes(struct situation_clients *clients)
+{
+    struct chaos_stage *stage = clients->stage;
+    if (!write_new_keys(clients, 1) || !chaos_stage_look(stage)) {
+        return false;
+    }
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    if (!chaos_can_get(stage->chaos)) {
+        return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
+    }
+    return read_back(clients);
+}
+
+static bool repair(struct chaos_stage *stage)
+{
+    return chaos_stage_repair(stage) ||
+           chaos_stage_skip(stage, "the nodes were not seen to follow one leader afterwards");
+}
+
 /* The new leader gets fewer entries than the old one, so its first append after the repair meets an
  * entry of the old term. */
 static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_kind kind)
@@ -391,11 +409,9 @@ static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_k
         return false;
     }
     start_waiting(clients);
-    if (!chaos_stage_await_successor(stage, false) || !write_new_keys(clients, 2)) {
+    if (!chaos_stage_await_successor(stage, false) || !write_new_keys(clients, 2) ||
+        !repair(stage)) {
         return false;
-    }
-    if (!chaos_stage_repair(stage)) {
-        return chaos_stage_skip(stage, "the nodes were not seen to follow one leader afterwards");
     }
     client_pool_stop(&clients->pool);
     for (uint32_t i = 0; i < WAITING; i++) {
@@ -403,14 +419,21 @@ static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_k
             note_acked(clients, &clients->waiting[i]);
         }
     }
-    if (!write_new_keys(clients, 1) || !chaos_stage_look(stage)) {
-        return false;
-    }
-    stage->row->ms = raft_clock_ms() - stage->fault_ms;
-    if (!chaos_can_get(stage->chaos)) {
-        return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
-    }
-    return read_back(clients);
+    return judge_writes(clients);
+}
+
+/* A follower misses writes, and comes back when the leader is cut off. Its timer has run for
+ * longer, and its term may be higher, so it is likely to be the first that asks for votes. */
+static bool let_short_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    uint64_t end_ms = 0;
+    return chaos_stage_hit(stage, kind, choose_follower(stage)) && write_new_keys(clients, 2) &&
+           chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) !=
+               CHAOS_ENDED &&
+           chaos_stage_move_cut(stage, stage->leader) &&
+           chaos_stage_await_successor(stage, false) && write_new_keys(clients, 1) &&
+           repair(stage) && judge_writes(clients);
 }
 
 /* On a busy machine the real time is enough if the old leader has run and stepped down. */
@@ -445,19 +468,20 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
         }
     }
     const char *said = clients->is_executed[0] ? "the new value" : clients->waiting_said[0];
-    raft_text_escape((struct raft_span){said, strlen(said)}, text, 80);
-    append(clients->stage->row->text, sizeof clients->stage->row->text, "a read got: %s", text);
+    append(clients->stage->row->text, sizeof clients->stage->row->text, "a read got: %.100s", said);
     return true;
 }
 
-/* The leader is cut off too, if that is allowed. Else it reads of the new term before the reads. */
+/* The leader is first cut off, if that is allowed, so that no message of the new term waits for it.
+ */
 static bool read_late(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
     bool may_cut = (stage->chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0;
     struct client_request puts[2];
-    if (!write_key(clients, 0, &puts[0]) || !chaos_stage_hit(stage, kind, stage->leader) ||
+    if (!write_key(clients, 0, &puts[0]) ||
         (may_cut && !chaos_stage_hit(stage, RAFT_FAULT_PARTITION, stage->leader)) ||
+        !chaos_stage_hit(stage, kind, stage->leader) ||
         !chaos_stage_await_successor(stage, false) ||
         !write_key(clients, puts[0].facts.object, &puts[1])) {
         return false;
@@ -498,6 +522,11 @@ bool chaos_play_crash_of_all(struct chaos_stage *stage, enum raft_fault_kind kin
 bool chaos_play_different_logs(struct chaos_stage *stage, enum raft_fault_kind kind)
 {
     return play_with_clients(stage, kind, let_logs_differ);
+}
+
+bool chaos_play_short_log(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, let_short_log_campaign);
 }
 
 bool chaos_play_late_read(struct chaos_stage *stage, enum raft_fault_kind kind)

@@ -49,15 +49,22 @@ static const struct planned_situation {
      FIND_LEADER
      "raftctl partition isolate $old\nraftctl put --at $old -t 1 1 1  # must fail\n" AWAIT_OTHER
      "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 2\nraftctl check\n"},
+    {"short_log", "writes survive a follower that missed them", RAFT_FAULT_PARTITION, NEEDS_PUT,
+     chaos_play_short_log,
+     FIND_LEADER "node=$(raftctl status follower -o id)\nraftctl partition isolate $node\n"
+                 "raftctl put 1 1\nsleep 3  # until $node asks for votes\n"
+                 "raftctl partition isolate $old  # ends the first cut\n" AWAIT_OTHER
+                 "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 1\nraftctl check\n"},
     {"late_read", "a deposed leader gives no old value", RAFT_FAULT_PAUSE, NEEDS_FRESH_READS,
      chaos_play_late_read,
-     FIND_LEADER "raftctl put 1 1\nraftctl pause $old\nraftctl partition isolate $old\n" AWAIT_OTHER
+     FIND_LEADER "raftctl put 1 1\nraftctl partition isolate $old\nraftctl pause $old\n" AWAIT_OTHER
                  "raftctl put 1 2\nraftctl get --at $old 1 &  # must not print 1\n"
                  "sleep 1; raftctl resume $old; wait\nraftctl heal\n" AWAIT_ALL},
     {"crash_of_all", "term and writes survive a crash of all nodes", RAFT_FAULT_CRASH,
      NEEDS_NOTHING, chaos_play_crash_of_all,
      "raftctl status  # note the term; with put and get, write a key\nraftctl kill all\n"
-     "raftctl start all\n" AWAIT_ALL "raftctl status\nraftctl check\n"},
+     "for node in $(raftctl status all -o id); do raftctl start $node; sleep 3; done\n" AWAIT_ALL
+     "raftctl status\nraftctl check\n"},
     {.name = "rejoin", .title = "after each repair every node follows"}};
 
 enum { REJOIN = CHAOS_SITUATIONS - 1 };
@@ -300,6 +307,17 @@ static void print_row(const struct chaos_row *row, const char *title)
     printf("\n");
 }
 
+/* The last row has the commands of the situation after which it failed. */
+static bool are_commands_printed(const struct chaos *chaos)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < REJOIN; i++) {
+        is_found |= chaos->rows[i].result == CHAOS_FAILED &&
+                    chaos->rows[i].commands == chaos->rows[REJOIN].commands;
+    }
+    return is_found;
+}
+
 static void print_rows(const struct chaos *chaos, const struct raft_json *list)
 {
     if (chaos_situations_count(chaos, CHAOS_NOT_TRIED) == CHAOS_SITUATIONS) {
@@ -311,9 +329,10 @@ static void print_rows(const struct chaos *chaos, const struct raft_json *list)
     }
     for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
         const struct raft_json *lines = raft_json_get(raft_json_at(list, i), "commands");
-        if (raft_json_count(lines) > 0) {
-            printf("to play \"%s\" by hand:\n", situations[i].title);
+        if (raft_json_count(lines) == 0 || (i == REJOIN && are_commands_printed(chaos))) {
+            continue;
         }
+        printf("to play \"%s\" by hand:\n", situations[i].title);
         for (size_t k = 0; k < raft_json_count(lines); k++) {
             printf("  %s\n", raft_json_string_at(lines, k));
         }

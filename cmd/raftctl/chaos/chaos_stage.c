@@ -27,7 +27,10 @@ enum {
     STEADY_MS = 300,               /* A leader counts as steady after so long. */
     SAMPLE_MS = 250,               /* between two measurements of the load */
     SAMPLE_MS_MAX = 1000,          /* After a longer one, the machine has stood still. */
-    BUSY_FACTOR = 4                /* A wait gives up after so many times its length. */
+    BUSY_FACTOR = 4,               /* A wait gives up after so many times its length, */
+    BUSY_MS_MAX = 30000,           /* or after so much more time. */
+    SILENCE_MS = 10000,            /* A longer wait says what it waits for. */
+    FAILED_TERMS = 20              /* So many prove that the election timers run. */
 };
 
 /* The adapter estimates a program's timeout from its heartbeats, which may be far more frequent.
@@ -55,11 +58,15 @@ uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage)
     return MAX(chaos_timeout_ms(stage->chaos), stage->slowest_ms / 3);
 }
 
-uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
+static uint64_t patience_for(const struct chaos_stage *stage, uint64_t timeout_ms)
 {
-    uint64_t timeout_ms = MAX(chaos_stage_timeout_ms(stage), stage->first_election_ms);
     uint64_t given_ms = options_number(&stage->chaos->call->options, "timeout", 0);
     return MAX(PATIENCE_TIMEOUTS * timeout_ms + PATIENCE_MS, given_ms);
+}
+
+uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
+{
+    return patience_for(stage, MAX(chaos_stage_timeout_ms(stage), stage->first_election_ms));
 }
 
 static const struct raft_view_node *node_at(const struct chaos_stage *stage, uint32_t position)
@@ -116,7 +123,7 @@ bool chaos_stage_accuse(struct chaos_stage *stage, enum raft_live_check check, c
     return false;
 }
 
-/* The row in which a check fails is to blame only if it has made its fault. */
+/* A check that fails before the fault of the present row belongs to the situation before it. */
 static bool end_for_code(struct chaos_stage *stage)
 {
     const struct raft_view_checks *checks = &stage->chaos->checks;
@@ -125,8 +132,11 @@ static bool end_for_code(struct chaos_stage *stage)
     }
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const struct raft_live_result result = check_result(checks, check);
-        if (result.state == RAFT_LIVE_BROKEN && stage->fault_ms != 0) {
-            return chaos_stage_fail(stage, "%.*s", (int)strcspn(result.text, "\n"), result.text);
+        if (result.state == RAFT_LIVE_BROKEN && stage->played != NULL) {
+            struct chaos_row *own = stage->row;
+            stage->row = stage->played;
+            (void)chaos_stage_fail(stage, "%.*s", (int)strcspn(result.text, "\n"), result.text);
+            stage->row = own;
         }
     }
     return chaos_stage_skip(stage, "%s", chaos_explain_end(stage->code));
@@ -161,7 +171,11 @@ bool chaos_stage_look(struct chaos_stage *stage)
     bool is_changed =
         chaos->before.nodes.count != count || (stage->cut_off != 0 && !is_cut_in_force(stage));
     for (uint32_t i = 0; i < count && !is_changed; i++) {
-        is_changed = (stage->halted >> i & 1) != 0 && raft_view_is_up(node_at(stage, i));
+        const struct raft_view_node *node = node_at(stage, i);
+        is_changed = (stage->halted >> i & 1) != 0
+                         ? raft_view_is_up(node)
+                         : stage->fault_ms != 0 && raft_view_is_voter(node) &&
+                               node->process == RAFT_SHM_PROCESS_DOWN;
     }
     return !is_changed || chaos_stage_skip(stage, "someone else has changed the cluster meanwhile");
 }
@@ -189,6 +203,9 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
     uint64_t begin_ms = raft_clock_ms();
     uint64_t sampled_ms = begin_ms;
     uint64_t counted_ms = 0;
+    uint64_t limit_ms = MIN(BUSY_FACTOR * ms + SAMPLE_MS_MAX, ms + BUSY_MS_MAX);
+    const char *awaited = stage->awaited;
+    stage->awaited = NULL;
     (void)measure_delay_ms(stage, waited_ns);
     while (chaos_stage_look(stage)) {
         if (holds(stage, context)) {
@@ -199,7 +216,12 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
         if (counted_ms >= ms) {
             return CHAOS_MISSED;
         }
-        if (now - begin_ms > BUSY_FACTOR * ms + SAMPLE_MS_MAX) {
+        if (awaited != NULL && now - begin_ms > SILENCE_MS) {
+            say(stage->chaos->call, "still waiting for %s, at most %" PRIu64 " s more", awaited,
+                (limit_ms - MIN(limit_ms, now - begin_ms)) / 1000 + 1);
+            awaited = NULL;
+        }
+        if (now - begin_ms > limit_ms) {
             (void)chaos_stage_skip(stage,
                                    "the machine was too busy: the nodes could run for %.1f of "
                                    "%.0f s (try again with less load)",
@@ -351,7 +373,25 @@ bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_
     stage->code = chaos_make(chaos, &line);
     if (stage->fault_ms == 0) {
         stage->fault_ms = raft_clock_ms();
+        stage->played = stage->row;
     }
+    return end_command(stage);
+}
+
+static void heal_cut(struct chaos_stage *stage, uint64_t id)
+{
+    char line[32];
+    (void)snprintf(line, sizeof line, "heal f%" PRIu64, id);
+    stage->code = chaos_act(stage->chaos, line);
+}
+
+bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id)
+{
+    uint64_t old = stage->cut_id;
+    if (!chaos_stage_hit(stage, RAFT_FAULT_PARTITION, id)) {
+        return false;
+    }
+    heal_cut(stage, old);
     return end_command(stage);
 }
 
@@ -401,11 +441,38 @@ static void describe_nodes(const struct chaos_stage *stage, uint64_t nodes, char
     }
 }
 
+static bool have_many_elections_failed(const struct chaos_stage *stage, raft_term since)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count && since != 0; i++) {
+        raft_id id = stage->chaos->before.nodes.ids[i];
+        is_found |= id != stage->leader && chaos_stage_term(stage, id) >= since + FAILED_TERMS;
+    }
+    return is_found;
+}
+
+/* The time of the first election is allowed for only while the timers may be that slow. */
+static enum chaos_wait await_election(struct chaos_stage *stage, uint64_t *patience_ms)
+{
+    static const char awaited[] = "a new leader";
+    uint64_t longest_ms = chaos_stage_patience_ms(stage);
+    *patience_ms = patience_for(stage, chaos_stage_timeout_ms(stage));
+    stage->awaited = awaited;
+    enum chaos_wait wait = chaos_stage_await(stage, *patience_ms, has_successor, NULL);
+    if (wait == CHAOS_MISSED && longest_ms > *patience_ms &&
+        !have_many_elections_failed(stage, stage->term)) {
+        stage->awaited = awaited;
+        wait = chaos_stage_await(stage, longest_ms - *patience_ms, has_successor, NULL);
+        *patience_ms = longest_ms;
+    }
+    return wait;
+}
+
 bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded)
 {
-    uint64_t patience_ms = chaos_stage_patience_ms(stage);
+    uint64_t patience_ms = 0;
     char nodes[160];
-    enum chaos_wait wait = chaos_stage_await(stage, patience_ms, has_successor, NULL);
+    enum chaos_wait wait = await_election(stage, &patience_ms);
     if (wait == CHAOS_MET) {
         stage->row->ms = raft_clock_ms() - stage->fault_ms;
         stage->slowest_ms = MAX(stage->slowest_ms, stage->row->ms);
@@ -423,8 +490,11 @@ bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded)
     if (!is_demanded) {
         return chaos_stage_skip(stage, "it needs a new leader, and none was elected");
     }
-    return chaos_stage_fail(stage, "no new leader in %.3g s%s: %s", (double)patience_ms / 1000,
-                            raft_view_premise(stage->chaos->call->view), nodes);
+    return chaos_stage_fail(stage, "no new leader in %.3g s: %s%s", (double)patience_ms / 1000,
+                            nodes,
+                            raft_view_can(stage->chaos->call->view, RAFT_CAN_SHOW_VOTERS)
+                                ? ""
+                                : " (all nodes count as voters)");
 }
 
 bool chaos_stage_revive(struct chaos_stage *stage)
@@ -475,6 +545,45 @@ static bool have_rejoined(struct chaos_stage *stage, void *context)
     return stage->chaos->call->view->leader != 0 && find_missing(stage) == 0;
 }
 
+/* Returns a follower that has refused the last append of the leader; 0 = none. */
+static raft_id find_refusing(const struct chaos_stage *stage)
+{
+    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node = node_at(stage, i);
+        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
+            raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
+            node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
+static bool does_none_refuse(struct chaos_stage *stage, void *context)
+{
+    (void)context;
+    return find_refusing(stage) == 0;
+}
+
+/* A refusal is no failure: a correct leader may go back by one entry with each heartbeat. */
+static void await_acceptance(struct chaos_stage *stage)
+{
+    uint64_t ms = patience_for(stage, chaos_stage_timeout_ms(stage));
+    if (stage->row->result == CHAOS_OPEN &&
+        chaos_stage_await(stage, ms, does_none_refuse, NULL) == CHAOS_MISSED) {
+        (void)chaos_stage_skip(stage,
+                               "n%u still refuses the appends of its leader after %.3g s (raftctl "
+                               "status shows whether it catches up)",
+                               find_refusing(stage), (double)ms / 1000);
+    }
+}
+
+static bool has_foreign_fault(struct chaos_stage *stage)
+{
+    char text[CHAOS_FOREIGN_BYTES];
+    return chaos_foreign_find_present(stage->chaos, text) && !chaos_stage_skip(stage, "%s", text);
+}
+
 static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repaired)
 {
     const struct chaos *chaos = stage->chaos;
@@ -483,8 +592,13 @@ static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repa
     uint64_t patience_ms = is_provable ? chaos_patience_ms(chaos) : chaos_stage_patience_ms(stage);
     uint64_t begin_ms = raft_clock_ms();
     char nodes[160];
+    if (has_foreign_fault(stage)) {
+        return false;
+    }
+    stage->awaited = "all nodes to follow one leader";
     enum chaos_wait wait = chaos_stage_await(stage, patience_ms, have_rejoined, NULL);
     if (wait == CHAOS_MET) {
+        await_acceptance(stage);
         stage->row->ms = MAX(stage->row->ms, raft_clock_ms() - begin_ms);
         stage->repairs++;
         return stage->followers != 0 ||
@@ -513,13 +627,11 @@ static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repa
 bool chaos_stage_repair(struct chaos_stage *stage)
 {
     struct chaos_row *own = stage->row;
-    char heal[32];
     if (stage->fault_ms == 0 || !goes_on(stage) || !chaos_stage_revive(stage)) {
         return false; /* The end of the run undoes the faults. */
     }
     if (stage->cut_off != 0 && is_cut_in_force(stage)) {
-        (void)snprintf(heal, sizeof heal, "heal f%" PRIu64, stage->cut_id);
-        stage->code = chaos_act(stage->chaos, heal);
+        heal_cut(stage, stage->cut_id);
     }
     stage->cut_off = 0;
     if (!end_command(stage)) {

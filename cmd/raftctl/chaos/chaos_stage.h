@@ -15,6 +15,8 @@ struct chaos_stage {
     struct chaos *chaos;
     struct chaos_row *row;      /* of the present situation */
     struct chaos_row *rejoin;   /* of the demand that all nodes follow after each repair */
+    struct chaos_row *played;   /* of the last situation that was played; NULL = none */
+    const char *awaited;        /* what a long wait prints that it waits for; NULL = nothing */
     int code;                   /* of the checks and commands */
     uint64_t first_election_ms; /* from the start of the cluster; 0 = not seen */
     uint64_t slowest_ms;        /* of the failovers so far */
@@ -68,6 +70,8 @@ bool chaos_stage_is_undisturbed(struct chaos_stage *stage);
 bool chaos_stage_settle(struct chaos_stage *stage, uint64_t ms);
 /* Kills, pauses or cuts off a node; 0 = all nodes. */
 bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id);
+/* Cuts off this node, and then ends the present cut. */
+bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id);
 /* Waits until another node than stage->leader leads. Skips the row if none does, or with
  * is_demanded fails it. */
 bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded);

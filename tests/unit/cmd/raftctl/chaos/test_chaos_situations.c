@@ -10,8 +10,6 @@
 #include "data/ask.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"
 
-enum { CUT, PAUSED, LONE, KILLED, LOGS, READ, CRASH, REJOIN };
-
 static struct servers {
     bool never_elects; /* without all nodes */
     bool elects_alone;
@@ -19,8 +17,10 @@ static struct servers {
     raft_id mute;    /* this node follows no leader after a restart */
     bool is_starved; /* the nodes wait for a processor nine tenths of the time */
     bool is_healed_by_user;
-    uint64_t election_ms; /* how long an election takes */
-    uint64_t lost_ms;     /* when the leader was lost; 0 = it is not */
+    bool is_killed_by_user; /* n9, in the first situation */
+    bool refuses;           /* n9 refuses all appends */
+    uint64_t election_ms;   /* how long an election takes */
+    uint64_t lost_ms;       /* when the leader was lost; 0 = it is not */
     raft_term term;
     raft_id leader;
 } servers;
@@ -88,6 +88,12 @@ static void run_servers(void)
     if (servers.is_healed_by_user) {
         memset(view.faults.list, 0, sizeof view.faults.list);
     }
+    if (servers.is_killed_by_user && find_cut_off() != 0) {
+        node_of(9)->process = RAFT_SHM_PROCESS_DOWN;
+    }
+    if (servers.refuses) {
+        node_of(9)->node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
+    }
     elect();
     set_leader(servers.leader);
     for (uint32_t i = 0; i < NODES; i++) {
@@ -144,30 +150,31 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
 {
     const struct chaos_plan plan = chaos.plan;
     (void)state;
-    play(UINT64_MAX, 0, "oooo--oo");
+    play(UINT64_MAX, 0, "oooo---oo");
     assert_string_equal(world.commands,
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
                         "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
                         "start n2;start n4;start n5;start n7;start n9;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
-    expect_output("PASSED: 6 of 8 situations; 2 were not tried\n");
+    expect_output("PASSED: 6 of 9 situations; 3 were not tried\n");
 }
 
 static void a_leader_that_is_not_replaced_fails(void **state)
 {
     (void)state;
     servers.never_elects = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF--oo");
-    expect_output("no new leader in 10 s if all nodes vote: n2 is follower in term 3,");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF---oo");
+    expect_output("no new leader in 10 s: n2 is follower in term 3,");
     expect_output("  raftctl pause $old\n");
-    expect_output("FAILED: 3 of 8 situations; 2 were not tried\n");
+    expect_output("FAILED: 3 of 9 situations; 3 were not tried\n");
 }
 
 static void a_busy_machine_accuses_nobody(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = true;
-    play(UINT64_MAX, 0, "------oo");
+    play(UINT64_MAX, 0, "-------oo");
+    expect_output("still waiting for a new leader, at most 31 s more");
     expect_output("the machine was too busy: the nodes could run for 4.");
 }
 
@@ -176,7 +183,7 @@ static void a_longer_timeout_gives_slow_servers_more_time(void **state)
     (void)state;
     servers.election_ms = 15000;
     give_options("--timeout=20");
-    play(UINT64_MAX, 0, "oooo--oo");
+    play(UINT64_MAX, 0, "oooo---oo");
 }
 
 static void a_follower_that_elects_itself_breaks_a_rule(void **state)
@@ -184,7 +191,7 @@ static void a_follower_that_elects_itself_breaks_a_rule(void **state)
     (void)state;
     servers.elects_alone = true;
     chaos.faults = RAFT_FAULT_BIT(PARTITION);
-    play(UINT64_MAX, EXIT_VIOLATED, "o-F----o");
+    play(UINT64_MAX, EXIT_VIOLATED, "o-F-----o");
     expect_output("n9 became leader while it was cut off, and n2 still led");
 }
 
@@ -192,7 +199,7 @@ static void a_term_that_goes_back_breaks_a_rule(void **state)
 {
     (void)state;
     servers.forgets_term = true;
-    play(UINT64_MAX, EXIT_VIOLATED, "oooo--Fo");
+    play(UINT64_MAX, EXIT_VIOLATED, "oooo---Fo");
     expect_output("n2 led term 6, and after a crash of all nodes n2 leads term 1");
 }
 
@@ -200,7 +207,7 @@ static void a_node_that_does_not_come_back_fails(void **state)
 {
     (void)state;
     servers.mute = 4;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo---F");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo----F");
     expect_output("60 s after a repair n2 leads, but n4 is follower in term 6");
     expect_output("to play \"after each repair every node follows\" by hand:\n"
                   "  old=$(raftctl status leader -o id)\n  raftctl kill $old\n");
@@ -211,18 +218,34 @@ static void a_fault_that_the_user_ends_accuses_nobody(void **state)
     (void)state;
     servers.is_healed_by_user = true;
     chaos.faults = RAFT_FAULT_BIT(PARTITION);
-    play(UINT64_MAX, 0, "-------o");
+    play(UINT64_MAX, 0, "--------o");
     expect_output("someone else has changed the cluster meanwhile");
+}
+
+static void a_node_that_the_user_kills_accuses_nobody(void **state)
+{
+    (void)state;
+    servers.is_killed_by_user = true;
+    play(UINT64_MAX, 0, "---------");
+    assert_in_range(chaos_now_ms(&chaos), 0, 5000);
+}
+
+static void a_node_that_refuses_all_appends_is_named(void **state)
+{
+    (void)state;
+    servers.refuses = true;
+    play(UINT64_MAX, 0, "oooo---o-");
+    expect_output("n9 still refuses the appends of its leader after 10 s");
 }
 
 static void none_begins_without_time_or_with_a_node_down(void **state)
 {
     (void)state;
-    play(3000, 0, "o------o");
+    play(3000, 0, "o-------o");
     expect_output("no time was left");
     memset(chaos.rows, 0, sizeof chaos.rows);
     run_on_nodes("kill", "n9");
-    play(UINT64_MAX, 0, "--------");
+    play(UINT64_MAX, 0, "---------");
     assert_string_equal(world.commands, "");
     expect_output("n9 does not run");
 }
@@ -239,6 +262,8 @@ int main(void)
         TEST(a_term_that_goes_back_breaks_a_rule),
         TEST(a_node_that_does_not_come_back_fails),
         TEST(a_fault_that_the_user_ends_accuses_nobody),
+        TEST(a_node_that_the_user_kills_accuses_nobody),
+        TEST(a_node_that_refuses_all_appends_is_named),
         TEST(none_begins_without_time_or_with_a_node_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
