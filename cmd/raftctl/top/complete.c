@@ -60,7 +60,7 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     if (kind == NULL) {
         return;
     }
-    if (strstr(kind, "targets") != NULL) {
+    if (strstr(kind, "targets") != NULL || strcmp(kind, "ends") == 0) {
         for (uint32_t i = 0; i < target_words_count; i++) {
             offer_word(completion, target_words[i], strlen(target_words[i]));
         }

@@ -165,6 +165,10 @@ static void follow_leader(struct raft_sim *sim)
     }
     const struct raft_shm_node record = raft_story_record(process);
     if (record.role != RAFT_ROLE_LEADER || record.term != truth.leader.term) {
+        bool votes = (raft_config_flags(&record.config, record.id) & RAFT_MEMBER_VOTER) != 0;
+        if (!votes && truth.transfer == 0) {
+            truth.transfer = sim->now; /* It was removed, and has handed over at once. */
+        }
         return;
     }
     raft_node_status(process->node, &status);
