@@ -13,12 +13,12 @@ ask() { raftctl exec "$1" -- curl -sf --noproxy '*' "${@:3}" "http://$(raftctl p
 
 # Starts a client with a child in another session. Sets exec_pid, and the array pids: guard, command, child.
 start_family() {
-  rm -f pids
+  rm -f family
   # shellcheck disable=SC2016 # for the other shell
-  "$RAFTCTL_BIN" exec app -- sh -c 'setsid tail -f /dev/null & echo $PPID $$ $! > pids; wait' 3>&- &
+  "$RAFTCTL_BIN" exec app -- sh -c 'setsid tail -f /dev/null & echo $PPID $$ $! > family; wait' 3>&- &
   exec_pid=$!
-  until [[ -s pids ]]; do poll_pause; done
-  read -ra pids < pids
+  until [[ -s family ]]; do poll_pause; done
+  read -ra pids < family
 }
 
 @test "exec passes input, output, descriptors, signals and the exit code" {
