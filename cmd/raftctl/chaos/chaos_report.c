@@ -57,12 +57,12 @@ static void report_detail(const struct chaos *chaos, struct raft_json *json, con
     }
 }
 
-/* Reports four counts in the same two ways. A count whose key is NULL is left out. */
+/* Reports up to so many counts in the same two ways. A count whose key is NULL is left out. */
 static void report_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
-                          const char *const *keys, const uint64_t *counts)
+                          const char *const *keys, const uint64_t *counts, size_t count)
 {
     char line[160] = "";
-    for (int i = 0; i < 4; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (keys[i] != NULL) {
             raft_json_add_count(json, keys[i], counts[i]);
             append(line, sizeof line, "%s %" PRIu64 " %s", i > 0 ? "," : "", counts[i], keys[i]);
@@ -73,7 +73,7 @@ static void report_counts(const struct chaos *chaos, struct raft_json *json, con
     }
 }
 
-/* Counts the faults of up to four kinds. */
+/* Counts the faults of these kinds. */
 static void report_faults(const struct chaos *chaos, struct raft_json *json, const char *title,
                           uint64_t kinds)
 {
@@ -84,7 +84,7 @@ static void report_faults(const struct chaos *chaos, struct raft_json *json, con
         names[i] = raft_fault_row(kind)->names[0];
         counts[i] = chaos->made[kind];
     }
-    report_counts(chaos, json, title, names, counts);
+    report_counts(chaos, json, title, names, counts, RAFT_FAULT_KINDS);
 }
 
 /* Names the oldest key that had a value and could not be read again. */
@@ -134,7 +134,7 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
     char text[600] = "";
     if (counts[0] + counts[1] + counts[2] > 0) {
         report_counts(chaos, raft_json_add_object(json, "writes"),
-                      "further acknowledged writes, read at the end", states, counts);
+                      "further acknowledged writes, read at the end", states, counts, 4);
     } else if (chaos->app != APP_BANK) {
         report_detail(chaos, not_checked, "not checked:", "writes", "none was read at the end");
     }
@@ -189,7 +189,7 @@ static void report_answers(const struct chaos *chaos, int code, struct raft_json
         report_unreadable_key(chaos, json);
     }
     report_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
-                  chaos->answered);
+                  chaos->answered, 4);
     report_last_tests(chaos, code, json);
     if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
         report_final_leaders(chaos, json);
@@ -298,7 +298,8 @@ void chaos_report(struct chaos *chaos, int code)
     }
     report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
     if (chaos->plan.disks != 0) {
-        report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", CHAOS_DISKS);
+        uint64_t disks = (CHAOS_DISKS & ~RAFT_FAULT_BIT(FULL)) | chaos->plan.disks;
+        report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", disks);
         chaos_disks_report(chaos, json);
     }
     if (chaos->clients != NULL) {
