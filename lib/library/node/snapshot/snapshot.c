@@ -41,6 +41,7 @@ static bool is_due(const struct raft_native *node);
 static uint64_t measure_state(const struct raft_native *node);
 static bool has_shrunk(const struct raft_native *node);
 static bool may_free_space(const struct raft_native *node);
+static void consider_full_peers(struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
 static uint64_t find_bytes_min(const struct raft_native *node);
 static uint64_t find_bytes_max(const struct raft_native *node);
@@ -95,6 +96,7 @@ void raft_node_snapshot_run(struct raft_native *node)
     }
     raft_node_fetch_run(node);
     if (!node->taking.collecting) {
+        consider_full_peers(node);
         raft_node_snapshot_consider(node); /* It may have waited for a peer. */
         return;
     }
@@ -281,6 +283,36 @@ static bool may_free_space(const struct raft_native *node)
     return taking->is_due_for_space ||
            raft_app_state_bytes(node->ports.app) < taking->app_bytes / 2 ||
            log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
+}
+
+/* A peer whose disk is full gets no entries, so it learns only from a snapshot that the state has
+ * shrunk. The leader takes one, and keeps no entries, when the state has lost half of its size
+ * since the peer fell behind, or when the state is small and the log is not. */
+static void consider_full_peers(struct raft_native *node)
+{
+    struct raft_peer_status peers[RAFT_NODES_MAX];
+    struct raft_node_taking *taking = &node->taking;
+    bool is_behind = false;
+    bool lacks_offer = false; /* The log still has the entries that it needs. */
+    uint32_t count = raft_status_peers(node->core, peers);
+    for (uint32_t i = 0; i < count; i++) {
+        if (peers[i].full && peers[i].match < node->applied &&
+            node->now - peers[i].heard < node->options.core.election_timeout) {
+            is_behind = true;
+            lacks_offer |= peers[i].next >= node->first;
+        }
+    }
+    if (!is_behind || !raft_node_has_state(node) || taking->storing ||
+        node->applied == find_newest(node) || node->applied == taking->snapshot.index) {
+        return;
+    }
+    uint64_t bytes = raft_app_state_bytes(node->ports.app);
+    taking->app_bytes = MAX(taking->app_bytes, bytes);
+    bool has_halved = taking->app_bytes >= FULL_DISK_BYTES && bytes < taking->app_bytes / 2;
+    bool is_cheap = bytes <= SMALL_IMAGE_BYTES && taking->bytes >= FULL_DISK_BYTES;
+    if (has_halved || (lacks_offer && is_cheap)) {
+        (void)begin_snapshot(node, 0); /* The next call retries. */
+    }
 }
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
