@@ -125,7 +125,7 @@ static void test_an_incomplete_port_is_refused(void **state)
     app->base.ops = &app_ops;
     app_ops.version++;
     assert_int_equal(raft_server_check(&config, message, sizeof message), RAFT_VERSION);
-    assert_non_null(strstr(message, "app: made for version 7 of the port, this library has 6"));
+    assert_non_null(strstr(message, "app: made for version 8 of the port, this library has 7"));
     app_ops.version = 3; /* the one without freeze and load */
     assert_int_equal(raft_server_check(&config, message, sizeof message), RAFT_OK);
     app_ops.version = 4; /* the one without a state on disk */
