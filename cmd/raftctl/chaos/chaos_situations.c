@@ -48,13 +48,14 @@ static const struct planned_situation {
      chaos_play_different_logs,
      FIND_LEADER
      "raftctl partition isolate $old\nraftctl put --at $old -t 1 1 1  # must fail\n" AWAIT_OTHER
-     "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 2\nraftctl check\n"},
+     "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 2  # must print 2\nraftctl check\n"},
     {"short_log", "writes survive a follower that missed them", RAFT_FAULT_PARTITION, NEEDS_PUT,
      chaos_play_short_log,
      FIND_LEADER "node=$(raftctl status follower -o id)\nraftctl partition isolate $node\n"
-                 "raftctl put 1 1\nsleep 3  # until $node asks for votes\n"
+                 "raftctl put 1 1\nraftctl put 3 3\nsleep 3  # until $node asks for votes\n"
                  "raftctl partition isolate $old  # ends the first cut\n" AWAIT_OTHER
-                 "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 1\nraftctl check\n"},
+                 "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL
+                 "raftctl get 1  # must print 1\nraftctl check\n"},
     {"late_read", "a deposed leader gives no old value", RAFT_FAULT_PAUSE, NEEDS_FRESH_READS,
      chaos_play_late_read,
      FIND_LEADER "raftctl put 1 1\nraftctl partition isolate $old\nraftctl pause $old\n" AWAIT_OTHER
