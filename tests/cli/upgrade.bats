@@ -158,13 +158,15 @@ EOF
   done
 }
 
-# has_fields_of FILE: the lines of JSON on stdin have all values of those in FILE. Sentences may differ.
+# has_fields_of FILE: the lines of JSON on stdin have all values of those in FILE. Sentences may differ, and a
+# failover without a time may have got one.
 has_fields_of() {
   python3 -c '
 import json, sys
 def compare(old, new, where):
     if isinstance(old, dict):
-        for key in old.keys() - {"text"}:
+        is_untimed = old.get("duration_ms", 0) is None
+        for key in ("old_leader", "new_leader", "end_ms") if is_untimed else old.keys() - {"text"}:
             compare(old[key], new[key], f"{where}.{key}")
     elif isinstance(old, list):
         assert len(old) == len(new), f"{where}: {len(new)} items, not {len(old)}"

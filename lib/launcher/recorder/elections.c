@@ -16,6 +16,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "raft/config.h"
@@ -73,7 +74,7 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
 static raft_term find_term(const struct raft_elections *elections, raft_id id)
 {
     const struct raft_reading_node *node = raft_reading_find(&elections->reading, id);
-    return node != NULL ? node->state.term : 0;
+    return node != NULL ? MAX(node->state.term, node->state.traced_term) : 0;
 }
 
 static void take_process(struct raft_elections *elections, const struct raft_reading_node *node,

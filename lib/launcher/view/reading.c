@@ -112,14 +112,6 @@ static struct raft_reading_node *ensure_node(struct raft_reading *reading, raft_
     return &reading->nodes[place];
 }
 
-static void set_term(struct raft_reading_state *state, raft_term term)
-{
-    if (term != state->term) {
-        state->vote = 0;
-    }
-    state->term = term;
-}
-
 /* Sets a role that an event has shown. So the node runs, whatever was known of its process. */
 static void set_role(struct raft_reading_node *node, enum raft_reading_role role, raft_term term)
 {
@@ -134,7 +126,7 @@ static void set_role(struct raft_reading_node *node, enum raft_reading_role role
     state->is_silent = false;
     node->is_assumed = false;
     node->has_shown_role = true;
-    set_term(state, term);
+    state->term = term;
 }
 
 /* -- which leader counts ------------------------------------------------------------------------*/
@@ -148,7 +140,7 @@ static bool is_followed(const struct raft_reading *reading, const struct raft_re
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         const struct raft_reading_state *other = &reading->nodes[i].state;
         bool has_chosen = other->leader == leader->id ||
-                          (other->vote == leader->id && other->term == leader->state.term);
+                          (other->vote == leader->id && other->vote_term == leader->state.term);
         if (raft_reading_runs(other) && other->role == RAFT_READING_FOLLOWER && has_chosen) {
             raft_reach_enable(&reach, reading->nodes[i].id);
         }
@@ -285,24 +277,25 @@ static void take_leader(struct raft_reading_node *node, const struct raft_shm_ev
     if (role != RAFT_READING_UNKNOWN && raft_reading_runs(state)) {
         set_role(node, role, term);
     } else {
-        set_term(state, term);
+        state->term = term;
     }
 }
 
+/* A trace comes before the event that shows the new term. Substates in between have the old one. */
 static void take_trace(struct raft_reading_node *node, const struct raft_shm_event *event)
 {
     struct raft_reading_state *state = &node->state;
     uint64_t code = event->trace.code;
-    bool follows = !raft_reading_is_candidate(state) && state->role != RAFT_READING_LEADER;
     if (code == RAFT_TRACE_ELECTION_STARTED && raft_reading_is_candidate(state)) {
         set_role(node, RAFT_READING_CANDIDATE, event->trace.term);
         state->vote = node->id;
+        state->vote_term = event->trace.term;
     } else if (code == RAFT_TRACE_TERM_SEEN) {
-        set_role(node, RAFT_READING_FOLLOWER, event->trace.term);
-    } else if (code == RAFT_TRACE_VOTE_GRANTED && !event->trace.is_pre &&
-               (event->trace.term == state->term || (follows && event->trace.term > state->term))) {
-        set_term(state, event->trace.term);
+        state->traced_term = event->trace.term;
+    } else if (code == RAFT_TRACE_VOTE_GRANTED && !event->trace.is_pre) {
+        state->traced_term = event->trace.term;
         state->vote = (raft_id)event->trace.peer;
+        state->vote_term = event->trace.term;
     } else if (code == RAFT_TRACE_WON || code == RAFT_TRACE_CONFIG_ADOPTED ||
                code == RAFT_TRACE_CONFIG_DROPPED) {
         node->members = raft_shm_members_of(event);
@@ -316,7 +309,7 @@ static void take_start(const struct raft_reading *reading, struct raft_reading_n
     bool is_no_leader = reading->is_complete && !node->lacks_role;
     if (reading->is_inferred && state->process == RAFT_SHM_PROCESS_DOWN) {
         state->is_silent = is_no_leader;
-        set_term(state, 0); /* It may have lost its data. */
+        state->term = 0; /* It may have lost its data. */
     } else if (is_no_leader && state->role == RAFT_READING_UNKNOWN) {
         state->role = RAFT_READING_FOLLOWER;
         node->is_assumed = true;
@@ -338,7 +331,7 @@ static void take_process(const struct raft_reading *reading, struct raft_reading
     if (raft_shm_has_ended(event)) {
         *state = (struct raft_reading_state){.process = RAFT_SHM_PROCESS_DOWN,
                                              .term = state->term,
-                                             .vote = state->vote,
+
                                              .is_frozen = state->is_frozen};
         node->lacks_role = node->has_shown_role = node->is_assumed = node->is_undecided = false;
         return;

@@ -30,9 +30,11 @@ struct raft_reading_state {
     enum raft_shm_process process; /* NONE = not known, so it may run; BACKOFF is DOWN */
     enum raft_reading_role role;   /* a pause keeps it; UNKNOWN while the node is down */
     raft_term term;                /* 0 = not known */
-    raft_id vote;                  /* in this term; 0 = none was seen */
-    raft_id leader;                /* the one that it names; 0 = none */
-    bool is_frozen;                /* alone, while the cluster's clock runs */
+    raft_term traced_term; /* the last one in a trace of this process; `term` follows soon */
+    raft_id vote;          /* its last one in this process; 0 = none was seen */
+    raft_term vote_term;
+    raft_id leader;      /* the one that it names; 0 = none */
+    bool is_frozen;      /* alone, while the cluster's clock runs */
     bool is_silent;      /* UNKNOWN, but no leader: a restarted program has not shown its role */
     bool is_replaced;    /* a leader, but another one has a better claim */
     bool lacks_majority; /* a leader, and an event has said that no majority follows it */
