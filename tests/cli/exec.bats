@@ -26,8 +26,9 @@ start_family() {
   run -7 --separate-stderr raftctl exec app -- sh -c 'cat; cat <&5; echo error >&2; exit 7' <<< in 5<<< more
   # shellcheck disable=SC2154 # bats sets stderr.
   assert_equal "$output $stderr" $'in\nmore error'
-  assert_equal "$(raftctl exec app -- grep '^Sig[BI]' /proc/self/status)" \
-    "$(env --default-signal=PIPE,XFSZ grep '^Sig[BI]' /proc/self/status)"
+  # The last digits are the signals 1 to 28. The C library uses 32 and 33 itself.
+  assert_equal "$(raftctl exec app -- grep '^Sig[BI]' /proc/self/status | cut -c 18-)" \
+    "$(env --default-signal=PIPE,XFSZ grep '^Sig[BI]' /proc/self/status | cut -c 18-)"
   run -0 python3 -c 'import subprocess, sys; print(subprocess.call(sys.argv[1:]))' "$RAFTCTL_BIN" exec app -- sh -c 'kill $$'
   assert_output -- -15
   "$RAFTCTL_BIN" exec app -- sh -c 'trap "exit 9" USR1; : > ready; tail -f /dev/null & wait' 3>&- &

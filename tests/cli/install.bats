@@ -38,7 +38,7 @@ $(printf 'usr/share/doc/libraftctl-dev/examples/%s 644\n' cache.cpp counterd.c d
 usr/share/doc/libraftctl-node1/copyright 644
 usr/share/doc/raftctl/copyright 644
 $(cd "$BATS_TEST_DIRNAME/../.." && find clusters tests/scripts tests/stories -name '*.yaml' -o -name '*.json' \
-    -o -name '*.bats' -o -name '*.raft' -o -name '*.story' -o -path '*/own/*' -type f | grep -vE '/(exercises|recipes)/' |
+    -o -name '*.bats' -o -path '*/testing/app.py' -o -name '*.raft' -o -name '*.story' -o -path '*/own/*' -type f | grep -vE '/(exercises|recipes)/' |
     sed 's,^,usr/share/doc/raftctl/examples/,;s,$, 644,')
 usr/share/fish/vendor_completions.d/raftctl.fish 644
 $(cd "$BATS_TEST_DIRNAME/../../man" && for page in *.[1-8].md; do echo "usr/share/man/man${page: -4:1}/${page%.md} 644"; done)

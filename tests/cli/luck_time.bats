@@ -63,7 +63,8 @@ teardown() { cluster_down; }
   cluster_up 3 --timing fast
   for victims in none supervisor; do
     raftctl freeze
-    run -7 raftctl put key "$victims" --timeout 0.1
+    run raftctl put key "$victims" --timeout 0.1
+    assert_regex "$status" '^[67]$' # 6 if the freeze came before the leader's first commit
     [[ $victims == none ]] || slay "$(supervisor_pid)"
     run -0 raftctl down
     assert_equal "$(cluster_processes)" ""

@@ -88,7 +88,7 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
 @test "--each and --join make a command a server, and the error without them names them" {
   # shellcheck disable=SC2016 # for the node's shell
   local server=(sh -c 'echo "$# $0" >index.html; shift "$0"; exec python3 -S -m http.server -b 127.0.0.1 "$1"' '{index}' '{all}')
-  run -1 raftctl up 2 -d -- "${server[@]}"
+  run -1 raftctl up 2 -d -- sh -c 'exit 3' '{index}'
   assert_output --partial "{index} was not replaced"
   assert_output --partial "{port}, --each or --join, or a recipe"
   raftctl down --wipe --yes
