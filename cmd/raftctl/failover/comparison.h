@@ -54,7 +54,7 @@ const char *failover_compare_text(const struct failover_comparison *all, struct 
 /* Whether result i may count a leader from its first append, and another one from its vote. */
 bool failover_may_be_late(const struct failover_comparison *all, uint32_t i);
 #define FAILOVER_MAY_BE_LATE                                                                       \
-    "it was timed by version 0.5: if its roles came from messages, a leader counts only from "  \
+    "it was timed by version 0.5: if its roles came from messages, a leader counts only from "     \
     "its first append, up to a heartbeat after the deciding vote"
 
 /* Lists the names of the settings that differ, and returns their number. Results without a list of
