@@ -90,6 +90,7 @@ static void run_servers(void)
     }
     if (servers.is_killed_by_user && find_cut_off() != 0) {
         node_of(9)->process = RAFT_SHM_PROCESS_DOWN;
+        node_of(9)->service.exit_asked = 1;
     }
     if (servers.refuses) {
         node_of(9)->node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
@@ -173,8 +174,8 @@ static void a_busy_machine_accuses_nobody(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = true;
-    play(UINT64_MAX, 0, "-------oo");
-    expect_output("still waiting for a new leader, at most 31 s more");
+    play(UINT64_MAX, 0, "--o----oo"); /* The lone follower is seen to lose its leader. */
+    expect_output("still waiting for a new leader, at most 30 s more");
     expect_output("the machine was too busy: the nodes could run for 4.");
 }
 
