@@ -77,6 +77,13 @@ play() {
   assert_line 'Not checked: torn writes (--faults all,torn tries them).'
 }
 
+@test "sim: a program that ends at a matching cas is searched with cas" {
+  plant applied_again_for_answer
+  sed -i 's/command\["to"\]/command["too"]/' applied_again_for_answer.py
+  run -13 raftctl sim --nodes 3 --seed 8 "${node[@]}"
+  assert_line --regexp "^CRASHED .*KeyError: 'too'"
+}
+
 @test "sim: old replies reach a leader that is asked to read" {
   plant old_replies
   play 10 3 'ask n1 write' 'run for 110ms' 'hold *>n1' 'run for 110ms' 'elect n2 voters=n3' 'ask n2 write' \

@@ -209,16 +209,22 @@ static void try_more_nodes(struct sim_search *search)
     }
 }
 
-/* A program that lacks cas may refuse it, ignore it, or end. */
-static bool knows_cas(struct sim_search *search)
+static bool answers_cas(struct sim_search *search, const char *steps_before)
 {
     struct sim_run run;
-    char story[128] = "";
+    char story[160] = "";
     append(story, sizeof story,
-           "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? cas\nrun for 1s\n",
-           search->plan.nodes);
+           "nodes %u T=1s beat=250ms\nstart all\nverify\n%sask leader? cas\nrun for 1s\n",
+           search->plan.nodes, steps_before);
     sim_play(search, story, NULL, &run);
     return run.has_cas;
+}
+
+/* A program that lacks cas may refuse it, ignore it, or end. But a program with a bug may also end
+ * at a cas that matches. So the second try sends a write just before, and expects error 22. */
+static bool knows_cas(struct sim_search *search)
+{
+    return answers_cas(search, "") || answers_cas(search, "ask leader? write\n");
 }
 
 bool sim_first_runs(struct sim_search *search, int *code)
