@@ -235,7 +235,7 @@ static void print_bats(const struct call *call)
     printf("load \"$(\"${RAFTCTL_BIN:-raftctl}\" help bats-library)\"\n\n%s", bats_example);
 }
 
-/* Prints the Markdown of a page such as "guide" or "raftctl-guide". False: there is none. */
+/* Prints the Markdown of a page such as "guide" or "raftctl-guide". False: no such page. */
 static bool print_page(const char *topic)
 {
     char folder[PATH_MAX];

@@ -246,7 +246,7 @@ bool chaos_stage_is_undisturbed(struct chaos_stage *stage)
            chaos_stage_skip(stage, "someone else has made a fault meanwhile: %s", text);
 }
 
-/* Messages show when a follower has answered. A probe shows only whom it follows. */
+/* Messages give the time of the last reply of a follower. A probe gives only its leader. */
 static bool follows_since(const struct raft_view_node *leader, const struct raft_view_node *node,
                           raft_time since)
 {

@@ -21,7 +21,7 @@ struct chaos_stage {
     uint64_t first_election_ms; /* from the start of the cluster; 0 = not seen */
     uint64_t slowest_ms;        /* of the failovers so far */
     uint32_t repairs;           /* after which the nodes were seen to follow */
-    bool lacks_leader;          /* chaos_stage_settle() has waited in vain */
+    bool lacks_leader;          /* chaos_stage_settle() has timed out */
     /* At the beginning of the present situation. */
     raft_id leader;
     raft_term term;     /* of the leader; 0 = not known */
