@@ -78,6 +78,15 @@ play_until_failed() {
   assert_line --regexp '^FAILED +writes survive'
 }
 
+@test "situations: a vote for a longer log of an older term" {
+  write_recipe "$STATUS" long-log
+  cluster_up 3 -f recipe.yaml
+  need_relay
+  play_until_failed --faults partition
+  assert_equal "$status" 10
+  assert_line --regexp '^FAILED +writes survive'
+}
+
 @test "situations: a deposed leader that reads from its own store" {
   write_recipe "$STATUS" leader-read
   cluster_up 3 -f recipe.yaml

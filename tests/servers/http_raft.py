@@ -9,6 +9,7 @@ GET /status; GET, PUT /kv/KEY; PUT /kv/KEY?old=VALUE. It prints each change of i
   leader-read  a leader answers a read from its own store
   early-ack    a leader acknowledges a put before a majority has it
   any-log      a candidate gets a vote whatever its log is
+  long-log     a voter compares only the lengths of the logs
   two-leaders  each candidate counts its own vote as a majority
 """
 import http.client
@@ -110,7 +111,10 @@ class Node:
         is_ok = message["term"] == self.term
         if "entries" not in message:
             is_ok &= self.vote in (None, message["from"])
-            is_ok &= (term, index) >= (self.log[-1][0], len(self.log) - 1) or MISTAKE == "any-log"
+            if MISTAKE == "long-log":
+                is_ok &= index >= len(self.log) - 1
+            elif MISTAKE != "any-log":
+                is_ok &= (term, index) >= (self.log[-1][0], len(self.log) - 1)
             if is_ok:
                 self.vote = message["from"]
                 self.save()
@@ -140,7 +144,7 @@ class Node:
             return
         if "entries" in message and self.role == "leader":
             self.match[peer] = message["last"][0] + len(message["entries"]) if reply["ok"] else self.match[peer]
-            self.next[peer] = 1 + (self.match[peer] if reply["ok"] else min(reply["commit"], len(self.log) - 1))
+            self.next[peer] = 1 + (self.match[peer] if reply["ok"] else min(reply["commit"], message["last"][0] - 1))
             self.count_matches()
         elif reply["ok"] and self.role == "candidate":
             self.votes.add(peer)

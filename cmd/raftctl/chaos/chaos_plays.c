@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Plays the situations of chaos_situations.c. Those with requests have clients and keys of their
- * own, so that each knows what was acknowledged in it.
+ * Plays the situations of chaos_situations.c.
  */
 #include "chaos/chaos_plays.h"
 
@@ -12,34 +11,10 @@
 #include "base/clock.h"
 #include "chaos/chaos_causes.h"
 #include "chaos/chaos_choose.h"
+#include "chaos/chaos_requests.h"
 #include "chaos/chaos_watch.h"
-#include "chaos/chaos_writes.h"
-#include "data/client_keys.h"
-#include "history/acked.h"
 
-enum {
-    WAITING = 4,       /* requests that wait at the old leader at once */
-    LONE_TIMEOUTS = 3, /* for which a follower is cut off */
-    ANSWER_MS = 1000   /* A request gets this time and two election timeouts. */
-};
-
-/* The clients of one situation. The first WAITING ones run in threads, and the caller has the last
- * one. */
-struct situation_clients {
-    struct chaos_stage *stage;
-    struct client_pool pool;
-    struct client_keys keys;
-    struct raft_acked acked;
-    uint64_t sent;                /* writes; each has its number as its value */
-    uint32_t turn;                /* counts the requests of the caller that were not executed */
-    char said[CLIENT_SAID_BYTES]; /* of the last of these */
-    struct client_request waiting[WAITING];
-    bool is_executed[WAITING];
-    char waiting_said[WAITING][CLIENT_SAID_BYTES];
-    uint32_t waiting_ms; /* their time limit */
-    atomic_uint ended;   /* how many of them have */
-    uint64_t end_ms;     /* when a late read has had enough real time */
-};
+enum { LONE_TIMEOUTS = 3 }; /* for which a follower is cut off */
 
 bool chaos_can_put(const struct chaos *chaos)
 {
@@ -145,184 +120,6 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
                                        id);
 }
 
-/* -- requests ---------------------------------------------------------------------------------- */
-
-static void open_clients(struct chaos_stage *stage, struct situation_clients *clients)
-{
-    *clients = (struct situation_clients){.stage = stage};
-    client_pool_open(stage->chaos->call, &clients->pool, WAITING + 1, clients);
-}
-
-static void close_clients(struct situation_clients *clients)
-{
-    client_pool_close(&clients->pool);
-    raft_acked_finish(&clients->acked);
-}
-
-static struct client_request make_get(const struct situation_clients *clients, uint64_t key)
-{
-    const struct raft_recipe *recipe = clients->stage->chaos->recipe;
-    return (struct client_request){.facts = {.action = RAFT_HISTORY_GET, .object = key},
-                                   .doubts_text =
-                                       recipe != NULL && recipe->get.source != RAFT_RECIPE_HTTP};
-}
-
-/* key 0 = a new one. */
-static struct client_request make_put(struct situation_clients *clients, uint64_t key)
-{
-    if (key == 0) {
-        key = client_keys_next(clients->pool.call, &clients->keys);
-    }
-    return (struct client_request){
-        .facts = {.action = RAFT_HISTORY_PUT, .object = key, .argument = ++clients->sent}};
-}
-
-static bool send_request(const struct client_thread *thread, struct client_request *request,
-                         uint32_t ms, char said[CLIENT_SAID_BYTES])
-{
-    const struct situation_clients *clients = thread->pool->context;
-    const struct raft_client_target target = {.only = request->node, .timeout_ms = ms};
-    struct raft_client_answer answer;
-    request->begin_ms = chaos_now_ms(clients->stage->chaos);
-    client_request_send(APP_KV, thread->client, &request->facts, &target, &answer);
-    request->end_ms = chaos_now_ms(clients->stage->chaos);
-    bool is_done = client_request_read(request, &answer);
-    client_request_describe(said, is_done, &answer);
-    return is_done;
-}
-
-/* Asks the leader, and after each failure the next node. The data of a server may have another
- * leader than the one that is shown. Never asks a node that is cut off or halted. */
-static bool ask_cluster(struct situation_clients *clients, struct client_request *request)
-{
-    const struct chaos_stage *stage = clients->stage;
-    const struct raft_target *nodes = &stage->chaos->before.nodes;
-    uint32_t position = clients->turn / 2 % nodes->count;
-    bool is_out = nodes->ids[position] == stage->cut_off || (stage->halted >> position & 1) != 0;
-    request->node = stage->chaos->call->view->leader;
-    if (clients->turn % 2 == 1 && !is_out) {
-        request->node = nodes->ids[position];
-    }
-    uint32_t ms = ANSWER_MS + 2 * (uint32_t)chaos_stage_timeout_ms(stage);
-    bool is_done = request->node != 0 && request->node != stage->cut_off &&
-                   send_request(&clients->pool.threads[WAITING], request, ms, clients->said);
-    if (!is_done) {
-        clients->turn++;
-    }
-    return is_done;
-}
-
-static void note_acked(struct situation_clients *clients, const struct client_request *put)
-{
-    raft_acked_add(&clients->acked, &(struct raft_acked_write){.key = put->facts.object,
-                                                               .value = put->facts.argument,
-                                                               .ms = put->end_ms,
-                                                               .node = put->node});
-}
-
-/* Writes until a write is acknowledged, which is then *put. key 0 = a new key each time. */
-static bool write_key(struct situation_clients *clients, uint64_t key, struct client_request *put)
-{
-    struct chaos_stage *stage = clients->stage;
-    uint64_t end_ms = raft_clock_ms() + chaos_stage_patience_ms(stage);
-    do {
-        *put = make_put(clients, key);
-        if (ask_cluster(clients, put)) {
-            return true;
-        }
-    } while (chaos_stage_look(stage) && raft_clock_ms() < end_ms);
-    return chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)",
-                            clients->said);
-}
-
-static bool write_new_keys(struct situation_clients *clients, uint32_t count)
-{
-    struct client_request put;
-    for (uint32_t i = 0; i < count; i++) {
-        if (!write_key(clients, 0, &put)) {
-            return false;
-        }
-        note_acked(clients, &put);
-    }
-    return true;
-}
-
-static void send_waiting(struct client_thread *thread)
-{
-    struct situation_clients *clients = thread->pool->context;
-    uint32_t i = thread->number;
-    clients->is_executed[i] =
-        send_request(thread, &clients->waiting[i], clients->waiting_ms, clients->waiting_said[i]);
-    clients->ended++;
-}
-
-/* Sends clients->waiting to the node that led at the beginning. */
-static void start_waiting(struct situation_clients *clients)
-{
-    for (uint32_t i = 0; i < WAITING; i++) {
-        clients->waiting[i].node = clients->stage->leader;
-    }
-    clients->waiting_ms = (uint32_t)chaos_stage_patience_ms(clients->stage);
-    client_pool_start(&clients->pool, WAITING, send_waiting);
-}
-
-/* Reads one key at each node that has not missed it yet, or at the leader. */
-static void read_key(struct situation_clients *clients, struct raft_acked_write *write,
-                     bool counts_miss)
-{
-    const struct raft_target *nodes = &clients->stage->chaos->before.nodes;
-    struct client_request get = make_get(clients, write->key);
-    if (clients->acked.stale_nodes == 0) {
-        if (ask_cluster(clients, &get)) {
-            raft_acked_note(&clients->acked, write, 0, get.facts.result);
-        }
-        return;
-    }
-    for (uint32_t i = 0; i < nodes->count && write->state == RAFT_ACKED_UNREAD; i++) {
-        get = make_get(clients, write->key);
-        get.node = nodes->ids[i];
-        if (send_request(&clients->pool.threads[WAITING], &get, ANSWER_MS, clients->said) &&
-            (counts_miss || get.facts.result == write->value)) {
-            raft_acked_note(&clients->acked, write, UINT64_C(1) << i, get.facts.result);
-        }
-    }
-}
-
-/* Call it when the cluster is repaired. */
-static bool read_back(struct situation_clients *clients)
-{
-    struct chaos_stage *stage = clients->stage;
-    struct chaos *chaos = stage->chaos;
-    struct raft_acked *acked = &clients->acked;
-    bool is_stale = chaos->recipe != NULL && !chaos->recipe->is_linearizable;
-    uint64_t settled_ms = raft_clock_ms() + chaos_writes_settle_ms(chaos);
-    uint64_t end_ms = settled_ms + chaos_stage_patience_ms(stage);
-    struct raft_acked_write *write = NULL;
-    raft_acked_begin(acked, is_stale ? UINT64_MAX >> (64 - chaos->before.nodes.count) : 0);
-    while ((write = raft_acked_next(acked)) != NULL && raft_clock_ms() < end_ms) {
-        read_key(clients, write, raft_clock_ms() >= settled_ms);
-        if (write->state == RAFT_ACKED_UNREAD && !chaos_stage_look(stage)) {
-            return false;
-        }
-    }
-    if (raft_acked_count(acked, RAFT_ACKED_LOST) > 0) {
-        char text[512];
-        char causes[CHAOS_CAUSES_BYTES];
-        raft_acked_describe(acked, text, sizeof text);
-        chaos_causes_of_loss(chaos, causes);
-        const struct raft_view_rule rule = {.words = CHAOS_NO_LOSS, .causes = causes};
-        return chaos_stage_accuse(stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
-    }
-    if (write != NULL) {
-        return chaos_stage_skip(stage, "%zu of %zu acknowledged writes could not be read%s",
-                                raft_acked_count(acked, RAFT_ACKED_UNREAD), acked->count,
-                                chaos->lacks_missing ? " (get needs the rule missing)" : "");
-    }
-    append(stage->row->text, sizeof stage->row->text, "%s%zu write%s kept",
-           stage->row->text[0] != 0 ? "; " : "", acked->count, acked->count == 1 ? "" : "s");
-    return true;
-}
-
 /* -- situations with requests ------------------------------------------------------------------ */
 
 static bool judge_term(struct chaos_stage *stage)
@@ -355,14 +152,15 @@ static bool crash_all(struct situation_clients *clients, enum raft_fault_kind ki
     if (stage->term == 0 && !has_data) {
         return chaos_stage_skip(stage, "it needs a probe that shows the term, or put and get");
     }
-    if ((has_data && !write_new_keys(clients, 2)) || !chaos_stage_hit(stage, kind, 0)) {
+    if ((has_data && !chaos_requests_write_new(clients, 2)) || !chaos_stage_hit(stage, kind, 0)) {
         return false;
     }
     if (!chaos_stage_repair(stage) && stage->chaos->call->view->leader == 0) {
         return chaos_stage_skip(stage, "no leader was seen afterwards");
     }
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
-    if (stage->code != EXIT_DONE || !judge_term(stage) || (has_data && !read_back(clients))) {
+    if (stage->code != EXIT_DONE || !judge_term(stage) ||
+        (has_data && !chaos_requests_read_back(clients))) {
         return false;
     }
     if (stage->row->text[0] == 0) {
@@ -378,14 +176,14 @@ static bool crash_all(struct situation_clients *clients, enum raft_fault_kind ki
 static bool judge_writes(struct situation_clients *clients)
 {
     struct chaos_stage *stage = clients->stage;
-    if (!write_new_keys(clients, 1) || !chaos_stage_look(stage)) {
+    if (!chaos_requests_write_new(clients, 1) || !chaos_stage_look(stage)) {
         return false;
     }
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
     if (!chaos_can_get(stage->chaos)) {
         return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
     }
-    return read_back(clients);
+    return chaos_requests_read_back(clients);
 }
 
 static bool repair(struct chaos_stage *stage)
@@ -394,32 +192,51 @@ static bool repair(struct chaos_stage *stage)
            chaos_stage_skip(stage, "the nodes were not seen to follow one leader afterwards");
 }
 
-/* The new leader gets fewer entries than the old one, so its first append after the repair meets an
- * entry of the old term. */
-static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_kind kind)
+/* The leader is cut off and gets writes. Its successor commits fewer ones. */
+static bool split_logs(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
-    if (!write_new_keys(clients, 1)) {
+    if (!chaos_requests_write_new(clients, 1)) {
         return false;
     }
-    for (uint32_t i = 0; i < WAITING; i++) {
-        clients->waiting[i] = make_put(clients, 0);
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        clients->waiting[i] = chaos_requests_make_put(clients, 0);
     }
     if (!chaos_stage_hit(stage, kind, stage->leader)) {
         return false;
     }
-    start_waiting(clients);
-    if (!chaos_stage_await_successor(stage, false) || !write_new_keys(clients, 2) ||
-        !repair(stage)) {
+    chaos_requests_start_waiting(clients);
+    return chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 2);
+}
+
+static bool judge_split_logs(struct situation_clients *clients)
+{
+    if (!repair(clients->stage)) {
         return false;
     }
     client_pool_stop(&clients->pool);
-    for (uint32_t i = 0; i < WAITING; i++) {
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         if (clients->is_executed[i]) {
-            note_acked(clients, &clients->waiting[i]);
+            chaos_requests_note_acked(clients, &clients->waiting[i]);
         }
     }
     return judge_writes(clients);
+}
+
+/* The first append after the repair meets an entry of the old term. */
+static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    return split_logs(clients, kind) && judge_split_logs(clients);
+}
+
+/* The old leader comes back when its successor is cut off. Its log is the longest, so it wins if
+ * the voters do not compare the terms of the last entries. */
+static bool let_long_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    return split_logs(clients, kind) && chaos_stage_cut_successor(stage) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 1) &&
+           judge_split_logs(clients);
 }
 
 /* A follower misses writes, and comes back when the leader is cut off. Its timer has run for
@@ -428,11 +245,12 @@ static bool let_short_log_campaign(struct situation_clients *clients, enum raft_
 {
     struct chaos_stage *stage = clients->stage;
     uint64_t end_ms = 0;
-    return chaos_stage_hit(stage, kind, choose_follower(stage)) && write_new_keys(clients, 2) &&
+    return chaos_stage_hit(stage, kind, choose_follower(stage)) &&
+           chaos_requests_write_new(clients, 2) &&
            chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) !=
                CHAOS_ENDED &&
            chaos_stage_move_cut(stage, stage->leader) &&
-           chaos_stage_await_successor(stage, false) && write_new_keys(clients, 1) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 1) &&
            repair(stage) && judge_writes(clients);
 }
 
@@ -443,7 +261,8 @@ static bool has_had_its_chance(struct chaos_stage *stage, void *context)
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, stage->leader);
     bool has_stepped_down = raft_view_has_role(node, RAFT_ROLE_FOLLOWER) ||
                             raft_view_has_role(node, RAFT_ROLE_CANDIDATE);
-    return clients->ended == WAITING || (has_stepped_down && raft_clock_ms() >= clients->end_ms);
+    return clients->ended == CHAOS_WAITING ||
+           (has_stepped_down && raft_clock_ms() >= clients->end_ms);
 }
 
 /* puts: the first write of the key, and the acknowledged later one. */
@@ -454,7 +273,7 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
         .causes = "a leader answers a read without asking a majority whether it still leads; if "
                   "that is allowed, write reads: stale in the recipe"};
     char text[512] = "";
-    for (uint32_t i = 0; i < WAITING; i++) {
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         const struct client_request *get = &clients->waiting[i];
         bool is_old =
             get->facts.result == puts[0].facts.argument || get->facts.status == RAFT_HISTORY_ABSENT;
@@ -479,17 +298,17 @@ static bool read_late(struct situation_clients *clients, enum raft_fault_kind ki
     struct chaos_stage *stage = clients->stage;
     bool may_cut = (stage->chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0;
     struct client_request puts[2];
-    if (!write_key(clients, 0, &puts[0]) ||
+    if (!chaos_requests_write(clients, 0, &puts[0]) ||
         (may_cut && !chaos_stage_hit(stage, RAFT_FAULT_PARTITION, stage->leader)) ||
         !chaos_stage_hit(stage, kind, stage->leader) ||
         !chaos_stage_await_successor(stage, false) ||
-        !write_key(clients, puts[0].facts.object, &puts[1])) {
+        !chaos_requests_write(clients, puts[0].facts.object, &puts[1])) {
         return false;
     }
-    for (uint32_t i = 0; i < WAITING; i++) {
-        clients->waiting[i] = make_get(clients, puts[0].facts.object);
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        clients->waiting[i] = chaos_requests_make_get(clients, puts[0].facts.object);
     }
-    start_waiting(clients);
+    chaos_requests_start_waiting(clients);
     if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage)) {
         return false;
     }
@@ -508,9 +327,9 @@ static bool play_with_clients(struct chaos_stage *stage, enum raft_fault_kind ki
                                            enum raft_fault_kind kind))
 {
     struct situation_clients clients;
-    open_clients(stage, &clients);
+    chaos_requests_open(stage, &clients);
     bool has_held = play(&clients, kind);
-    close_clients(&clients);
+    chaos_requests_close(&clients);
     return has_held;
 }
 
@@ -527,6 +346,11 @@ bool chaos_play_different_logs(struct chaos_stage *stage, enum raft_fault_kind k
 bool chaos_play_short_log(struct chaos_stage *stage, enum raft_fault_kind kind)
 {
     return play_with_clients(stage, kind, let_short_log_campaign);
+}
+
+bool chaos_play_long_log(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, let_long_log_campaign);
 }
 
 bool chaos_play_late_read(struct chaos_stage *stage, enum raft_fault_kind kind)

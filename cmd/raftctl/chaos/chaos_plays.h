@@ -15,6 +15,7 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
 bool chaos_play_crash_of_all(struct chaos_stage *stage, enum raft_fault_kind kind);
 bool chaos_play_different_logs(struct chaos_stage *stage, enum raft_fault_kind kind);
 bool chaos_play_short_log(struct chaos_stage *stage, enum raft_fault_kind kind);
+bool chaos_play_long_log(struct chaos_stage *stage, enum raft_fault_kind kind);
 bool chaos_play_late_read(struct chaos_stage *stage, enum raft_fault_kind kind);
 
 /* Whether the nodes take these requests of the key-value store. */

@@ -17,7 +17,7 @@
 enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
 enum { CHAOS_FOREIGN_BYTES = 320 };
 
-enum { CHAOS_SITUATIONS = 9 };
+enum { CHAOS_SITUATIONS = 10 };
 enum chaos_result { CHAOS_OPEN, CHAOS_OK, CHAOS_FAILED, CHAOS_NOT_TRIED };
 
 /* The result of a planned situation (chaos_situations.h). */

@@ -21,6 +21,15 @@ enum { USUAL_TIMEOUTS = 3 }; /* A situation begins only if it has so many electi
 #define FIND_LEADER "old=$(raftctl status leader -o id)\n"
 #define AWAIT_OTHER "raftctl wait \"leader!=$old\"\n"
 #define AWAIT_ALL   "raftctl wait converged\n"
+#define WRITE       "raftctl put 1 $((value = RANDOM))\nraftctl put 2 2\n"
+#define READ_BACK   "raftctl get 1; echo \"expected: $value\"\nraftctl check\n"
+#define SPLIT_LOGS                                                                                 \
+    FIND_LEADER "raftctl partition isolate $old\n"                                                 \
+                "for key in 4 5 6 7; do raftctl put --at $old -t 1 $key 1 & done; wait  # all "    \
+                "must fail\n" AWAIT_OTHER WRITE
+#define MOVE_CUT                                                                                   \
+    "raftctl partition isolate $old  # ends the first cut\n" AWAIT_OTHER                           \
+    "raftctl put 3 3\nraftctl heal\n" AWAIT_ALL
 
 /* In the order of play. The last row is judged after each of the others. */
 static const struct planned_situation {
@@ -45,17 +54,14 @@ static const struct planned_situation {
      chaos_play_replace_leader,
      FIND_LEADER "raftctl kill $old\n" AWAIT_OTHER "raftctl start $old\n" AWAIT_ALL},
     {"different_logs", "writes survive a leader that is cut off", RAFT_FAULT_PARTITION, NEEDS_PUT,
-     chaos_play_different_logs,
-     FIND_LEADER
-     "raftctl partition isolate $old\nraftctl put --at $old -t 1 1 1  # must fail\n" AWAIT_OTHER
-     "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL "raftctl get 2  # must print 2\nraftctl check\n"},
+     chaos_play_different_logs, SPLIT_LOGS "raftctl heal\n" AWAIT_ALL READ_BACK},
     {"short_log", "writes survive a follower that missed them", RAFT_FAULT_PARTITION, NEEDS_PUT,
      chaos_play_short_log,
-     FIND_LEADER "node=$(raftctl status follower -o id)\nraftctl partition isolate $node\n"
-                 "raftctl put 1 1\nraftctl put 3 3\nsleep 3  # until $node asks for votes\n"
-                 "raftctl partition isolate $old  # ends the first cut\n" AWAIT_OTHER
-                 "raftctl put 2 2\nraftctl heal\n" AWAIT_ALL
-                 "raftctl get 1  # must print 1\nraftctl check\n"},
+     FIND_LEADER
+     "node=$(raftctl status follower -o id)\nraftctl partition isolate $node\n" WRITE
+     "raftctl wait -t 10 \"state $node=candidate\"  # may time out\n" MOVE_CUT READ_BACK},
+    {"long_log", "writes survive a longer log of an older term", RAFT_FAULT_PARTITION, NEEDS_PUT,
+     chaos_play_long_log, SPLIT_LOGS FIND_LEADER MOVE_CUT READ_BACK},
     {"late_read", "a deposed leader gives no old value", RAFT_FAULT_PAUSE, NEEDS_FRESH_READS,
      chaos_play_late_read,
      FIND_LEADER "raftctl put 1 1\nraftctl partition isolate $old\nraftctl pause $old\n" AWAIT_OTHER
@@ -63,9 +69,10 @@ static const struct planned_situation {
                  "sleep 1; raftctl resume $old; wait\nraftctl heal\n" AWAIT_ALL},
     {"crash_of_all", "term and writes survive a crash of all nodes", RAFT_FAULT_CRASH,
      NEEDS_NOTHING, chaos_play_crash_of_all,
-     "raftctl status  # note the term; with put and get, write a key\nraftctl kill all\n"
-     "for node in $(raftctl status all -o id); do raftctl start $node; sleep 3; done\n" AWAIT_ALL
-     "raftctl status\nraftctl check\n"},
+     WRITE
+     "raftctl status  # note the term\nraftctl kill all\n"
+     "for node in $(raftctl status all -o id); do raftctl start $node; done\nraftctl wait leader\n"
+     "raftctl status  # the term must not be lower\n" READ_BACK},
     {.name = "rejoin", .title = "after each repair every node follows"}};
 
 enum { REJOIN = CHAOS_SITUATIONS - 1 };
@@ -130,6 +137,9 @@ static bool has_user_fault(const struct raft_view *view)
 static bool is_whole(struct chaos_stage *stage)
 {
     const struct raft_view *view = stage->chaos->call->view;
+    if (stage->is_stuck) {
+        return chaos_stage_skip(stage, "writes fail since an earlier situation");
+    }
     if (stage->rejoin->result == CHAOS_FAILED) {
         return chaos_stage_skip(stage, "a node does not follow since an earlier situation");
     }
@@ -202,6 +212,7 @@ int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
     struct chaos_stage stage = {.chaos = chaos, .rejoin = &chaos->rows[REJOIN]};
     const char *obstacle = NULL; /* that the remaining rows would meet again */
     chaos->has_rows = true;
+    stage.has_acked = chaos->recipe != NULL && chaos_has_data(chaos->recipe); /* chaos_trial() */
     for (uint32_t i = 0; i < REJOIN; i++) {
         const struct planned_situation *situation = &situations[i];
         stage.row = &chaos->rows[i];
@@ -251,6 +262,14 @@ static const struct {
                [CHAOS_FAILED] = {"failed", "FAILED"},
                [CHAOS_NOT_TRIED] = {"not_tried", "not tried"}};
 
+static bool can_run(const struct chaos *chaos, const char *command)
+{
+    if (strncmp(command, "raftctl put", strlen("raftctl put")) == 0) {
+        return chaos_can_put(chaos);
+    }
+    return strncmp(command, "raftctl get", strlen("raftctl get")) != 0 || chaos_can_get(chaos);
+}
+
 static struct raft_json *list_commands(const struct chaos *chaos, const struct chaos_row *row)
 {
     const char *cluster = options_text(&chaos->call->options, "cluster", NULL);
@@ -264,7 +283,9 @@ static struct raft_json *list_commands(const struct chaos *chaos, const struct c
         raft_json_add_string(list, NULL, line);
     }
     for (const char *at = row->commands; *at != 0; at = strchr(at, '\n') + 1) {
-        raft_json_add_bytes(list, NULL, at, strcspn(at, "\n"));
+        if (can_run(chaos, at)) {
+            raft_json_add_bytes(list, NULL, at, strcspn(at, "\n"));
+        }
     }
     return list;
 }

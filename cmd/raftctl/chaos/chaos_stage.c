@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "chaos/chaos_catch_up.h"
 #include "chaos/chaos_faults.h"
 #include "chaos/chaos_foreign.h"
 #include "chaos/chaos_healed.h"
@@ -27,6 +28,7 @@ enum {
     STEADY_MS = 300,               /* A leader counts as steady after so long. */
     SAMPLE_MS = 250,               /* between two measurements of the load */
     SAMPLE_MS_MAX = 1000,          /* After a longer one, the machine has stood still. */
+    ENOUGH_PERCENT = 20,           /* of a processor, for one node */
     BUSY_FACTOR = 4,               /* A wait gives up after so many times its length, */
     BUSY_MS_MAX = 30000,           /* or after so much more time. */
     SILENCE_MS = 10000,            /* A longer wait says what it waits for. */
@@ -69,7 +71,7 @@ uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
     return patience_for(stage, MAX(chaos_stage_timeout_ms(stage), stage->first_election_ms));
 }
 
-static const struct raft_view_node *node_at(const struct chaos_stage *stage, uint32_t position)
+const struct raft_view_node *chaos_stage_node(const struct chaos_stage *stage, uint32_t position)
 {
     return raft_view_find(stage->chaos->call->view, stage->chaos->before.nodes.ids[position]);
 }
@@ -89,7 +91,7 @@ static void set_result(struct chaos_row *row, enum chaos_result result, const ch
 static void set_result(struct chaos_row *row, enum chaos_result result, const char *format,
                        va_list arguments)
 {
-    if (row->result == CHAOS_OPEN || (row->result == CHAOS_OK && result == CHAOS_FAILED)) {
+    if (row->result == CHAOS_OPEN || (row->result != CHAOS_FAILED && result == CHAOS_FAILED)) {
         row->result = result;
         (void)vsnprintf(row->text, sizeof row->text, format, arguments);
     }
@@ -171,7 +173,7 @@ bool chaos_stage_look(struct chaos_stage *stage)
     bool is_changed =
         chaos->before.nodes.count != count || (stage->cut_off != 0 && !is_cut_in_force(stage));
     for (uint32_t i = 0; i < count && !is_changed; i++) {
-        const struct raft_view_node *node = node_at(stage, i);
+        const struct raft_view_node *node = chaos_stage_node(stage, i);
         is_changed = (stage->halted >> i & 1) != 0
                          ? raft_view_is_up(node)
                          : stage->fault_ms != 0 && raft_view_is_voter(node) &&
@@ -180,35 +182,43 @@ bool chaos_stage_look(struct chaos_stage *stage)
     return !is_changed || chaos_stage_skip(stage, "someone else has changed the cluster meanwhile");
 }
 
-/* Returns the longest time that one running node has waited for a processor since the last call. */
-static uint64_t measure_delay_ms(const struct chaos_stage *stage, uint64_t *waited_ns)
+/* Returns the longest time that one running node has waited for a processor in the passed_ms since
+ * the last call. A node that computes much causes its waits itself, so these do not count. */
+static uint64_t measure_delay_ms(const struct chaos_stage *stage, struct raft_process_times *before,
+                                 uint64_t passed_ms)
 {
-    uint64_t longest_ns = 0;
+    uint64_t longest_ms = 0;
     for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = node_at(stage, i);
-        if (node != NULL && raft_view_is_up(node)) {
-            uint64_t ns = raft_process_waited_ns((pid_t)node->service.pid);
-            longest_ns = MAX(longest_ns, ns - MIN(ns, waited_ns[i])); /* A thread may have ended. */
-            waited_ns[i] = ns;
+        const struct raft_view_node *node = chaos_stage_node(stage, i);
+        if (node == NULL || !raft_view_is_up(node)) {
+            continue;
         }
+        /* The sums fall when a thread ends. */
+        const struct raft_process_times now = raft_process_read_times((pid_t)node->service.pid);
+        uint64_t ran_ms = (now.ran_ns - MIN(now.ran_ns, before[i].ran_ns)) / 1000000;
+        uint64_t waited_ms = (now.waited_ns - MIN(now.waited_ns, before[i].waited_ns)) / 1000000;
+        if (100 * ran_ms < ENOUGH_PERCENT * passed_ms) {
+            longest_ms = MAX(longest_ms, waited_ms);
+        }
+        before[i] = now;
     }
-    return longest_ns / 1000000;
+    return longest_ms;
 }
 
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),
                                   void *context)
 {
-    uint64_t waited_ns[RAFT_NODES_MAX] = {0};
+    struct raft_process_times times[RAFT_NODES_MAX] = {{0}};
     uint64_t begin_ms = raft_clock_ms();
     uint64_t sampled_ms = begin_ms;
     uint64_t counted_ms = 0;
     uint64_t limit_ms = MIN(BUSY_FACTOR * ms + SAMPLE_MS_MAX, ms + BUSY_MS_MAX);
     const char *awaited = stage->awaited;
     stage->awaited = NULL;
-    (void)measure_delay_ms(stage, waited_ns);
+    (void)measure_delay_ms(stage, times, 0);
     while (chaos_stage_look(stage)) {
-        if (holds(stage, context)) {
+        if (holds != NULL && holds(stage, context)) {
             return CHAOS_MET;
         }
         uint64_t now = raft_clock_ms();
@@ -229,7 +239,7 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
             return CHAOS_ENDED;
         }
         if (passed_ms >= SAMPLE_MS) {
-            uint64_t delay_ms = measure_delay_ms(stage, waited_ns);
+            uint64_t delay_ms = measure_delay_ms(stage, times, passed_ms);
             if (passed_ms <= SAMPLE_MS_MAX && delay_ms < passed_ms) {
                 counted_ms += passed_ms - delay_ms;
             }
@@ -268,7 +278,8 @@ static uint64_t find_team(const struct chaos_stage *stage, raft_time since)
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     uint64_t team = 0;
     for (uint32_t i = 0; leader != NULL && i < stage->chaos->before.nodes.count; i++) {
-        if (node_at(stage, i) == leader || follows_since(leader, node_at(stage, i), since)) {
+        if (chaos_stage_node(stage, i) == leader ||
+            follows_since(leader, chaos_stage_node(stage, i), since)) {
             team |= UINT64_C(1) << i;
         }
     }
@@ -320,6 +331,7 @@ bool chaos_stage_settle(struct chaos_stage *stage, uint64_t ms)
     while (chaos_stage_look(stage)) {
         if (is_steady(stage, &since_ms)) {
             stage->chaos->has_seen_followers |= shows_all(stage);
+            stage->refusing = chaos_catch_up_find_refusing(stage);
             if (stage->first_election_ms == 0 && !stage->chaos->has_digests) {
                 stage->first_election_ms = measure_first_election(stage->chaos);
             }
@@ -395,6 +407,21 @@ bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id)
     return end_command(stage);
 }
 
+bool chaos_stage_cut_successor(struct chaos_stage *stage)
+{
+    raft_id successor = stage->chaos->call->view->leader;
+    if (successor == 0 || successor == stage->leader) {
+        return chaos_stage_skip(stage, "the new leader did not stay (try again)");
+    }
+    if (shows_all(stage)) {
+        stage->followers = find_bit(stage, 0);
+    }
+    stage->followers &= ~find_bit(stage, successor);
+    stage->leader = successor;
+    stage->term = chaos_stage_term(stage, successor);
+    return chaos_stage_move_cut(stage, successor);
+}
+
 static bool has_successor(struct chaos_stage *stage, void *context)
 {
     raft_id leader = stage->chaos->call->view->leader;
@@ -409,7 +436,7 @@ static raft_id find_possible_successor(const struct chaos_stage *stage)
     const struct call *call = stage->chaos->call;
     bool reads_all = raft_view_reads_traffic(call->view) && explain_traffic_is_whole(call);
     for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = node_at(stage, i);
+        const struct raft_view_node *node = chaos_stage_node(stage, i);
         bool is_unknown = !raft_view_knows(node, RAFT_KNOWN_ROLE) && !reads_all;
         if (node->id != stage->leader && raft_view_is_voter(node) &&
             (is_unknown || raft_view_has_role(node, RAFT_ROLE_LEADER))) {
@@ -425,7 +452,7 @@ static void describe_nodes(const struct chaos_stage *stage, uint64_t nodes, char
 {
     text[0] = 0;
     for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = node_at(stage, i);
+        const struct raft_view_node *node = chaos_stage_node(stage, i);
         if ((nodes >> i & 1) == 0) {
             continue;
         }
@@ -471,11 +498,12 @@ static enum chaos_wait await_election(struct chaos_stage *stage, uint64_t *patie
 bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded)
 {
     uint64_t patience_ms = 0;
+    uint64_t begin_ms = raft_clock_ms();
     char nodes[160];
     enum chaos_wait wait = await_election(stage, &patience_ms);
     if (wait == CHAOS_MET) {
         stage->row->ms = raft_clock_ms() - stage->fault_ms;
-        stage->slowest_ms = MAX(stage->slowest_ms, stage->row->ms);
+        stage->slowest_ms = MAX(stage->slowest_ms, raft_clock_ms() - begin_ms);
         return true;
     }
     if (wait == CHAOS_ENDED || !chaos_stage_is_undisturbed(stage)) {
@@ -507,12 +535,6 @@ bool chaos_stage_revive(struct chaos_stage *stage)
     return end_command(stage);
 }
 
-static bool never_holds(struct chaos_stage *stage, void *context)
-{
-    (void)stage, (void)context;
-    return false;
-}
-
 /* A pause also stops raftserver, which passes the requests on. So it goes on alone for a moment. */
 bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
 {
@@ -524,7 +546,7 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
     if (pidfd >= 0) {
         stage->halted = 0;
         (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */
-        wait = chaos_stage_await(stage, 1, never_holds, NULL);
+        wait = chaos_stage_await(stage, 1, NULL, NULL);
         raft_process_signal_below(pid, SIGCONT);
         stage->halted = halted;
     }
@@ -545,39 +567,6 @@ static bool have_rejoined(struct chaos_stage *stage, void *context)
     return stage->chaos->call->view->leader != 0 && find_missing(stage) == 0;
 }
 
-/* Returns a follower that has refused the last append of the leader; 0 = none. */
-static raft_id find_refusing(const struct chaos_stage *stage)
-{
-    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = node_at(stage, i);
-        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
-            raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
-            node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC) {
-            return node->id;
-        }
-    }
-    return 0;
-}
-
-static bool does_none_refuse(struct chaos_stage *stage, void *context)
-{
-    (void)context;
-    return find_refusing(stage) == 0;
-}
-
-/* A refusal is no failure: a correct leader may go back by one entry with each heartbeat. */
-static void await_acceptance(struct chaos_stage *stage)
-{
-    uint64_t ms = patience_for(stage, chaos_stage_timeout_ms(stage));
-    if (stage->row->result == CHAOS_OPEN &&
-        chaos_stage_await(stage, ms, does_none_refuse, NULL) == CHAOS_MISSED) {
-        (void)chaos_stage_skip(stage,
-                               "n%u still refuses the appends of its leader after %.3g s (raftctl "
-                               "status shows whether it catches up)",
-                               find_refusing(stage), (double)ms / 1000);
-    }
-}
-
 static bool has_foreign_fault(struct chaos_stage *stage)
 {
     char text[CHAOS_FOREIGN_BYTES];
@@ -595,10 +584,11 @@ static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repa
     if (has_foreign_fault(stage)) {
         return false;
     }
+    stage->row->commands = repaired->commands;
     stage->awaited = "all nodes to follow one leader";
     enum chaos_wait wait = chaos_stage_await(stage, patience_ms, have_rejoined, NULL);
     if (wait == CHAOS_MET) {
-        await_acceptance(stage);
+        chaos_catch_up_await(stage);
         stage->row->ms = MAX(stage->row->ms, raft_clock_ms() - begin_ms);
         stage->repairs++;
         return stage->followers != 0 ||
@@ -615,7 +605,6 @@ static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repa
     if (!is_provable || is_leader_unknown || is_unread) {
         return chaos_stage_skip(stage, "it is not known whether all follow: %s", nodes);
     }
-    stage->row->commands = repaired->commands;
     if (leader == 0) {
         return chaos_stage_fail(stage, "no leader %.3g s after a repair: %s",
                                 (double)patience_ms / 1000, nodes);

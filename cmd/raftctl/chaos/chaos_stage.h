@@ -22,10 +22,17 @@ struct chaos_stage {
     uint64_t slowest_ms;        /* of the failovers so far */
     uint32_t repairs;           /* after which the nodes were seen to follow */
     bool lacks_leader;          /* chaos_stage_settle() has timed out */
+    bool has_acked;             /* a write, in this run */
+    bool is_stuck;              /* the repaired cluster has acknowledged no more */
+    struct {
+        raft_id leader;
+        raft_term term;
+    } written; /* the last leader that was sent a write */
     /* At the beginning of the present situation. */
     raft_id leader;
     raft_term term;     /* of the leader; 0 = not known */
     uint64_t followers; /* the nodes that were seen to follow it */
+    uint64_t refusing;  /* those that had refused its last append */
     /* Its faults. */
     uint64_t fault_ms;  /* when the first one was made; 0 = none yet */
     uint64_t halted;    /* the nodes that it has killed or paused */
@@ -40,7 +47,8 @@ enum chaos_wait {
     CHAOS_ENDED   /* the situation cannot go on */
 };
 
-/* Each of these sets the result of the present row, unless it has one. They return false. */
+/* Each of these sets the result of the present row. Only the first failure replaces an earlier
+ * result. They return false. */
 bool chaos_stage_skip(struct chaos_stage *stage, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 bool chaos_stage_fail(struct chaos_stage *stage, const char *format, ...)
@@ -53,12 +61,13 @@ bool chaos_stage_accuse(struct chaos_stage *stage, enum raft_live_check check, c
 uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage);
 /* Returns how long a majority may need for an election. */
 uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage);
+const struct raft_view_node *chaos_stage_node(const struct chaos_stage *stage, uint32_t position);
 /* Returns the term that a node certainly has; 0 = not known. */
 raft_term chaos_stage_term(const struct chaos_stage *stage, raft_id id);
 
 /* Waits briefly, and runs the checks. Ends the situation if someone else has ended its fault. */
 bool chaos_stage_look(struct chaos_stage *stage);
-/* Looks until the condition holds. Only time in which the nodes could run counts. */
+/* Looks until the condition holds; NULL = never. Only time in which the nodes could run counts. */
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),
                                   void *context);
@@ -72,6 +81,8 @@ bool chaos_stage_settle(struct chaos_stage *stage, uint64_t ms);
 bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id);
 /* Cuts off this node, and then ends the present cut. */
 bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id);
+/* Moves the cut to the node that has replaced stage->leader, and makes it stage->leader. */
+bool chaos_stage_cut_successor(struct chaos_stage *stage);
 /* Waits until another node than stage->leader leads. Skips the row if none does, or with
  * is_demanded fails it. */
 bool chaos_stage_await_successor(struct chaos_stage *stage, bool is_demanded);

@@ -190,34 +190,36 @@ static void add_candidates(struct pid_set *set, pid_t ancestor)
     }
 }
 
-/* The second number of a thread's schedstat is its time on a run queue (sched-stats.rst). */
-static uint64_t read_waited_ns(pid_t pid)
+/* A thread's schedstat begins with its times on a processor and on a run queue (sched-stats.rst).
+ */
+static void add_times(struct raft_process_times *times, pid_t pid)
 {
     char path[300];
     char text[96];
-    uint64_t ns = 0;
     snprintf(path, sizeof path, "/proc/%d/task", pid);
     DIR *threads = opendir(path);
     for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
         snprintf(path, sizeof path, "/proc/%d/task/%s/schedstat", pid, thread);
         if (thread[0] != '.' && raft_file_read(path, text, sizeof text) > 0) {
-            ns += strtoull(text + strcspn(text, " "), NULL, 10);
+            char *rest = NULL;
+            times->ran_ns += strtoull(text, &rest, 10);
+            times->waited_ns += strtoull(rest, NULL, 10);
         }
     }
-    return ns;
 }
 
-uint64_t raft_process_waited_ns(pid_t pid)
+struct raft_process_times raft_process_read_times(pid_t pid)
 {
     struct pid_set set = {.count = 0};
-    uint64_t ns = read_waited_ns(pid);
+    struct raft_process_times times = {.ran_ns = 0};
+    add_times(&times, pid);
     add_children(&set, pid);
     for (size_t i = 0; i < set.count; i++) {
-        ns += read_waited_ns(set.pids[i]);
+        add_times(&times, set.pids[i]);
         add_children(&set, set.pids[i]);
     }
     free(set.pids);
-    return ns;
+    return times;
 }
 
 static void signal_candidates(const struct pid_set *set, size_t first, pid_t ancestor, int signal)

@@ -46,9 +46,14 @@ bool raft_process_signal(int pidfd, int signal);
  * direct children, because it has a meaning for a keeper (process/keeper.h). */
 void raft_process_signal_below(pid_t pid, int signal);
 
-/* Returns how long the present threads of a process and its descendants have waited for a
- * processor, in sum. It is 0 if the kernel does not tell. */
-uint64_t raft_process_waited_ns(pid_t pid);
+struct raft_process_times {
+    uint64_t ran_ns;
+    uint64_t waited_ns; /* for a processor */
+};
+
+/* Returns the sums for the present threads of a process and its descendants. They are 0 if the
+ * kernel does not tell. */
+struct raft_process_times raft_process_read_times(pid_t pid);
 
 /* Closes the descriptors from first to last that are open; INT_MAX: all from first on. A child may
  * call it before it runs its program. */

@@ -129,6 +129,7 @@ struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *re
     raft_json_add_string(promise, "line", record->promise.line);
     raft_json_add_count(commit, "term", record->commit.term);
     raft_json_add_count(commit, "index", record->commit.index);
+    raft_json_add_bool(commit, "of_term", record->commit.is_of_term);
     raft_json_add_string(commit, "line", record->commit.line);
     raft_json_add_count(json, "had", record->had);
     write_sample(&record->votes, json, "vote_marks");
@@ -188,6 +189,7 @@ void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_
     read_text(promise, "line", record->promise.line, sizeof record->promise.line);
     record->commit.term = read_count(commit, "term");
     record->commit.index = read_count(commit, "index");
+    record->commit.is_of_term = raft_json_bool(commit, "of_term", false);
     read_text(commit, "line", record->commit.line, sizeof record->commit.line);
     record->had = read_count(json, "had");
     read_sample(raft_json_get(json, "vote_marks"), &record->votes);

@@ -59,6 +59,7 @@ struct raft_traffic_record {
     struct {
         raft_term term;
         raft_index index;
+        bool is_of_term; /* an entry up to this index certainly has this term */
         char line[RAFT_TRAFFIC_LINE_BYTES];
     } commit;       /* the highest commit index that it has sent as a leader, and when first */
     raft_index had; /* the highest commit index that its own log has reached */

@@ -27,7 +27,8 @@ enum { SHARE_US = 100000 }; /* A commit index changes often, so it is shared at 
 struct own_campaign {
     raft_term term;
     bool has_last;
-    raft_index last; /* of its log, as its requests say */
+    raft_index last;     /* of its log, as its requests say */
+    raft_term last_term; /* of that entry; 0 = not known */
     char line[RAFT_TRAFFIC_LINE_BYTES];
     char answers[ANSWERS_MAX][RAFT_TRAFFIC_LINE_BYTES];
     uint32_t answers_count;
@@ -331,6 +332,9 @@ static void note_campaign(struct raft_traffic_witness *witness)
     }
     campaign->has_last = (request->missing & BIT(LAST_LOG_INDEX)) == 0;
     campaign->last = request->meaning.vote.last_index;
+    if ((request->missing & BIT(LAST_LOG_TERM)) == 0) {
+        campaign->last_term = request->meaning.vote.last_term;
+    }
     keep_line(witness, campaign->line);
 }
 
@@ -379,8 +383,12 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
 {
     const struct own_campaign *campaign = &witness->campaign;
     raft_term term = witness->message->meaning.term;
+    bool is_shorter = source->commit.index > campaign->last + 1;
+    bool is_older = source->commit.is_of_term && campaign->last_term != 0 &&
+                    campaign->last_term < source->commit.term;
+    char of_term[32] = "";
     if (campaign->term != term || !campaign->has_last || source->commit.term >= term ||
-        source->commit.index <= campaign->last + 1) {
+        (!is_shorter && !is_older)) {
         return;
     }
     struct raft_traffic_finding finding = {
@@ -390,14 +398,18 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
         .cause = "a voter has granted its vote to a shorter log than the one that it had "
                  "acknowledged",
         .doubt = source->group_doubt[0] != 0 ? source->group_doubt : NULL};
-    if (witness->record->had > campaign->last + 1) {
+    if (!is_shorter) {
+        raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
+        finding.cause = "a voter has granted its vote to a log whose last entry has an older term "
+                        "than the one that it had acknowledged";
+    } else if (witness->record->had > campaign->last + 1) {
         finding.cause = "the node had these entries itself: it does not store its log, or "
                         "reports a wrong end of it";
     }
     raft_text_format(finding.text, sizeof finding.text,
-                     "n%u leads term %llu with a log that ended at %llu, but n%u had committed "
+                     "n%u leads term %llu with a log that ended at %llu%s, but n%u had committed "
                      "entry %llu in term %llu",
-                     witness->record->node, (ull)term, (ull)campaign->last, source->node,
+                     witness->record->node, (ull)term, (ull)campaign->last, of_term, source->node,
                      (ull)source->commit.index, (ull)source->commit.term);
     report(witness, &finding);
 }
@@ -441,6 +453,18 @@ static void claim_term(struct raft_traffic_witness *witness)
     }
 }
 
+/* Whether the append that is sent commits an entry which the node has written in this term. */
+static bool commits_own_entry(const struct raft_traffic_witness *witness)
+{
+    const struct raft_message *meaning = &witness->message->meaning;
+    const struct own_campaign *campaign = &witness->campaign;
+    bool has_prev = (witness->message->missing & (BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM))) == 0;
+    return campaign->term == meaning->term && campaign->has_last &&
+           meaning->append.commit > campaign->last + 1 && has_prev &&
+           meaning->append.prev_term == meaning->term &&
+           meaning->append.prev_index <= meaning->append.commit;
+}
+
 static void note_commit(struct raft_traffic_witness *witness, bool is_sent, raft_time now)
 {
     struct raft_traffic_record *record = witness->record;
@@ -454,6 +478,7 @@ static void note_commit(struct raft_traffic_witness *witness, bool is_sent, raft
     if (is_higher) {
         record->commit.term = meaning->term;
         record->commit.index = meaning->append.commit;
+        record->commit.is_of_term = commits_own_entry(witness);
         keep_line(witness, record->commit.line);
     }
     record->had = MAX(record->had, had);

@@ -226,6 +226,8 @@ static void a_leader_lacks_its_votes(void **state)
 static void a_leader_lacks_committed_entries(void **state)
 {
 #define COMMITS WINS(1, 2, 5, 0) "1>2" LOG(5, 4, 5, "", 4, "") "2>1" ACK(5, true)
+#define WINS_WITH(last_term) "3>2 {'type':'request_vote','term':6,'last_log_index':9," \
+    "'last_log_term':" #last_term "};" "2>3" VOTE(6, true) "3>2" BEAT(6)
     static const struct row rows[] = {
         {COMMITS WINS(3, 2, 6, 2),
          "n3 leads term 6 with a log that ended at 2, but n1 had committed entry 4 in term 5 (n1 "
@@ -233,6 +235,13 @@ static void a_leader_lacks_committed_entries(void **state)
         {COMMITS "1 restarts;" WINS(1, 2, 6, 0),
          "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 "
          "to n2,n1 to n2,n1 to n2,) the node had"},
+        {COMMITS WINS_WITH(4),
+         "n3 leads term 6 with a log that ended at 9 in term 4, but n1 had committed entry 4 in "
+         "term 5 (n1 to n2,n3 to n2,n3 to n2,) a voter has granted its vote to a log whose last"},
+        {COMMITS WINS_WITH(5), ""},
+        /* The committed entries are of an older term, or may be. */
+        {WINS(1, 2, 5, 4) "1>2" LOG(5, 5, 5, "", 4, "") WINS_WITH(4), ""},
+        {WINS(1, 2, 5, 3) "1>2" LOG(5, 4, 5, "", 4, "") WINS_WITH(4), ""},
         {COMMITS WINS(3, 2, 6, 3), ""}, /* The commit index may be a length. */
         {COMMITS "3>2" ASK(6, 0, "") "2>3" VOTE(6, false), ""},
         /* The first append of an earlier leader has waited in a buffer. */
